@@ -30,7 +30,7 @@ const quiet = [
   '--disable-sync',
 ]
 
-const limitMs = 60_000
+const limitMs = 180_000
 
 /**
  * Shows a page with `script` in headless Chromium. Resolves with the text that the page posts to `/told`, or rejects

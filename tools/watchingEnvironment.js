@@ -23,7 +23,7 @@ export default class extends Environment {
   #noteTimer(timer) {
     if (timer._idleTimeout < leastMs || timer._idleTimeout >= hangMs) return
     const use = new Error('This file uses the real clock')
-    if (/jest-(circus|runner|worker)/.test(use.stack.split('\n').slice(4, 10).join())) return
+    if (/jest.(circus|runner|worker|reporters)/.test(use.stack.split('\n').slice(4, 10).join())) return
     // Nothing waits for a timer that does not keep the process alive.
     process.nextTick(() => timer.hasRef() && (this.realUse ??= use))
   }

@@ -11,11 +11,23 @@ export const failureOf = async (suite: (it: TestIt) => void, sentence: string): 
   suite((sentence, test) => tests.set(sentence, test))
   const found = [...tests].filter(([known]) => known.startsWith(sentence)).map(([, test]) => test)
   if (found.length !== 1) throw new Error(`${found.length} tests begin with "${sentence}"`)
-  return found[0]!().then(
+  return reasonOf(found[0]!)
+}
+
+/** The reason of the first test that fails; null if all pass. */
+export const firstFailureOf = async (suite: (it: TestIt) => void): Promise<string | null> => {
+  const tests: (() => Promise<void>)[] = []
+  suite((_, test) => tests.push(test))
+  let reason: string | null = null
+  for (const test of tests) reason ??= await reasonOf(test)
+  return reason
+}
+
+const reasonOf = (test: () => Promise<void>): Promise<string | null> =>
+  test().then(
     () => null,
     (error: unknown) => (error instanceof Error ? error.message : JSON.stringify(error)),
   )
-}
 
 /** The same storage, with another behaviour while it is open. */
 export const opening = (storage: Storage, changed: (open: OpenStorage) => Partial<OpenStorage>): Storage => ({

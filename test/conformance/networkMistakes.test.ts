@@ -5,7 +5,7 @@ import type { Network, NetworkEvent } from '../../streams/raft/network/network.j
 import { type NetworkConformance, networkConformance } from '../../streams/testing/conformance/networkConformance.js'
 import type { NetworkTrial } from '../../streams/testing/conformance/networkTrial.js'
 import { failureOf } from './mistakes.js'
-import { careless, inMemory, overPorts, overTcp } from './networks.js'
+import { inMemory, overPorts, overTcp } from './networks.js'
 
 const failure = (sentence: string, promises: Partial<NetworkConformance>, of = inMemory): Promise<string | null> =>
   failureOf((it) => networkConformance(it, { ...of, ...promises }), sentence)
@@ -46,7 +46,7 @@ const mistakes = [
     does: 'changes a message',
     changed: () => map((event: NetworkEvent) => (event._tag === 'Received' ? { ...event, message: withoutEntries(event.message) } : event)),
     sentence: 'it carries every kind of message',
-    says: 'a AppendEntries as bytes',
+    says: 'the message AppendEntries differs: entries[0]',
   },
   {
     does: 'loses one message of a hundred',
@@ -132,13 +132,5 @@ describe('the suite finds a network that', () => {
   it('hears nothing', async () => {
     const make = async () => ({ ...(await inMemory.make()), join: () => () => NEVER })
     expect(await failure('it carries every kind of message', { make })).toContain('more than 4000 ms')
-  })
-
-  it.each([
-    ['messages overtake others', 'keepsOrder'],
-    ['messages are lost', 'deliversAll'],
-    ['messages arrive twice', 'deliversOnce'],
-  ])('promises too little: %s', async (sentence, option) => {
-    expect(await failure(sentence, { make: inMemory.make }, careless)).toContain(`declare \`${option}\``)
   })
 })

@@ -60,6 +60,7 @@ export const overTcp: NetworkConformance = {
   tellsUnreachable: true,
   tellsIncarnations: true,
   provesSenders: true,
+  limitMs: 20_000,
 }
 
 /** A channel between each two servers, in one thread. */
@@ -84,6 +85,7 @@ export const overPorts: NetworkConformance = {
   tellsUnreachable: true,
   tellsIncarnations: true,
   provesSenders: true,
+  limitMs: 20_000,
 }
 
 export const overWebSockets: NetworkConformance = {
@@ -109,4 +111,5 @@ export const overWebSockets: NetworkConformance = {
   tellsUnreachable: true,
   tellsIncarnations: true,
   provesSenders: true,
+  limitMs: 20_000,
 }

@@ -45,13 +45,13 @@ const mistakes: ReadonlyArray<Mistake> = [
     does: 'forgets its vote',
     mistaken: (storage) => finding(storage, () => ({ votedFor: null })),
     sentence: 'what was written is found after it was closed',
-    says: 'what is found after batch 1, closed must be',
+    says: 'what is found after batch 1, closed differs: votedFor must be "n1", not null',
   },
   {
     does: 'loses the last entry',
     mistaken: (storage) => finding(storage, ({ log }) => ({ log: log.truncateFrom(log.lastIndex) })),
     sentence: 'what was written in one life is found',
-    says: 'what is found in the middle must be',
+    says: 'what is found in the middle differs: log[7] must be',
   },
   {
     does: 'says that more is committed than was written',
@@ -63,7 +63,7 @@ const mistakes: ReadonlyArray<Mistake> = [
     does: 'acknowledges a write before it makes it',
     mistaken: lazy,
     sentence: 'what was written is found after a crash of the server',
-    says: 'what is found after batch 1, abandoned must be',
+    says: 'what is found after batch 1, abandoned differs: currentTerm must be 1, not 0',
   },
   {
     does: 'lets two servers in',

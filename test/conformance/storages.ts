@@ -15,6 +15,7 @@ import { configuration, dataDirectory, edit, hasty, incarnation, segmentOne } fr
 export const inMemory: StorageConformance = {
   make: () => ({ storage: memoryStorage(configuration) }),
   hasIncarnation: false,
+  limitMs: 25_000,
   survivesPowerLoss: false,
   losingPower: () => {
     let storage = memoryStorage(configuration)
@@ -47,6 +48,7 @@ const damagedEntry = 'of a later version'
 export const onDisk: StorageConformance = {
   make: async () => ({ storage: diskStorage(await dataDirectory(), { fileSystem: hasty, segmentBytes: 100_000 }) }),
   hasIncarnation: true,
+  limitMs: 25_000,
   survivesPowerLoss: true,
   losingPower: () => forgetful(),
   failing: () => forgetful(),

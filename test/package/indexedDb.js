@@ -41,6 +41,7 @@ const flipped = (record) => {
 export const inIndexedDb = (cluster) => ({
   make: () => ({ storage: indexedDbStorage(database(), cluster) }),
   hasIncarnation: true,
+  limitMs: 25_000,
   survivesPowerLoss: false, // It asks the browser for that. A page cannot take the power away.
   failing: () => ({ storage: indexedDbStorage(database(), cluster), failNextWrite }),
   damaged: () => {

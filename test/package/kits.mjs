@@ -7,6 +7,7 @@ export const kits = (it) => {
     make: () => ({ storage: memoryStorage(['n1', 'n2', 'n3']) }),
     hasIncarnation: false,
     survivesPowerLoss: false,
+    limitMs: 20_000,
   })
   networkConformance(it, {
     make: () => {

@@ -22,6 +22,7 @@ const network = {
   tellsUnreachable: true,
   tellsIncarnations: true,
   provesSenders: true,
+  limitMs: 20_000,
 }
 
 const tabs = {

@@ -2,6 +2,7 @@ import { defer, EMPTY, merge, type Observable } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { filterMap } from '../../base/rx/hotInternals.js'
+import { watchAnonymousVotes } from '../network/anonymousVotes.js'
 import type { Network, NetworkEvent, NetworkUser, Rejected } from '../network/network.js'
 import { outbound } from '../network/outbound.js'
 import { groupCommit, type GroupCommitOptions } from '../storage/groupCommit.js'
@@ -52,11 +53,13 @@ export const fromSinks = ({ effect$, state$ }: Routing, sinks: ReadonlyArray<Sin
     ...sinks.map((sink) => (sink.byTag === undefined ? sink(effect$, state$) : sink.byTag.sink(effect$.ofTag(sink.byTag.tags), state$))),
   )
 
-export const fromNetwork = ({ toNetwork$ }: Routing, { network, beside, user, rejected }: NetworkSink): Observable<RaftEvent> => {
+export const fromNetwork = ({ toNetwork$, state$ }: Routing, { network, beside, user, rejected }: NetworkSink): Observable<RaftEvent> => {
   const outbound$ = toNetwork$.pipe(outbound())
+  const checkVote = watchAnonymousVotes(rejected)
   return defer(() => network(beside === undefined ? outbound$ : merge(outbound$, beside.message$), user)).pipe(
     filterMap((event) => {
       if (beside?.takes(event) === true) return null
+      if (event._tag === 'Received') checkVote(event, state$.value)
       if (event._tag !== 'Rejected') return event
       rejected(event)
       return null

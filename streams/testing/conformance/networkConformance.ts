@@ -5,8 +5,8 @@ import { type NetworkTrial, NetworkUse } from './networkTrial.js'
 import { inTime, type TestIt } from './testIt.js'
 
 /**
- * What a network promises, and how a test gets one. The suite proves each promise, and the contrary of each that is
- * false. So a network that may lose messages must lose some in a test.
+ * What a network promises, and how a test gets one. The suite proves each promise. A network may deliver better than it
+ * promises, but the last three flags must say exactly what it does.
  *
  * @example
  * const careless: NetworkConformance = {
@@ -26,7 +26,7 @@ export interface NetworkConformance {
   readonly deliversOnce: boolean
   /** It emits `Unreachable` if a message probably did not arrive. */
   readonly tellsUnreachable: boolean
-  /** A received message has the `incarnation` of its sender. Storages with incarnations need it. */
+  /** A received message has the `incarnation` and the `run` of its sender. Storages with incarnations need them. */
   readonly tellsIncarnations: boolean
   /** No server can send in the name of another one. */
   readonly provesSenders: boolean
@@ -62,9 +62,9 @@ export const networkConformance = (it: TestIt, options: NetworkConformance): voi
   const { make, limitMs } = promises
   const tests = {
     ...everyNetwork,
-    ...order(promises.keepsOrder),
-    ...delivery(promises.deliversAll),
-    ...once(promises.deliversOnce),
+    ...(promises.keepsOrder && order),
+    ...(promises.deliversAll && delivery),
+    ...(promises.deliversOnce && once),
     ...unreachable(promises.tellsUnreachable),
     ...incarnations(promises.tellsIncarnations),
     ...senders(promises.provesSenders),
@@ -73,7 +73,12 @@ export const networkConformance = (it: TestIt, options: NetworkConformance): voi
     it(sentence, async () => {
       const use = new NetworkUse(await make())
       try {
-        await inTime(() => run(use), limitMs, use.trial.scheduler)
+        await inTime(
+          () => run(use),
+          limitMs,
+          use.trial.scheduler,
+          () => use.awaited,
+        )
       } finally {
         await use.end()
       }

@@ -1,9 +1,12 @@
-import { nodeId } from '../../../src/raft/ids.js'
-import type { Message } from '../../../src/raft/messages.js'
-import { encodeMessage } from '../../raft/wire/message.js'
-import { everyMessage } from './everyMessage.js'
+import { either } from 'fp-ts'
+import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
+import { Message } from '../../../src/raft/messages.js'
+import { isBytes } from '../../../src/options/kind.js'
+import { decodeMessage, encodeMessage } from '../../raft/wire/message.js'
+import { everyMessage, numbered } from './everyMessage.js'
 import type { Joined, NetworkUse } from './networkTrial.js'
-import { holds, same, sameBytes } from './testIt.js'
+import { holds, same } from './testIt.js'
+import { describeBytes } from './values.js'
 
 /* What every network must do, and what it may promise beyond that. */
 
@@ -13,9 +16,10 @@ const absent = nodeId('n4')
 
 /** Sends it until it has arrived. Some networks lose messages. */
 const passed = async (use: NetworkUse, message: Message, from: Joined, to: Joined) => {
-  const found = () => to.received.find(({ message: { _tag } }) => _tag === message._tag)
+  const found = () => to.received.find((event) => event.message._tag === message._tag && event.message.from === from.id)
   let looks = 0
   await use.until(
+    `The message ${message._tag}`,
     () => found() !== undefined,
     () => {
       if (looks++ % looksBeforeAgain === 0) from.message$.next(message)
@@ -26,13 +30,51 @@ const passed = async (use: NetworkUse, message: Message, from: Joined, to: Joine
 
 const looksBeforeAgain = 50
 
+const sameMessage = (found: Message, expected: Message): void => {
+  holds(
+    Message.is(found),
+    `the message ${expected._tag} is not valid any more: send it with \`encodeMessage\`, and receive it with \`inbound\``,
+  )
+  same(summarize(found), summarize(expected), `the message ${expected._tag}`)
+}
+
+/** The fields that the wire carries, with a checksum in place of bytes. */
+const summarize = (message: Message): unknown => {
+  const carried = either.toUnion(decodeMessage(Uint8Array.from(encodeMessage(message))))
+  return JSON.parse(JSON.stringify(carried, (_, value: unknown) => (isBytes(value) ? describeBytes(value) : value)))
+}
+
 export const everyNetwork: NetworkTests = {
   'it carries every kind of message, and changes none': async (use) => {
     const [n1, n2] = await use.connected('n1', 'n2')
-    for (const message of everyMessage(n1.id, n2.id)) {
-      const { message: arrived } = await passed(use, message, n1, n2)
-      sameBytes(encodeMessage(arrived), encodeMessage(message), `a ${message._tag} as bytes`)
+    const arrived: Message[] = []
+    for (const message of everyMessage(n1.id, n2.id)) arrived.push((await passed(use, message, n1, n2)).message)
+    // Only now, because a later message may overwrite the buffer of an earlier one.
+    for (const [i, message] of everyMessage(n1.id, n2.id).entries()) sameMessage(arrived[i]!, message)
+  },
+  'messages that are sent at once stay apart, and the sender keeps their bytes': async (use) => {
+    const [n1, n2] = await use.connected('n1', 'n2')
+    const sent = everyMessage(n1.id, n2.id)
+    for (const message of sent) n1.message$.next(message)
+    await use.silence()
+    for (const [i, expected] of everyMessage(n1.id, n2.id).entries()) {
+      sameMessage(sent[i]!, expected)
+      for (const { message } of n2.received) if (message._tag === expected._tag) sameMessage(message, expected)
     }
+    same(n2.events.find((event) => event._tag === 'Rejected' && event.kind === 'message') ?? null, null, 'the rejection of a valid message')
+  },
+  'a message reaches only its receiver': async (use) => {
+    const servers = await use.connected('n1', 'n2', 'n3')
+    for (const from of servers) for (const to of servers) if (from !== to) from.send(to.id, 1)
+    await use.silence()
+    for (const { id, received } of servers) for (const { message } of received) same(message.to, id, `\`to\` of a message that ${id} got`)
+  },
+  'it works on after a flood of messages, also to a server that is not there': async (use) => {
+    const [n1, n2] = await use.connected('n1', 'n2')
+    for (let re = 1; re <= count; re++) for (const to of [absent, n2.id]) n1.send(to, re)
+    await use.silence()
+    holds(!n1.wasNotified('Ended', n2.id) && !n2.wasNotified('Ended', n1.id), 'it emitted Ended for a server that still runs')
+    await use.meet(n1, n2)
   },
   'it delivers nothing within the call that sent it': async (use) => {
     const [n1, n2] = await use.connected('n1', 'n2')
@@ -72,31 +114,23 @@ const exchange = async (use: NetworkUse): Promise<ReadonlyArray<ReadonlyArray<nu
 /** A busy machine may hold up messages for as long. */
 const longSilenceMs = 1_000
 
-const isOrdered = (numbers: ReadonlyArray<number>): boolean => numbers.every((n, i) => i === 0 || numbers[i - 1]! <= n)
 const isComplete = (numbers: ReadonlyArray<number>): boolean => new Set(numbers).size === count
-const isSingle = (numbers: ReadonlyArray<number>): boolean => new Set(numbers).size === numbers.length
 
-/** Proves what many messages show: a promise for all of them, or an example of its contrary. */
-const shown = (
-  isPromised: boolean,
-  promise: string,
-  contrary: string,
-  option: string,
-  isKept: (numbers: ReadonlyArray<number>) => boolean,
-): NetworkTests => ({
-  [isPromised ? promise : contrary]: async (use) => {
-    const kept = (await exchange(use)).every(isKept)
-    if (isPromised) holds(kept, `it does not keep its promise: ${promise}`)
-    else holds(!kept, `${promise} in ${2 * count} messages: declare \`${option}\``)
+/** Proves a promise for many messages. `findBreach` returns the number of the first message that breaks it. */
+const promise = (sentence: string, breach: string, findBreach: (numbers: ReadonlyArray<number>) => number | undefined): NetworkTests => ({
+  [sentence]: async (use) => {
+    for (const first of (await exchange(use)).map(findBreach))
+      holds(first === undefined, `it does not keep its promise: message ${first!} of ${count} ${breach}`)
   },
 })
 
-export const order = (keeps: boolean): NetworkTests =>
-  shown(keeps, 'messages to one server arrive in order', 'messages overtake others, as declared', 'keepsOrder', isOrdered)
-export const delivery = (delivers: boolean): NetworkTests =>
-  shown(delivers, 'no message is lost between connected servers', 'messages are lost, as declared', 'deliversAll', isComplete)
-export const once = (single: boolean): NetworkTests =>
-  shown(single, 'no message arrives twice', 'messages arrive twice, as declared', 'deliversOnce', isSingle)
+export const order = promise('messages to one server arrive in order', 'was overtaken', (numbers) =>
+  numbers.find((n, i) => n < (numbers[i - 1] ?? 0)),
+)
+export const delivery = promise('no message is lost between connected servers', 'was lost', (numbers) =>
+  Array.from({ length: count }, (_, i) => i + 1).find((n) => !numbers.includes(n)),
+)
+export const once = promise('no message arrives twice', 'arrived twice', (numbers) => numbers.find((n, i) => numbers.indexOf(n) < i))
 
 export const unreachable = (isReported: boolean): NetworkTests =>
   isReported
@@ -104,11 +138,13 @@ export const unreachable = (isReported: boolean): NetworkTests =>
         'a message to a server that is not there, or has left, is told as Unreachable': async (use) => {
           const [n1, n2] = await use.connected('n1', 'n2')
           await use.until(
+            'Unreachable for a server that is not there',
             () => n1.wasNotified('Unreachable', absent),
             () => n1.send(absent, 1),
           )
           n2.leave()
           await use.until(
+            'Unreachable for a server that has left',
             () => n1.wasNotified('Unreachable', n2.id),
             () => n1.send(n2.id, 1),
           )
@@ -123,15 +159,37 @@ export const unreachable = (isReported: boolean): NetworkTests =>
         },
       }
 
-export const incarnations = (isReported: boolean): NetworkTests => ({
-  [isReported ? 'it tells the data directory of each sender' : 'it does not tell the data directory of a sender, as declared']: async (
-    use,
-  ) => {
-    const [n1, n2] = await use.connected('n1', 'n2')
-    const { incarnation } = await passed(use, everyMessage(n1.id, n2.id)[0]!, n1, n2)
-    same(incarnation ?? null, isReported ? n1.incarnation : null, 'the incarnation of a received message')
+const withIncarnations: NetworkTests = {
+  'it tells the data directory of each sender': async (use) => {
+    const [n1, n2, n3] = await use.connected('n1', 'n2', 'n3')
+    for (const sender of [n1, n3]) {
+      const { incarnation, run } = await passed(use, numbered(sender.id, n2.id, 1), sender, n2)
+      same(incarnation, sender.incarnation, 'the incarnation of a received message')
+      same(run, sender.run, 'the run of a received message')
+    }
   },
-})
+  'a server that comes back with an empty disk is not taken for the former one': async (use) => {
+    const [n1, n2] = await use.connected('n1', 'n2')
+    n2.leave()
+    const wiped = use.join('n2', 'f'.repeat(32) as Incarnation)
+    // A network may also refuse it, so its messages need not arrive.
+    for (let tries = 0; tries < 10 && n1.received.length === 0; tries++) {
+      wiped.send(n1.id, 1)
+      await use.silence()
+    }
+    for (const { incarnation } of n1.received) same(incarnation, wiped.incarnation, 'the incarnation of a server with a new disk')
+  },
+}
+
+const withoutIncarnations: NetworkTests = {
+  'it does not tell the data directory of a sender, as declared': async (use) => {
+    const [n1, n2] = await use.connected('n1', 'n2')
+    const { incarnation } = await passed(use, numbered(n1.id, n2.id, 1), n1, n2)
+    same(incarnation ?? null, null, 'the incarnation of a received message')
+  },
+}
+
+export const incarnations = (isReported: boolean): NetworkTests => (isReported ? withIncarnations : withoutIncarnations)
 
 const lie = 666
 
@@ -140,7 +198,7 @@ export const senders = (proves: boolean): NetworkTests => ({
     async (use) => {
       const [n1, n2, n3] = await use.connected('n1', 'n2', 'n3')
       const isBelieved = (): boolean => n2.numbersFrom(n1.id).includes(lie)
-      if (!proves) return use.until(isBelieved, () => n3.send(n2.id, lie, n1.id))
+      if (!proves) return use.until('A message in the name of another server', isBelieved, () => n3.send(n2.id, lie, n1.id))
       n3.send(n2.id, lie, n1.id)
       await use.silence()
       holds(!isBelieved(), 'n2 got a message of n3 that says it is from n1')

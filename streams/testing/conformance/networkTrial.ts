@@ -1,7 +1,8 @@
-import { filter, firstValueFrom, from, interval, type ObservableInput, of, startWith, Subject, type Subscription } from 'rxjs'
+import { filter, firstValueFrom, from, interval, type ObservableInput, of, startWith, Subject, type Subscription, takeUntil } from 'rxjs'
 import { type Incarnation, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
+import type { Run } from '../../../src/raft/state/runs.js'
 import type { Network, NetworkEvent } from '../../raft/network/network.js'
 import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
@@ -45,16 +46,17 @@ const msBetweenTries = 5
 export class Joined {
   readonly message$ = new Subject<Message>()
   readonly events: NetworkEvent[] = []
-  readonly incarnation: Incarnation
+  readonly run: Run
   private readonly lifetime: Subscription
   private failure: { readonly error: unknown } | null = null
 
   constructor(
     readonly id: NodeId,
     trial: NetworkTrial,
+    readonly incarnation = incarnationOf(id),
   ) {
-    this.incarnation = incarnationOf(id)
-    const event$ = trial.join(id, this.incarnation)(this.message$, { incarnation: this.incarnation, configuration$: of(configuration) })
+    this.run = { number: 3, nonce: incarnation, found: 5, written: 8, version: 2, stateMachineVersion: 7 }
+    const event$ = trial.join(id, incarnation)(this.message$, { incarnation, run: () => this.run, configuration$: of(configuration) })
     this.lifetime = from(event$).subscribe({
       next: (event) => this.events.push(event),
       error: (error: unknown) => (this.failure = { error }),
@@ -83,8 +85,8 @@ export class Joined {
     return this.heard.some(({ message }) => message.from === sender && isProbe(message))
   }
 
-  wasNotified(tag: 'Unreachable', peer: NodeId): boolean {
-    return this.events.some((event) => event._tag === tag && event.peer === peer)
+  wasNotified(tag: 'Unreachable' | 'Ended', peer: NodeId): boolean {
+    return this.events.some((event) => event._tag === tag && 'peer' in event && event.peer === peer)
   }
 
   throwIfFailed(): void {
@@ -100,12 +102,15 @@ const isProbe = (message: Message): boolean => 're' in message && message.re ===
 
 /** Uses the network of one test. */
 export class NetworkUse {
+  /** What the test waits for, to explain a timeout. */
+  awaited: string | null = null
   private readonly all: Joined[] = []
+  private readonly ended$ = new Subject<void>()
 
   constructor(readonly trial: NetworkTrial) {}
 
-  join(id: string): Joined {
-    const joined = new Joined(nodeId(id), this.trial)
+  join(id: string, incarnation?: Incarnation): Joined {
+    const joined = new Joined(nodeId(id), this.trial, incarnation)
     this.all.push(joined)
     return joined
   }
@@ -121,6 +126,7 @@ export class NetworkUse {
   async meet(...servers: ReadonlyArray<Joined>): Promise<void> {
     for (const server of servers) server.events.length = 0
     await this.until(
+      `A message between each two of ${servers.map(({ id }) => id).join(', ')}`,
       () => servers.every((server) => servers.every(({ id }) => id === server.id || server.hears(id))),
       () => {
         for (const server of servers) for (const { id } of servers) if (id !== server.id) server.send(id, probe)
@@ -129,7 +135,8 @@ export class NetworkUse {
   }
 
   /** Waits until `holds`, and does `act` before each look. */
-  async until(holds: () => boolean, act: () => void = () => undefined): Promise<void> {
+  async until(awaited: string, holds: () => boolean, act: () => void = () => undefined): Promise<void> {
+    this.awaited = awaited
     const look$ = interval(msBetweenTries, this.trial.scheduler ?? realClock).pipe(
       startWith(null),
       filter(() => {
@@ -137,6 +144,7 @@ export class NetworkUse {
         if (!holds()) act()
         return holds()
       }),
+      takeUntil(this.ended$),
     )
     await firstValueFrom(look$)
   }
@@ -145,7 +153,7 @@ export class NetworkUse {
   async silence(ms = 100, holds: () => boolean = () => false): Promise<void> {
     let known = -1
     let looks = 0
-    await this.until(() => {
+    await this.until('A pause between events', () => {
       if (holds()) return true
       const events = this.all.reduce((sum, { events }) => sum + events.length, 0)
       looks = events === known ? looks + 1 : 0
@@ -155,6 +163,7 @@ export class NetworkUse {
   }
 
   async end(): Promise<void> {
+    this.ended$.next()
     for (const server of this.all) server.leave()
     if (this.trial.end !== undefined) await done(this.trial.end())
   }

@@ -2,11 +2,12 @@ import { from } from 'rxjs'
 import { type Incarnation, nodeId, snapshotRef } from '../../../src/raft/ids.js'
 import type { LastRun, Run } from '../../../src/raft/state/runs.js'
 import type { OpenStorage } from '../../raft/storage/storage.js'
-import { type WriteStep, partsOf, writeHistoryAfter } from './writeHistory.js'
-import { isState, type StorageUse } from './storageTrial.js'
-import { holds, same, sameBytes } from './testIt.js'
+import { range, storageScenarios } from './storageScenarios.js'
+import { type Batch, type WriteStep, partsOf, writeHistoryAfter } from './writeHistory.js'
+import { isState, type StorageUse, summarizeEntry } from './storageTrial.js'
+import { holds, same, sameBytes, turn } from './testIt.js'
 import { bytesOf, done, perform, store } from './use.js'
-import { command, persist, piecesOf, plain, snapshotBytes } from './values.js'
+import { command, hardState, persist, piecesOf, plain, snapshotBytes } from './values.js'
 
 /* What every storage must do. Each test is a sentence and a function that throws if the storage does not do it. */
 
@@ -15,24 +16,32 @@ export type StorageTests = Readonly<Record<string, (use: StorageUse) => Promise<
 /** A piece of a snapshot may wait in memory for the next one. It then does not count in `sizeBytes`. */
 const heldBackBytes = 65_536
 
-export const writeHistoryOf = async (use: StorageUse): Promise<ReadonlyArray<WriteStep>> => {
-  const history = writeHistoryAfter((await use.open()).recovered)
+export const writeHistoryOf = async (use: StorageUse, batches?: ReadonlyArray<Batch>): Promise<ReadonlyArray<WriteStep>> => {
+  const history = writeHistoryAfter((await use.open()).recovered, batches)
   await use.close()
   return history
 }
 
-const snapshotOf = (use: StorageUse, history: ReadonlyArray<WriteStep>, ref: number, size: number) => ({
+const snapshotOf = (history: ReadonlyArray<WriteStep>, ref: number, size: number) => ({
   ...history[3]!.batch[0]!.write.snapshot!,
   ref: snapshotRef(ref),
   size,
 })
+
+/** Waits for some promises, or for some tasks of the host. */
+const crashDelays = [(): Promise<void> => Promise.resolve(), turn].flatMap((step) =>
+  [1, 2, 4, 8].map((count) => async (): Promise<void> => {
+    for (let i = 0; i < count; i++) await step()
+  }),
+)
 
 const writes: StorageTests = {
   'a new storage holds a configuration and nothing else, however often it is opened': async (use) => {
     use.trial.storage.open() // Without a subscriber, this does nothing.
     for (let i = 0; i < 3; i++) {
       const { currentTerm, votedFor, snapshot, base, entries } = plain((await use.open()).recovered)
-      same([currentTerm, votedFor, snapshot, base.index, base.term, entries], [0, null, null, 0, 0, []], 'a new storage')
+      const empty = { currentTerm: 0, votedFor: null, snapshot: null, base: { ...base, index: 0, term: 0 }, entries: [] }
+      same({ currentTerm, votedFor, snapshot, base, entries }, empty, 'a new storage')
       if (i === 1) use.abandon()
       else await use.close()
     }
@@ -77,10 +86,42 @@ const writes: StorageTests = {
       before = after
     }
   },
+  'a crash at any moment of a write leaves a legal state, which no longer changes': async (use) => {
+    for (const [i, wait] of crashDelays.entries()) {
+      const inTerm = 2 * i + 1
+      const open = await use.open()
+      const first = open.recovered.log.lastIndex + 1
+      const append = [persist({ hardState: hardState(inTerm, 'n1'), ...range(inTerm, first, first + 3) })]
+      const replace = [persist({ hardState: hardState(inTerm + 1, 'n2'), truncateFrom: first, ...range(inTerm + 1, first, first + 1) })]
+      const legal = partsOf(writeHistoryAfter(open.recovered, [append])[0]!.after, replace)
+      await perform(open, append)
+      const writing = from(open.write(replace)).subscribe({ error: () => undefined })
+      await wait()
+      writing.unsubscribe()
+      use.abandon()
+      const { recovered } = await use.open()
+      const found = legal.find((part) => isState(recovered, part))
+      const { currentTerm, votedFor, entries } = plain(recovered)
+      const left = JSON.stringify({ currentTerm, votedFor, lastTerms: entries.slice(first - 1).map(([term]) => term) })
+      holds(found !== undefined, `an interrupted write left ${left}: write term and vote as one, then truncate, then append`)
+      await turn()
+      await use.close()
+      await use.find(found!, 'when it is opened once more after an interrupted write')
+      await use.close()
+    }
+  },
+  'it does not change the entries that it is given': async (use) => {
+    const [{ batch }] = (await writeHistoryOf(use)) as [WriteStep]
+    const summarize = (): unknown => batch.flatMap(({ write }) => write.entries.map(summarizeEntry))
+    const before = summarize()
+    await perform(await use.open(), batch)
+    same(summarize(), before, 'the list of entries that `write` was given')
+  },
   'one server at a time has it open; a second one gets `Locked`, and the first one goes on': async (use) => {
     const [{ batch, after }] = (await writeHistoryOf(use)) as [WriteStep]
     const open = await use.open()
     same((await use.refusal())?._tag, 'Locked', 'the error of a second opening')
+    same((await use.refusal())?._tag, 'Locked', 'the error of a third opening')
     await perform(open, batch)
     await use.close()
     await use.find(after, 'after a second opening was refused')
@@ -94,7 +135,7 @@ const snapshots: StorageTests = {
     const sizes = [0, 1, heldBackBytes, 3 * heldBackBytes + 5]
     for (const [i, size] of sizes.entries()) {
       const write = done(open.write([persist({ firstIndex: i + 1, entries: [command(1, 'beside it')] })]))
-      await store(open, snapshotOf(use, history, i + 1, size), 50_000)
+      await store(open, snapshotOf(history, i + 1, size), 50_000)
       for (const offset of [0, 1, heldBackBytes - 1, heldBackBytes, size].filter((offset) => offset <= size))
         for (const most of [1, 70_000, size + 1])
           sameBytes(
@@ -124,7 +165,7 @@ const snapshots: StorageTests = {
     const size = 4 * heldBackBytes
     for (const complete of [true, false]) {
       const open = await use.open()
-      const pieces = piecesOf(snapshotOf(use, history, 1, size), size / 2)
+      const pieces = piecesOf(snapshotOf(history, 1, size), size / 2)
       for (const piece of complete ? pieces : pieces.slice(0, 1)) await done(open.snapshots.store(piece))
       const least = before + (complete ? size : size / 2 - heldBackBytes)
       holds(open.sizeBytes() >= least, `the storage occupies ${open.sizeBytes()} bytes, and must count at least ${least}`)
@@ -134,20 +175,58 @@ const snapshots: StorageTests = {
       await use.close()
     }
     const open = await use.open()
-    await store(open, snapshotOf(use, history, 1, 10)) // Its ref is free again.
+    await store(open, snapshotOf(history, 1, 10)) // Its ref is free again.
     sameBytes(await bytesOf(open, 1, 20), snapshotBytes(1, 10), 'a new snapshot under a ref that was used before')
+  },
+  'a snapshot that no write points to does not replace the one in use': async (use) => {
+    const history = await writeHistoryOf(use)
+    const open = await use.open()
+    for (const { batch } of history.slice(0, 4)) await perform(open, batch)
+    await store(open, snapshotOf(history, 2, 100))
+    use.abandon()
+    await use.find(history[3]!.after, 'after a crash between a snapshot and its write')
+  },
+  'two snapshots are stored in turns, and bytes that were read do not change': async (use) => {
+    const history = await writeHistoryOf(use)
+    const open = await use.open()
+    const refs = [1, 10]
+    const size = 120
+    const pieces = refs.flatMap((ref) => piecesOf(snapshotOf(history, ref, size), 10))
+    for (const piece of pieces.sort((a, b) => a.offset - b.offset)) await done(open.snapshots.store(piece))
+    const read = await Promise.all(refs.map((ref) => bytesOf(open, ref, size)))
+    for (const [i, ref] of refs.entries()) sameBytes(read[i]!, snapshotBytes(ref, size), `snapshot ${ref}`)
+    await done(open.snapshots.discard([snapshotRef(1)]))
+    sameBytes(await bytesOf(open, 10, size), snapshotBytes(10, size), 'snapshot 10, after snapshot 1 was discarded,')
   },
   'a discarded snapshot gives its room back': async (use) => {
     const history = await writeHistoryOf(use)
     const open = await use.open()
-    await store(open, snapshotOf(use, history, 1, 4 * heldBackBytes), 100_000)
+    await store(open, snapshotOf(history, 1, 4 * heldBackBytes), 100_000)
     const full = open.sizeBytes()
     await done(open.snapshots.discard([snapshotRef(1), snapshotRef(2)]))
     same(full - open.sizeBytes() >= 4 * heldBackBytes, true, 'that the room is free')
   },
 }
 
-export const everyStorage: StorageTests = { ...writes, ...snapshots }
+/** Each scenario runs twice: a restart shows what was stored wrongly, and hides what was cached wrongly. */
+const scenarioTests = (subject: string, batches: () => ReadonlyArray<Batch>): StorageTests => ({
+  [`it keeps ${subject}, with a crash after each write`]: async (use) => {
+    await use.writeEach(await writeHistoryOf(use, batches()), () => use.abandon(), 'abandoned')
+  },
+  [`it keeps ${subject}, written in one run`]: async (use) => {
+    const history = await writeHistoryOf(use, batches())
+    const open = await use.open()
+    for (const { batch } of history) await perform(open, batch)
+    await use.close()
+    await use.find(history.at(-1)!.after, 'at the end')
+  },
+})
+
+const scenarios: StorageTests = Object.fromEntries(
+  Object.entries(storageScenarios).flatMap((scenario) => Object.entries(scenarioTests(...scenario))),
+)
+
+export const everyStorage: StorageTests = { ...writes, ...scenarios, ...snapshots }
 
 const runNow = (open: OpenStorage): Run => {
   holds(open.run !== undefined, 'it has an incarnation and no `run`: the others could not tell it from a copy')

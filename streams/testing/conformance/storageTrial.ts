@@ -1,12 +1,13 @@
 import type { ObservableInput } from 'rxjs'
-import { crc32 } from '../../../src/crc32.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
+import { isBytes } from '../../../src/options/kind.js'
+import type { Entry } from '../../../src/raft/state/entry.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
 import type { OpenStorage, Storage, StorageError } from '../../raft/storage/storage.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
-import { holds, same, sameBytes } from './testIt.js'
+import { firstDifference, holds, same, sameBytes } from './testIt.js'
 import { bytesOf, done, type Opened, opened, perform } from './use.js'
-import { snapshotBytes } from './values.js'
+import { describeBytes, snapshotBytes } from './values.js'
 import type { WriteStep } from './writeHistory.js'
 
 /**
@@ -79,13 +80,21 @@ export class StorageUse<Trial extends StorageTrial = StorageTrial> {
   }
 }
 
+/** An entry with a checksum in place of its bytes. */
+export const summarizeEntry = ({ term, kind, size, command }: Entry): object => ({
+  term,
+  kind,
+  size,
+  command: isBytes(command) ? describeBytes(command) : 'something other than a Uint8Array',
+})
+
 const comparable = ({ currentTerm, votedFor, snapshot, log }: Recovered): object => ({
   currentTerm,
   votedFor,
   snapshot,
   base: log.base,
+  log: Object.fromEntries([...log].map((entry, i) => [log.base.index + 1 + i, summarizeEntry(entry)])),
   configuration: log.configuration,
-  entries: [...log].map(({ term, kind, size, command }) => `${kind} of term ${term}, ${size} bytes, checksum ${crc32(command)}`),
 })
 
 const errorIn = (error: unknown): Partial<StorageError> => error as Partial<StorageError>
@@ -102,7 +111,7 @@ export const errorOf = async (act: () => ObservableInput<unknown>): Promise<Part
 
 /** The commit index is a hint. It may be too low, and never too high. */
 export const isState = (found: Recovered, expected: Recovered): boolean =>
-  JSON.stringify(comparable(found)) === JSON.stringify(comparable(expected)) && found.commitIndex <= committed(expected)
+  firstDifference(comparable(found), comparable(expected)) === null && found.commitIndex <= committed(expected)
 
 const committed = ({ commitIndex, log }: Recovered): LogIndex => logIndex(Math.max(commitIndex, log.base.index))
 

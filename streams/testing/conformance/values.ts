@@ -1,3 +1,4 @@
+import { crc32 } from '../../../src/crc32.js'
 import type { HardState, Persist, SnapshotPointer, StoreSnapshot, Write } from '../../../src/raft/effect.js'
 import { commandEntry, type Entry } from '../../../src/raft/state/entry.js'
 import { logIndex, nodeId, term, writeSeq } from '../../../src/raft/ids.js'
@@ -32,6 +33,8 @@ export const persist = (
     ...write,
   } as Write,
 })
+
+export const describeBytes = (bytes: Uint8Array): string => `${bytes.length} bytes with the checksum ${crc32(bytes)}`
 
 const latin1 = (bytes: Uint8Array): string => {
   let text = ''

@@ -5,9 +5,9 @@ import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { LogBase } from '../../../src/raft/state/log.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
 import { afterWrite, recordsOf } from '../../raft/storage/memory/writes.js'
-import { command, hardState, persist } from './values.js'
+import { command, hardState, persist, snapshotBytes } from './values.js'
 
-type Batch = ReadonlyArray<Persist>
+export type Batch = ReadonlyArray<Persist>
 
 /** A batch, and the state that a storage then holds. */
 export interface WriteStep {
@@ -18,7 +18,7 @@ export interface WriteStep {
 const largeBytes = 200_000
 const fourth = votersOnly(['n1', 'n2', 'n3', 'n4'].map(nodeId))
 
-const pointer = (ref: number, size: number, base: LogBase, keepsSuffix = true): Write['snapshot'] => ({
+export const pointer = (ref: number, size: number, base: LogBase, keepsSuffix = true): Write['snapshot'] => ({
   ref: snapshotRef(ref),
   size,
   base,
@@ -41,7 +41,7 @@ const batchesAfter = ({ log: { configuration } }: Recovered): ReadonlyArray<Batc
     [
       persist({
         firstIndex: 5,
-        entries: [command(2, ''), { ...command(2, 'of a later version'), kind: 200 }, commandEntry(term(2), large())],
+        entries: [command(2, ''), { ...command(2, 'of a later version'), kind: 200 }, commandEntry(term(2), snapshotBytes(0, largeBytes))],
         commitIndex: 5,
       }),
     ],
@@ -55,14 +55,12 @@ const batchesAfter = ({ log: { configuration } }: Recovered): ReadonlyArray<Batc
   ]
 }
 
-const large = (): Uint8Array => Uint8Array.from({ length: largeBytes }, (_, i) => i * 31 + (i >> 8))
-
 const written = (state: Recovered, batch: Batch): Recovered => batch.map(({ write }) => write).reduce(afterWrite, state)
 
-/** The writes of a server on a new storage, in which `recovered` was found. */
-export const writeHistoryAfter = (recovered: Recovered): ReadonlyArray<WriteStep> => {
+/** The writes of a server that has found `recovered`. The default batches are for a new storage. */
+export const writeHistoryAfter = (recovered: Recovered, batches = batchesAfter(recovered)): ReadonlyArray<WriteStep> => {
   let after = recovered
-  return batchesAfter(recovered).map((batch) => {
+  return batches.map((batch) => {
     after = written(after, batch)
     return { batch, after }
   })

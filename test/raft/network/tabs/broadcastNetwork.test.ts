@@ -21,6 +21,7 @@ describe('broadcastNetwork', () => {
     tellsUnreachable: true,
     tellsIncarnations: true,
     provesSenders: true,
+    limitMs: 20_000,
   })
 
   it('gives a name to one tab at a time', async () => {
