@@ -3,24 +3,55 @@
  * ECMAScript has none of them, and code of our own would be several times as slow.
  */
 
+interface Encoder {
+  encode(text: string): Uint8Array
+  encodeInto(text: string, target: Uint8Array): { readonly written: number }
+}
+
+interface Buffers {
+  isBuffer(value: unknown): boolean
+  alloc(size: number): Uint8Array
+  from(value: string | Uint8Array): Uint8Array
+}
+
+/** Browsers have no `Buffer`. Jest's jsdom environment has it, but no `TextEncoder` and no `TextDecoder`. */
 interface Platform {
-  readonly TextEncoder: new () => { encode(text: string): Uint8Array }
-  readonly TextDecoder: new (label: string, options: { readonly ignoreBOM: boolean }) => { decode(bytes: Uint8Array): string }
+  readonly TextEncoder?: new () => Encoder
+  readonly TextDecoder?: new (label: string, options: { readonly ignoreBOM: boolean }) => { decode(bytes: Uint8Array): string }
   readonly atob: (base64: string) => string
   readonly btoa: (binary: string) => string
 }
 
 const platform = globalThis as unknown as Platform
 
-/** Browsers have none. */
-const buffers = Reflect.get(globalThis, 'Buffer') as { isBuffer(value: unknown): boolean; alloc(size: number): Uint8Array } | undefined
+const buffers = Reflect.get(globalThis, 'Buffer') as Buffers | undefined
+const encoder = platform.TextEncoder && new platform.TextEncoder()
+const decoder = platform.TextDecoder && new platform.TextDecoder('utf-8', { ignoreBOM: true })
 
-const encoder = new platform.TextEncoder()
-const decoder = new platform.TextDecoder('utf-8', { ignoreBOM: true }) // The text may begin with a byte order mark.
+export const encodeUtf8 = (text: string): Uint8Array => {
+  const bytes: ArrayLike<number> = encoder?.encode(text) ?? buffers!.from(text)
+  // Under jsdom the bytes come from another realm.
+  return bytes instanceof Uint8Array ? bytes : new Uint8Array(bytes)
+}
 
-export const encodeUtf8 = (text: string): Uint8Array => encoder.encode(text)
+/** Returns the number of bytes written. `target` must have room for all of them. */
+export const encodeUtf8Into = (text: string, target: Uint8Array): number => {
+  if (encoder !== undefined) return encoder.encodeInto(text, target).written
+  const bytes = encodeUtf8(text)
+  target.set(bytes)
+  return bytes.length
+}
 
-export const decodeUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes)
+/** Keeps a byte order mark. Invalid bytes become U+FFFD. */
+export const decodeUtf8 = (bytes: Uint8Array): string => decoder?.decode(bytes) ?? buffers!.from(bytes).toString()
+
+/** The same, but throws a `TypeError` for invalid bytes. */
+export const decodeUtf8Strictly = (bytes: Uint8Array): string => {
+  const text = decodeUtf8(bytes)
+  if (text.includes('\uFFFD') && encodeUtf8(text).some((byte, i) => byte !== bytes[i]))
+    throw new TypeError('The bytes are not valid UTF-8.')
+  return text
+}
 
 /** Takes a text with one character for each byte. */
 export const encodeBase64 = (binary: string): string => platform.btoa(binary)

@@ -3,21 +3,39 @@
  * directory with the package, the programs of test/package and their dependencies. `run` runs a command there.
  * `freeBase` gives a number after which three ports are free.
  */
-import { cpSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const frameworks = (root, consumer, run, freeBase) => {
   const node = (...args) => run(process.execPath, ...args)
   const ours = (...path) => join(root, 'node_modules', ...path)
   const theirs = (...path) => join(consumer, 'node_modules', ...path)
-  const jest = (file, ...flags) =>
-    node(...flags, ours('jest/bin/jest.js'), '--config', JSON.stringify({ testMatch: [`**/${file}`], transform: {} }))
+  const testTimeout = 60_000
+  const jest = (file, config = {}, ...flags) =>
+    node(
+      ...flags,
+      ours('jest/bin/jest.js'),
+      '--config',
+      JSON.stringify({ testMatch: [`**/${file}`], transform: {}, testTimeout, ...config }),
+    )
+  const vitest = (...args) => node(theirs('vitest/vitest.mjs'), 'run', `--testTimeout=${testTimeout}`, ...args)
 
   return {
     'node:test runs the conformance suites': () => node('--test', 'node.test.mjs'),
-    'vitest runs them': () => node(theirs('vitest/vitest.mjs'), 'run', 'vitest.test.mjs'),
-    'jest runs them, with ES modules': () => jest('jest.test.mjs', '--experimental-vm-modules'),
+    'vitest runs them': () => vitest('vitest.test.mjs'),
+    'jest runs them, with ES modules': () => jest('jest.test.mjs', {}, '--experimental-vm-modules'),
     'jest requires it': () => jest('jest.test.cjs'),
+    'jest and vitest run clusters, stores and marbles with fake and real timers, also under jsdom': async () => {
+      for (const testEnvironment of ['node', 'jsdom']) {
+        await jest('setups.test.cjs', { testEnvironment })
+        await vitest('setups.test.mjs', `--environment=${testEnvironment}`)
+      }
+    },
+    'the storage of docs/writing-a-sink.md passes its suite': async () => {
+      const page = readFileSync(join(root, 'docs/writing-a-sink.md'), 'utf8')
+      for (const [, file, text] of page.matchAll(/```js\n\/\/ (\S+)\n(.*?)```/gs)) writeFileSync(join(consumer, file), text)
+      await node('sqliteStorage.test.mjs')
+    },
     'Vite builds a page with it': () => node(theirs('vite/bin/vite.js'), 'build', '--logLevel', 'error'),
     'three processes of examples/cron.mjs run each tick once, also when one is killed': async () => {
       cpSync(join(root, 'examples/cron.mjs'), join(consumer, 'cron.mjs'))

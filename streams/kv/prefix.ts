@@ -1,3 +1,4 @@
+import { encodeUtf8 } from '../../src/platform.js'
 import * as either from '../../src/either.js'
 import { type Key, keyOfBytes } from '../../src/service/key.js'
 import { isBinary } from '../../src/shards/checks.js'
@@ -23,5 +24,5 @@ export const prefixText = (prefix: string): string => {
 /** The prefix that `prefixText` was given. */
 export const prefixFrom = (text: string): Key => {
   const bytes = text.replace(/\\x([89a-f][\da-f])/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
-  return bytes !== text && prefixText(bytes) === text ? (bytes as Key) : keyOfBytes(new TextEncoder().encode(text))
+  return bytes !== text && prefixText(bytes) === text ? (bytes as Key) : keyOfBytes(encodeUtf8(text))
 }

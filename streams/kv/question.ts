@@ -1,4 +1,5 @@
 import type { either } from 'fp-ts'
+import { decodeUtf8, encodeUtf8 } from '../../src/platform.js'
 import { requestUserCodec } from '../../src/kv/auth/codec.js'
 import type { RequestUser } from '../../src/kv/auth/commands.js'
 import { type BadBytes, Reader, Writer } from '../../src/kv/bytes.js'
@@ -25,15 +26,12 @@ export type Question =
   /** The layout of the images that the server takes, or null. A leader asks this for itself. */
   | { readonly _tag: 'ShowLayout' }
 
-const encoder = new TextEncoder()
-const decoder = new TextDecoder()
-
-export const encodeJson = (value: unknown): Uint8Array => encoder.encode(JSON.stringify(value))
+export const encodeJson = (value: unknown): Uint8Array => encodeUtf8(JSON.stringify(value))
 
 /** Undefined if these bytes are no JSON. */
 export const decodeJson = (json: Uint8Array): unknown => {
   try {
-    return JSON.parse(decoder.decode(json))
+    return JSON.parse(decodeUtf8(json))
   } catch {
     return undefined
   }

@@ -1,9 +1,6 @@
+import { decodeUtf8, decodeUtf8Strictly, encodeUtf8 } from '../../src/platform.js'
 import * as either from '../../src/either.js'
 import { type Key, key, keyOfBytes, bytesOfKey } from '../../src/service/key.js'
-
-const encoder = new TextEncoder()
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
-const strictDecoder = new TextDecoder('utf-8', { fatal: true })
 
 const isAscii = (text: string): boolean => {
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false
@@ -21,24 +18,24 @@ const notUtf8: NotUtf8 = { _tag: 'KeyNotUtf8', message: 'A key is UTF-8 text, an
 /** The key with this text, as UTF-8. */
 export const keyOfText = (text: string): either.Either<NotUtf8, Key> => {
   if (isAscii(text)) return either.right(key(text))
-  return /\p{Surrogate}/u.test(text) ? either.left(notUtf8) : either.right(keyOfBytes(encoder.encode(text)))
+  return /\p{Surrogate}/u.test(text) ? either.left(notUtf8) : either.right(keyOfBytes(encodeUtf8(text)))
 }
 
 /** The name of a user or of a role as the store has it. Half of a surrogate pair becomes U+FFFD. */
-export const keyOfName = (name: string): Key => keyOfBytes(encoder.encode(name))
+export const keyOfName = (name: string): Key => keyOfBytes(encodeUtf8(name))
 
 /** The text of a key. Only other clients can make keys that are not UTF-8; their invalid bytes become U+FFFD. */
-export const textOfKey = (k: Key): string => (isAscii(k) ? k : decoder.decode(bytesOfKey(k)))
+export const textOfKey = (k: Key): string => (isAscii(k) ? k : decodeUtf8(bytesOfKey(k)))
 
 /** True if `textOfKey` keeps all of the key. */
 export const isText = (k: Key): boolean => {
   if (isAscii(k)) return true
   try {
-    strictDecoder.decode(bytesOfKey(k))
+    decodeUtf8Strictly(bytesOfKey(k))
     return true
   } catch {
     return false
   }
 }
 
-export const bytesOfValue = (value: string | Uint8Array): Uint8Array => (typeof value === 'string' ? encoder.encode(value) : value)
+export const bytesOfValue = (value: string | Uint8Array): Uint8Array => (typeof value === 'string' ? encodeUtf8(value) : value)

@@ -8,6 +8,7 @@ import type { Server } from '../../src/raft/state/server.js'
 import { Sending, Snapshots } from '../../src/raft/state/snapshots.js'
 import { WriteProgress } from '../../src/raft/state/writeProgress.js'
 import { masked, unknownBytes } from './masked.js'
+import { decodeAscii } from './stepLayout.js'
 
 /*
  * The whole state of a server as JSON, so that its later steps can be repeated from there. It has the kind, term and
@@ -30,7 +31,6 @@ interface LogLine {
   readonly runs: ReadonlyArray<Run | Configured>
 }
 
-const decoder = new TextDecoder('latin1')
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, (c) => c.charCodeAt(0))
 
 const runsOf = (log: Log): LogLine['runs'] => {
@@ -38,7 +38,7 @@ const runsOf = (log: Log): LogLine['runs'] => {
   let run: [number, Entry['kind'], number, number] | null = null
   for (const { term, kind, size, command } of log) {
     if (kind === 'configuration') {
-      runs.push([term, masked(decoder.decode(command))])
+      runs.push([term, masked(decodeAscii(command))])
       run = null
     } else if (run !== null && run[0] === term && run[1] === kind && run[2] === size) run[3]++
     else runs.push((run = [term, kind, size, 1]))

@@ -1,13 +1,12 @@
 import { either } from 'fp-ts'
+import { decodeUtf8 } from '../../src/platform.js'
 import type { RaftEvent } from '../../src/raft/event.js'
 import type { AppendEntries, Message, Propose } from '../../src/raft/messages.js'
 import { type Entry, kindOf } from '../../src/raft/state/entry.js'
 import type { Run } from '../../src/raft/state/runs.js'
 import { decodeMessage } from '../raft/wire/message.js'
 import { unknownBytes } from './masked.js'
-import { ascii, tags, type TimedEvent } from './stepLayout.js'
-
-const utf8 = new TextDecoder()
+import { decodeAscii, tags, type TimedEvent } from './stepLayout.js'
 
 /** Reads what one writer wrote, one piece after another. */
 export class StepReader {
@@ -33,7 +32,7 @@ export class StepReader {
   private event(tag: number | undefined): RaftEvent {
     switch (tag) {
       case tags.Other: {
-        const text = utf8.decode(this.next(this.number()))
+        const text = decodeUtf8(this.next(this.number()))
         return JSON.parse(text, (_, value: unknown) => (isLength(value) ? unknownBytes(value.length) : value)) as RaftEvent
       }
       case tags.Flush:
@@ -108,7 +107,7 @@ export class StepReader {
   private optionalName(): string | null | undefined {
     const number = this.number()
     if (number < 2) return number === 1 ? null : undefined
-    if (number - 2 === this.names.length) this.names.push(ascii.decode(this.next(this.number())))
+    if (number - 2 === this.names.length) this.names.push(decodeAscii(this.next(this.number())))
     return this.names[number - 2]
   }
 

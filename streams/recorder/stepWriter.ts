@@ -1,13 +1,13 @@
+import { encodeUtf8 } from '../../src/platform.js'
 import type { RaftEvent } from '../../src/raft/event.js'
 import type { Message } from '../../src/raft/messages.js'
 import { type Entry, numberOf } from '../../src/raft/state/entry.js'
 import type { Run } from '../../src/raft/state/runs.js'
 import { messageByteLength, writeMessage } from '../raft/wire/message.js'
 import { masked } from './masked.js'
-import { ascii, tags, type TimedEvent } from './stepLayout.js'
+import { decodeAscii, tags, type TimedEvent } from './stepLayout.js'
 
 const nothing: ReadonlyArray<never> = []
-const encoder = new TextEncoder()
 
 /** Writes events one after another. A reader must begin where the writer began. */
 export class StepWriter {
@@ -70,7 +70,7 @@ export class StepWriter {
   private other(at: number, event: RaftEvent): void {
     this.begin(tags.Other, at)
     const text = masked(JSON.stringify(event, lengthOfBytes))
-    const bytes = encoder.encode(text)
+    const bytes = encodeUtf8(text)
     this.number(bytes.length)
     this.reserve(bytes.length)
     this.bytes.set(bytes, this.at)
@@ -95,7 +95,7 @@ export class StepWriter {
       this.number(size)
       if (kind !== 'configuration') continue
       this.reserve(size)
-      this.bytes.set(encoder.encode(masked(ascii.decode(command))), this.at)
+      this.bytes.set(encodeUtf8(masked(decodeAscii(command))), this.at)
       this.at += size
     }
   }

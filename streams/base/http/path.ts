@@ -1,10 +1,9 @@
 import { either } from 'fp-ts'
+import { encodeUtf8 } from '../../../src/platform.js'
 import { type Key, key, keyOfBytes } from '../../../src/service/key.js'
 
 /** A sentence that says why a part of a URL is wrong. */
 export type BadText = string
-
-const encoder = new TextEncoder()
 
 const isPlain = (text: string): boolean => {
   for (let i = 0; i < text.length; i++) {
@@ -19,7 +18,7 @@ export const decodePiece = (piece: string): either.Either<BadText, Key> => {
   if (isPlain(piece)) return either.right(key(piece))
   if (/[^\x21-\x7e]/.test(piece)) return either.left('has a byte that is not ASCII: write the bytes of its UTF-8 percent-encoded.')
   try {
-    return either.right(keyOfBytes(encoder.encode(decodeURIComponent(piece))))
+    return either.right(keyOfBytes(encodeUtf8(decodeURIComponent(piece))))
   } catch {
     return either.left(
       'is not percent-encoded UTF-8: write each byte that is not a letter, a digit or one of -_.~ as % and two hexadecimal digits.',

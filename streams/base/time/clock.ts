@@ -22,6 +22,12 @@ export interface ClockHost {
   wallNow?(): number
 }
 
+/** A test may replace the timers of this host by fakes, which drop their tasks when they are cleared or removed. */
+interface FakeableHost extends ClockHost {
+  /** True if that may have happened since the last call. The clock then requests its turn and its timer again. */
+  mayHaveDroppedTasks?(): boolean
+}
+
 /**
  * The real clock: a scheduler over the host's monotonic time in whole milliseconds. (RxJS's `asyncScheduler.now()` is
  * the wall clock, which jumps.)
@@ -45,8 +51,16 @@ class Clock extends HeapScheduler {
   /** The time at which the running time slice ends. */
   private endMs = -Infinity
 
-  constructor(private readonly host: ClockHost) {
+  constructor(private readonly host: FakeableHost) {
     super()
+  }
+
+  override enqueue(...action: Parameters<HeapScheduler['enqueue']>): void {
+    super.enqueue(...action)
+    if (this.actingAt !== null || this.host.mayHaveDroppedTasks?.() !== true) return
+    this.turnComing = false
+    this.rest()
+    this.wake(this.nextDue())
   }
 
   now(): number {
@@ -134,17 +148,27 @@ export const createClock = (host: ClockHost): SchedulerLike => {
   return new Clock(host)
 }
 
-/** `setImmediate` in Node; in a browser, a message to itself. */
-const soon: (task: () => void) => void = (() => {
-  if (typeof setImmediate === 'function') return (task: () => void) => void setImmediate(task)
+/** The fakes of sinon, and so those of jest and vitest, have their clock as a field. */
+const isFake = (timer: object): boolean => 'clock' in timer
+
+/** `setImmediate` in Node; in a browser, a message to itself. Fake timers ignore messages, and jsdom has none. */
+const soon = (task: () => void): void => {
+  if (typeof setImmediate === 'function') setImmediate(task)
+  else if (typeof MessageChannel !== 'function' || isFake(setTimeout)) setTimeout(task)
+  else (postTask ??= openTaskChannel())(task)
+}
+
+let postTask: ClockHost['soon'] | undefined
+
+const openTaskChannel = (): ClockHost['soon'] => {
   const tasks: (() => void)[] = []
   const channel = new MessageChannel() as unknown as BrowserChannel
   channel.port1.onmessage = () => tasks.shift()?.()
-  return (task: () => void) => {
+  return (task) => {
     tasks.push(task)
     channel.port2.postMessage(null)
   }
-})()
+}
 
 /** The members of the browser's `MessageChannel` that Node's type lacks. */
 interface BrowserChannel {
@@ -152,9 +176,33 @@ interface BrowserChannel {
   readonly port2: { postMessage(message: null): void }
 }
 
+/** The time of this machine. It does not go back when fake timers, which count from 0, come or go. */
+const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTasks'> => {
+  let lastTimer: object = {}
+  let lastMs = 0
+  let offsetMs = 0
+  let isDisturbed = false
+  return {
+    now: () => {
+      const ms = performance.now()
+      const involvesFakes = isFake(lastTimer) || isFake(setTimeout)
+      if (involvesFakes && ms < lastMs) offsetMs += Math.ceil(lastMs - ms)
+      isDisturbed ||= involvesFakes || lastTimer !== setTimeout
+      lastTimer = setTimeout
+      lastMs = ms
+      return ms + offsetMs
+    },
+    wallNow: () => Date.now(),
+    mayHaveDroppedTasks: () => {
+      const wasDisturbed = isDisturbed
+      isDisturbed = false
+      return wasDisturbed
+    },
+  }
+}
+
 /** The clock of this machine, with timers of another kind. */
-export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike =>
-  createClock({ now: () => performance.now(), wallNow: () => Date.now(), startTimer, soon })
+export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike => new Clock({ ...machineTime(), startTimer, soon })
 
 /**
  * Monotonic, in whole milliseconds. Outside of `TestScheduler.run` it is the default of every `scheduler` option.
@@ -164,7 +212,8 @@ export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike =>
  */
 export const realClock: SchedulerLike = clockWith((task, delayMs) => {
   const timeout = setTimeout(task, delayMs)
-  return () => clearTimeout(timeout)
+  const clear = clearTimeout // A fake timer needs the fake function, and a real one the real function.
+  return () => clear(timeout)
 })
 
 /** The wall clock of a scheduler. A scheduler without one, such as a virtual one, gives its own time. */

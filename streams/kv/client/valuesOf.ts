@@ -1,4 +1,5 @@
 import { map } from 'rxjs'
+import { decodeUtf8Strictly } from '../../../src/platform.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { having } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -33,7 +34,7 @@ export interface ValueCodec<A, Input = A> {
  */
 export const utf8: ValueCodec<string> = {
   encode: (text) => text,
-  decode: (bytes) => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes),
+  decode: (bytes) => decodeUtf8Strictly(bytes),
 }
 
 /**

@@ -1,5 +1,6 @@
 import { either, function as F, option } from 'fp-ts'
 import * as t from 'io-ts'
+import { decodeUtf8Strictly } from '../../../src/platform.js'
 import type { Txn, TxnOp } from '../../../src/kv/command.js'
 import type { Compare } from '../../../src/kv/compare.js'
 import { LeaseId, Revision } from '../../../src/kv/ids.js'
@@ -144,13 +145,12 @@ const Lists = t.exact(t.partial({ if: t.UnknownArray, then: t.UnknownArray, else
 
 const lists = form('if, then and else', Lists, (wire) => wire)
 
-const decoder = new TextDecoder('utf-8', { fatal: true })
-
 /** An example of a transaction. */
 export const shape = '{ "if": [{ "key": "a", "exists": false }], "then": [{ "type": "put", "key": "a", "text": "1" }], "else": [] }'
 
 /** The JSON in a body; none if it is no JSON in UTF-8. */
-export const jsonIn = (body: Uint8Array): option.Option<unknown> => option.tryCatch(() => JSON.parse(decoder.decode(body)) as unknown)
+export const jsonIn = (body: Uint8Array): option.Option<unknown> =>
+  option.tryCatch(() => JSON.parse(decodeUtf8Strictly(body).replace(/^\uFEFF/, '')) as unknown)
 
 /** The lists of a transaction, still to be read: `txnIn` does that. */
 export const listsIn = (body: Uint8Array): either.Either<BadText, t.TypeOf<typeof Lists>> =>

@@ -1,13 +1,12 @@
 import * as t from 'io-ts'
+import { encodeUtf8 } from '../../../src/platform.js'
 import { spread } from '../../../src/shards/spread.js'
 
 /** `NShards` of the lab. */
 export const shardCount = 10
 
-const encoder = new TextEncoder()
-
 /** `key2shard` of the lab: the first byte of the key, modulo the number of shards. */
-export const shardOf = (key: string): number => (encoder.encode(key)[0] ?? 0) % shardCount
+export const shardOf = (key: string): number => (encodeUtf8(key)[0] ?? 0) % shardCount
 
 /** Which group has which shard. Groups have numbers from 1 on; a shard of group 0 has none. */
 export interface ShardConfig {

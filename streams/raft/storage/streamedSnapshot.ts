@@ -1,3 +1,5 @@
+import { encodeUtf8 } from '../../../src/platform.js'
+
 import type { Observable } from 'rxjs'
 
 /** The bytes of a large state, which are made while they are stored. So the state is never in the memory twice. */
@@ -14,7 +16,7 @@ const placeholderText = 'rxraft: the bytes of this snapshot are made while they 
 
 /** Bytes that stand for this snapshot. The core passes them on without a look. */
 export const placeholderOf = (snapshot: StreamedSnapshot): Uint8Array => {
-  const placeholder = new TextEncoder().encode(placeholderText)
+  const placeholder = encodeUtf8(placeholderText)
   streams.set(placeholder, snapshot)
   return placeholder
 }

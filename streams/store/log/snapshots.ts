@@ -1,6 +1,7 @@
 import { freeze } from 'immer'
 import * as t from 'io-ts'
 import type { Observable, SchedulerLike } from 'rxjs'
+import { encodeUtf8Into } from '../../../src/platform.js'
 import * as either from '../../../src/either.js'
 import { serial, sessionId } from '../../../src/service/ids.js'
 import { sealClients } from '../../../src/service/sessions.js'
@@ -83,7 +84,6 @@ export const streamedSnapshotOf = (replica: ReplicaState, scheduler: SchedulerLi
 /** The bytes that are written in one turn. Most of them are only copied. */
 const bytesPerTurn = 1 << 18
 
-const encoder = new TextEncoder()
 const pause = new Uint8Array(0)
 
 /**
@@ -102,7 +102,7 @@ function* encoded(texts: Iterable<string | null>): Generator<Uint8Array, void> {
       yield pause
       pausedAt = length
     }
-    if (text !== null) length += encoder.encodeInto(text, piece.subarray(length)).written
+    if (text !== null) length += encodeUtf8Into(text, piece.subarray(length))
   }
   yield piece.subarray(0, length)
 }

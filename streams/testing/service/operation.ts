@@ -1,3 +1,4 @@
+import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import type { KvCommand, Txn, TxnOp } from '../../../src/kv/command.js'
 import type { Compare } from '../../../src/kv/compare.js'
 import { type Revision, revision } from '../../../src/kv/ids.js'
@@ -13,13 +14,10 @@ export const keys: ReadonlyArray<Key> = prefixes.flatMap((prefix) => ['1', '2', 
 
 export const keysIn = (range: KeyRange): ReadonlyArray<Key> => keys.filter((one) => contains(range, one))
 
-const encoder = new TextEncoder()
-const decoder = new TextDecoder()
-
-export const textOf = (kv: KeyValue | null): string | null => (kv === null ? null : decoder.decode(kv.value))
+export const textOf = (kv: KeyValue | null): string | null => (kv === null ? null : decodeUtf8(kv.value))
 
 /** Each write has a token of its own, which ends its value. So a write that takes effect twice is seen. */
-export const tokenIn = (value: Uint8Array): string => /[^;]*;$/.exec(decoder.decode(value))?.[0] ?? ''
+export const tokenIn = (value: Uint8Array): string => /[^;]*;$/.exec(decodeUtf8(value))?.[0] ?? ''
 
 /** An operation of a client: the command, and what it is to a linearizability checker. */
 export interface ServiceOperation {
@@ -51,7 +49,7 @@ const kinds = [
 export const drawOperation = (random: () => number, token: string, known: ReadonlyMap<Key, KeyValue | null>): ServiceOperation => {
   const kind = oneOf(random, kinds)
   const of = oneOf(random, keys)
-  const value = encoder.encode(token)
+  const value = encodeUtf8(token)
   switch (kind) {
     case 'Get':
       return { key: of, command: { _tag: 'Get', key: of, revision: null }, input: { _tag: 'Get' }, token: null }
@@ -83,7 +81,7 @@ const drawTxn = (pair: string, token: string, deletes: boolean, known: ReadonlyM
   const [first, second] = prefixes.map((prefix) => key(prefix + pair)) as [Key, Key]
   const other = `and ${token}`
   const seen = (of: Key): KeyValue | null => known.get(of) ?? null
-  const put = (of: Key, value: string): TxnOp => ({ _tag: 'Put', key: of, value: encoder.encode(value), prevKv: false })
+  const put = (of: Key, value: string): TxnOp => ({ _tag: 'Put', key: of, value: encodeUtf8(value), prevKv: false })
   const compare = (of: Key): Compare => ({
     _tag: 'ModRevision',
     range: single(of),

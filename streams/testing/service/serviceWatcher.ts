@@ -1,4 +1,5 @@
 import type { Subscription } from 'rxjs'
+import { decodeUtf8 } from '../../../src/platform.js'
 import type { KeyChange } from '../../../src/kv/keyValue.js'
 import type { Client } from '../../kv/client/client.js'
 import { createClient } from '../../kv/client/createClient.js'
@@ -127,5 +128,5 @@ const lineOf = ({ _tag, key, revision, kv }: KeyChange): string => `${_tag} ${ke
 
 const lineOfEvent = (event: KvEvent, revision: number): string =>
   event._tag === 'Put'
-    ? `Put ${event.item.key} ${event.item.modRevision} ${new TextDecoder().decode(event.item.value)}`
+    ? `Put ${event.item.key} ${event.item.modRevision} ${decodeUtf8(event.item.value)}`
     : `Delete ${event.key} ${revision} `

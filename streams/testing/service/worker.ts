@@ -1,5 +1,6 @@
 import { catchError, defer, EMPTY, exhaustMap, interval, merge, NEVER, type Observable, switchMap, take, takeUntil, tap, timer } from 'rxjs'
 import { filter, finalize } from 'rxjs'
+import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { key, single } from '../../../src/service/key.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Client } from '../../kv/client/client.js'
@@ -110,7 +111,7 @@ export class Worker {
         client.execute({
           _tag: 'Txn',
           compares: [{ _tag: 'CreateRevision', range: single(key(lockKey)), relation: '=', operand: token }],
-          success: [{ _tag: 'Put', key: guarded, value: new TextEncoder().encode(`${token}/${this.token()}`), prevKv: false }],
+          success: [{ _tag: 'Put', key: guarded, value: encodeUtf8(`${token}/${this.token()}`), prevKv: false }],
           failure: [],
         }),
       ),
@@ -126,7 +127,7 @@ export class Worker {
 export const writtenByFormerHolder = (truth: Truth): string | null => {
   let highest = 0
   for (const { value, modRevision } of truth.versionsOf(guarded)) {
-    const token = Number.parseInt(new TextDecoder().decode(value), 10)
+    const token = Number.parseInt(decodeUtf8(value), 10)
     if (token < highest) return `revision ${modRevision} was written with token ${token}, after one with token ${highest}`
     highest = token
   }
