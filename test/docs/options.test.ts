@@ -44,8 +44,10 @@ describe('docs/store-reference.md', () => {
   })
 
   it('has the limits of a store with their defaults', () => {
-    const { maxPending, maxHistory, sessionTtlMs, hashCheckMs } = tunedStore({ slices: {} } as never)
-    expect(defaultsIn(section('Options of a store'))).toMatchObject({ maxPending, maxHistory, sessionTtlMs, hashCheckMs })
+    const store = tunedStore({ slices: {} } as never)
+    const { sessionTtlMs, hashCheckMs, drainMs } = store
+    const limits = Object.fromEntries(Object.entries(numbersIn(store)).filter(([name]) => /^max(?!StateBytes)/.test(name)))
+    expect(defaultsIn(section('Options of a store'))).toMatchObject({ ...limits, sessionTtlMs, hashCheckMs, drainMs })
   })
 
   it('has the limits of healing and of a simulation with their defaults', () => {

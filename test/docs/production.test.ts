@@ -14,25 +14,14 @@ import { maxFounders } from '../../streams/open/peers.js'
 import { defaultTuning } from '../../streams/raft/server/options.js'
 import { maxNameLength } from '../../streams/store/jobs/log.js'
 import { firstLimitOf } from '../../streams/store/log/warnings.js'
-import { tunedStore } from '../../streams/store/options.js'
-import { tunedServeStore } from '../../streams/store/serve/options.js'
 import { maxKeyLength } from '../../streams/store/serve/views/viewFeeds.js'
-import { defaultsIn, numbersIn, valueOf } from './defaults.js'
+import { defaultsIn, valueOf } from './defaults.js'
 
 const page = readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8')
 
-const limitsIn = (options: object): object =>
-  Object.fromEntries(Object.entries(numbersIn(options)).filter(([name]) => name.startsWith('max')))
-
-it('the table of limits has every limit of a store and of its pages, with its default', () => {
-  const store = tunedStore({ slices: {} } as never)
-  const { sessionTtlMs, drainMs } = store
+it('the table of limits has the defaults of the code', () => {
   const { maxCommandBytes, maxReads, maxLogBytes } = defaultTuning
-  expect(defaultsIn(page)).toEqual({
-    ...limitsIn(store),
-    ...limitsIn(tunedServeStore({ port: 0 })),
-    ...{ maxStateBytes: firstLimitOf(undefined), maxCommandBytes, maxReads, maxLogBytes, sessionTtlMs, drainMs },
-  })
+  expect(defaultsIn(page)).toEqual({ maxStateBytes: firstLimitOf(undefined), maxCommandBytes, maxReads, maxLogBytes })
 })
 
 it('its fixed limits are those of the code', () => {
