@@ -2,6 +2,7 @@ import { afterAll, describe, expect, it } from '@jest/globals'
 import ts from 'typescript'
 import { circlesAmong } from './tidy/circles.js'
 import { commentLinesLongerThan } from './tidy/comments.js'
+import { isNestedConditional, isPacked } from './tidy/density.js'
 import { longProse, pages } from './tidy/prose.js'
 import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
 import { strayEntryWrites } from './tidy/storeEntries.js'
@@ -123,6 +124,31 @@ describe('only one module writes the entries of a store', () => {
     ['streams/store/a.ts', 'propose(encodeUtf8(JSON.stringify(rolloutEntry(move))))'],
   ])('a violation is detected: %s has %s', (path, text) => {
     expect(strayEntryWrites(parse(path, text))).toHaveLength(1)
+  })
+})
+
+describe('the code of the store', () => {
+  const store = (): ReadonlyArray<Source> => sourcesIn('src/store', 'streams/store', 'streams/react')
+
+  it('declares and assigns one thing at a time', () => {
+    expect(store().flatMap((source) => offences(source, isPacked))).toEqual([])
+  })
+
+  it('nests no conditional expressions', () => {
+    expect(store().flatMap((source) => offences(source, isNestedConditional))).toEqual([])
+  })
+
+  it.each([
+    ['const [a, b] = [1, 2]', 1],
+    ['const [a, b] = [1, 2] as const', 1],
+    ['let a = 1, b = 2', 1],
+    ['[a, b] = [1, 2]', 1],
+    ['const [state, effects] = step()', 0],
+    ['a ? b : c ? d : e', 1],
+    ['a ? { b: c ? d : e } : f', 1],
+    ['a ? list.map((b) => (b ? c : d)) : e', 0],
+  ])('`%s` has %d violations', (text, count) => {
+    expect(offences(parse('src/a.ts', text), (node) => isPacked(node) || isNestedConditional(node))).toHaveLength(count)
   })
 })
 

@@ -121,7 +121,9 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { version, scheduler, onTrouble, heap } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const { raft, rules, machine, writes, checks, headStart } = replicated(makeRaft, { ...tuned, maxCommandBytes })
-  const [{ reducing }, { store$ }, { execute }] = [rules, machine, writes]
+  const { reducing } = rules
+  const { store$ } = machine
+  const { execute } = writes
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)

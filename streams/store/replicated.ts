@@ -29,7 +29,8 @@ export const replicated = (
 ): Replicated => {
   const { slices, version, migrations, commandMigrations, scheduler, snapshots, onTrouble, heap } = options
   const rules = { reducing: new Reducing(slices), version, migrations, commandMigrations }
-  const [headStart, madeHere] = [newHeadStart(), new Map<string, Made>()]
+  const headStart = newHeadStart()
+  const madeHere = new Map<string, Made>()
   const timing = timed(watchingBranches(rules, onTrouble), scheduler, onTrouble)
   const shortcuts = { migrate: headStart.finish, madeHere: (id: string) => madeHere.get(id) }
   const machine = machineOf({ ...rules, ...shortcuts, heap, reduce: timing.reduce }, scheduler)

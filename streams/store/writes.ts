@@ -55,7 +55,8 @@ export const writesOf = (options: WriteOptions): Writes => {
   const { maxUncommittedBytes = defaultTuning.maxUncommittedBytes } = options
   const { store$, result$, isRestoring } = machine
   const server = (): Server | null => present(raft().state$)
-  const [channel, patience] = [channelOf(server), patienceOf(store$, server, scheduler)]
+  const channel = channelOf(server)
+  const patience = patienceOf(store$, server, scheduler)
   const route$ = new ReplaySubject<Route | null>(1)
   route$.next(null)
   const restored$ = store$.pipe(

@@ -49,9 +49,12 @@ export function* linesOfEnd({ converted, problem, reply, growth, edit }: End): G
     ...(tables.length > 0 && { tables: tables.map(summaryOf) }),
   }
   yield `${stateTextOf(line)}\n`
-  for (const { rows } of tables)
-    for (const [head, next] of rows)
-      yield `${head}${next === null ? '' : typeof next === 'string' ? next : deltaMark + stateTextOf(next)}\n`
+  for (const { rows } of tables) for (const [head, next] of rows) yield `${head}${encodeRowEdit(next)}\n`
+}
+
+const encodeRowEdit = (next: RowEdit[1]): string => {
+  if (next === null) return ''
+  return typeof next === 'string' ? next : deltaMark + stateTextOf(next)
 }
 
 const summaryOf = ({ field, isCleared, rows }: TableEdit): NonNullable<EndLine['tables']>[number] => ({

@@ -72,7 +72,8 @@ export class Editing {
 
   /** The state after all edits so far. */
   *writing(): TimeSliced<State> {
-    const [tables, isPauseDue] = [[...this.tables.values()], pacer()]
+    const tables = [...this.tables.values()]
+    const isPauseDue = pacer()
     this.tables.clear()
     this.characters = 0
     for (const { path, table, rows } of tables) {
@@ -91,7 +92,7 @@ export class Editing {
     const known = isCleared ? undefined : this.tables.get(keyOf(path))
     if (known !== undefined) return known
     const table = partAt(state, path)
-    if (!isTable(table)) throw new Error(`${path.join('.')} is no table.`)
+    if (!isTable(table)) throw new Error(`${path.join('.')} is not a table.`)
     return { path, table: isCleared ? table[inside].withContents(emptied(table[inside].contents)) : table, rows: new Map() }
   }
 }
@@ -112,7 +113,9 @@ function* applyingDelta(
 }
 
 function* editingRows(open: OpenTable, edit: TableEdit): TimeSliced<EditedRows> {
-  const [rows, shown, isPauseDue] = [[] as OpenRow[], [] as ShownRow[], pacer()]
+  const rows: OpenRow[] = []
+  const shown: ShownRow[] = []
+  const isPauseDue = pacer()
   for (const [head, next] of edit.rows) {
     const { line, json: former } = open.rows.get(head) ?? rowIn(open.table, head)
     const [row, patches] = next === null || typeof next === 'string' ? [] : applyDelta(valueOf(former!), next)

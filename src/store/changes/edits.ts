@@ -63,15 +63,19 @@ const tableEditOf = (
   next: AnyTable,
   used: ReadonlyArray<string> | undefined,
 ): readonly [TableEdit, Patches] => {
-  const [before, after, field] = [table[inside].contents, next[inside].contents, path[1] ?? null]
+  const before = table[inside].contents
+  const after = next[inside].contents
+  const field = path[1] ?? null
   const heads = used ?? differingHeads(before, after)
   if (heads === null) {
     const rows = Array.from(linesIn(after.rows), (line): RowEdit => [headOfLine(line), jsonOfLine(line)])
     return [{ field, isCleared: true, rows }, replacing(path, next)]
   }
-  const [rows, shown] = [[] as RowEdit[], [] as ShownRow[]]
+  const rows: RowEdit[] = []
+  const shown: ShownRow[] = []
   for (const head of [...heads].sort()) {
-    const [former, json] = [jsonAt(before, head), jsonAt(after, head)]
+    const former = jsonAt(before, head)
+    const json = jsonAt(after, head)
     if (former === json) continue
     const [delta, patches] = rowDeltaOf(former, json) ?? []
     rows.push([head, delta ?? json ?? null])

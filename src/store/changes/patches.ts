@@ -24,11 +24,11 @@ export type ShownRow = { readonly head: string } & (
 )
 
 /** A large row that has gone is not kept. Any other value gives a patch that removes or replaces all of it. */
-export const shownRow = (head: string, before: string | undefined, after: string | undefined): ShownRow => ({
-  head,
-  before: before !== undefined && before.length > maxSmallRow ? (after === '0' ? '1' : '0') : before,
-  after,
-})
+export const shownRow = (head: string, before: string | undefined, after: string | undefined): ShownRow => {
+  const isLarge = before !== undefined && before.length > maxSmallRow
+  const placeholder = after === '0' ? '1' : '0'
+  return { head, before: isLarge ? placeholder : before, after }
+}
 
 export const patchesOfRows =
   (path: PlacedTable['path'], rows: ReadonlyArray<ShownRow>): Patches =>

@@ -7,7 +7,7 @@ export const maxUserLength = 256
 /** Throws `InvalidOption` unless the value can be the id of a user. */
 export const checkUser = (name: string, user: unknown): void => {
   if (typeof user !== 'string' || user === '' || user.length > maxUserLength)
-    throw new InvalidOption(name, `must be the id of a user: a text of 1 to ${maxUserLength} characters`)
+    throw new InvalidOption(name, `must be the id of a user: a string of 1 to ${maxUserLength} characters`)
 }
 
 /** Why commands cannot have a user in a log of this format; null if they can. */

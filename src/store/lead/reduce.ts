@@ -74,13 +74,18 @@ function* reducingBatch(leader: Leader, request: Request, base: Tip): Noting<Lin
   const { batch, text } = request
   const { session, serial } = batch
   const { term, replica } = leader
-  const [id, now, isEachNoted] = [idOf(leader), leader.now(), needsEachNoted(noteOf(replica().notes, batch), term)]
-  const [endings, lines] = [[] as Ending[], [`${text}\n`]]
-  let [tip, room] = [base, Math.max(leastMaxChanges, 2 * (base.maxStateBytes ?? 0))]
+  const id = idOf(leader)
+  const now = leader.now()
+  const isEachNoted = needsEachNoted(noteOf(replica().notes, batch), term)
+  const endings: Ending[] = []
+  const lines = [`${text}\n`]
+  let tip = base
+  let room = Math.max(leastMaxChanges, 2 * (base.maxStateBytes ?? 0))
   for (const [at, given] of requestIn(text)!.commands.entries()) {
     if (isEachNoted) yield { _tag: 'Note', term, batches: [{ session, serial }], at }
     yield* trusting(tip.state[sliceOf(given.type)])
-    const ran = isEachNoted && isGuilty(noteOf(replica().notes, batch), at) ? failed(endsItsLeader) : ranOn(leader, tip, given, now, room)
+    const mustSkip = isEachNoted && isGuilty(noteOf(replica().notes, batch), at)
+    const ran = mustSkip ? failed(endsItsLeader) : ranOn(leader, tip, given, now, room)
     const { converted = batch.commands[at]!, problem, reply, growth, edit } = ran.end
     endings.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: ran.patches })
     for (const line of ran.lines) {
@@ -91,7 +96,10 @@ function* reducingBatch(leader: Leader, request: Request, base: Tip): Noting<Lin
     yield
   }
   const body: Uint8Array[] = []
-  for (const piece of joined(lines)) if (body.push(encodeUtf8(piece)) > 1) yield
+  for (const piece of joined(lines)) {
+    body.push(encodeUtf8(piece))
+    if (body.length > 1) yield
+  }
   const entries = entriesOfChanges({ id, base: base.stateId }, body, leader.maxCommandBytes)
   return { request, id, entries, made: { batch, endings, state: tip.state }, tip }
 }
@@ -123,7 +131,8 @@ const ranOn = (leader: Leader, tip: Tip, given: LoggedCommand, now: number, room
     const end: End = { converted, problem: reduced.problem, reply: reduced.reply, growth: edit === null ? 0 : reduced.growth!, edit }
     const lines = [...linesOfEnd(end)]
     const fits = edit === null || lines.reduce((length, line) => length + line.length, 0) <= room
-    return fits ? { end, lines, patches, state: edit === null ? null : reduced.state } : failed(changesTooLarge, converted)
+    if (!fits) return failed(changesTooLarge, converted)
+    return { end, lines, patches, state: edit === null ? null : reduced.state }
   } catch {
     return failed(changesTooLarge, converted) // A value is too long for a string.
   }

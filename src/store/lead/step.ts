@@ -106,7 +106,8 @@ const goOn = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Next => {
   const requests: Request[] = []
   const isInFlight = ({ batch }: Request): boolean =>
     requests.some((other) => isSameBatch(other.batch, batch)) || chain.some(({ request }) => isSameBatch(request.batch, batch))
-  let [taken, commands] = [0, 0]
+  let taken = 0
+  let commands = 0
   for (; taken < all.length && commands < commandsPerRun; taken++) {
     const request = all[taken]!
     // The entry that is on its way answers a second try too.
@@ -130,7 +131,8 @@ const waitingAgain = (state: LeadState, requests: ReadonlyArray<Request>): LeadS
     : { ...state, waiting: queueOf([...requests, ...itemsOf(state.waiting)]), weights: weighed(state.weights, requests, 1) }
 
 const withRequest = (state: LeadState, request: Request): LeadState => {
-  const [waiting, weights] = [enqueue(state.waiting, request), weighed(state.weights, [request], 1)]
+  const waiting = enqueue(state.waiting, request)
+  const weights = weighed(state.weights, [request], 1)
   if (weights.get(request.from)! <= maxWeight || !state.weights.get(request.from)) return { ...state, waiting, weights }
   const all = itemsOf(waiting)
   const largest = all.reduceRight((found, other) => (other.from === found.from && weightOf(other) > weightOf(found) ? other : found))

@@ -143,8 +143,11 @@ const isTried = ({ since }: { readonly since?: number | undefined }, { rollout, 
   since === undefined || !supports({ logFormat }, 'trials') || since === rollout.since
 
 const check = (draft: ReplicaDraft, index: number, command: HashCommand): void => {
-  if (command._tag === 'CheckHashes') [draft.checkedState, draft.isChecked] = [digestOf(draft.state), true]
-  draft.hashCheck = command._tag === 'CheckHashes' ? beginCheck(draft.hashCheck, index, command) : withReport(draft.hashCheck, command)
+  if (command._tag === 'CheckHashes') {
+    draft.checkedState = digestOf(draft.state)
+    draft.isChecked = true
+    draft.hashCheck = beginCheck(draft.hashCheck, index, command)
+  } else draft.hashCheck = withReport(draft.hashCheck, command)
 }
 
 function* beginning(rules: Rules, draft: ReplicaDraft, msg: Committed, entry: Versioned): TimeSliced<void> {

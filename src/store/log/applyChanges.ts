@@ -39,7 +39,8 @@ export function* applyingChanges(rules: Rules, draft: ReplicaDraft, msg: Committ
   if (known !== null) return answered(draft, batch, known)
 
   const place = { index: msg.index, term: msg.term, checksum: crc32(msg.command) }
-  const [endings, editing] = [[] as Ending[], new Editing(draft.state)]
+  const endings: Ending[] = []
+  const editing = new Editing(draft.state)
   for (const [at, command] of batch.commands.entries()) {
     const ending = made?.endings[at] ?? (yield* applyingEnd(draft, editing, command, yield* readingEnd(nextLine), msg.index))
     if (ending.isEdit) draft.stateId = entry.id

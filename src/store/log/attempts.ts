@@ -30,7 +30,8 @@ export type Note = t.TypeOf<typeof Note>
 type BatchName = Pick<Note, 'session' | 'serial'>
 
 /** The terms in which a batch is noted as a whole, and those that one command may outlive. */
-const [wholeTerms, maxOutlived] = [2, 2]
+const wholeTerms = 2
+const maxOutlived = 2
 
 /** Enough for each command of a batch. */
 const maxSuspects = 4_096

@@ -45,10 +45,15 @@ export function* linesOfState(state: State): Generator<string | null, void> {
       yield '\n'
     } else if (height === 0 || (bytes <= maxInlineBytes && height <= maxDepth && !hasTable)) yield `${head}${stateTextOf(part)}\n`
     else {
-      yield `${head}${Array.isArray(part) ? 'array' : Object.getPrototypeOf(part) === null ? 'bare' : 'object'}\n`
+      yield `${head}${containerKindOf(part)}\n`
       open.push(partsIn(part as State))
     }
   }
+}
+
+const containerKindOf = (part: unknown): string => {
+  if (Array.isArray(part)) return 'array'
+  return Object.getPrototypeOf(part) === null ? 'bare' : 'object'
 }
 
 function* partsIn(parent: State | ReadonlyArray<unknown>): Generator<readonly [head: string, part: unknown], void> {
@@ -72,10 +77,12 @@ export function* readingState(data: Uint8Array): TimeSliced<State> {
   const open: Parent[] = [state]
   const isPauseDue = pacer()
   while (open.length > 0) {
-    const [line, parent] = [nextOf(lines), open.at(-1)!]
+    const line = nextOf(lines)
+    const parent = open.at(-1)!
     if (line === '\n') open.pop()
     else {
-      const [key, json] = [keyOfHead(headOfLine(line)), jsonOfLine(line)]
+      const key = keyOfHead(headOfLine(line))
+      const json = jsonOfLine(line)
       const empty = emptyOf.get(json)?.()
       const part = empty ?? (json.startsWith(tableMark) ? yield* readingTable(json.slice(tableMark.length), lines) : valueOf(json))
       if (Array.isArray(parent)) parent.push(part)
@@ -97,7 +104,8 @@ function* readingTable(json: string, lines: Iterator<string, void>): TimeSliced<
 }
 
 function* rowsIn(lines: Iterator<string, void>): Generator<string, void> {
-  for (let [last, line] = ['', nextOf(lines)]; line !== '\n'; line = nextOf(lines)) {
+  let last = ''
+  for (let line = nextOf(lines); line !== '\n'; line = nextOf(lines)) {
     const head = headOfLine(line)
     if (head <= last) throw new Error('The rows of a table are out of order.')
     last = head

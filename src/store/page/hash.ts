@@ -14,7 +14,8 @@ export const hashing = (part: unknown): TimeSliced<string> => {
 }
 
 function* hashingAnew(part: unknown): TimeSliced<string> {
-  let [a, b] = [0x811c9dc5, 0x41c6ce57]
+  let a = 0x811c9dc5
+  let b = 0x41c6ce57
   let count = 0
   for (const text of joined(piecesOf(part, 4))) {
     if (count++ > 0) yield

@@ -107,7 +107,8 @@ export interface Edits {
 /** Null if no pending command has changed a row that could be one of this source. */
 export const editsOf = ({ search }: Source, { parts, committed, optimistic }: Stages): Edits | null => {
   if (search === null || partAt(parts, search.table) !== undefined) return null
-  const [before, table] = [partAt(committed, search.table), partAt(optimistic, search.table)]
+  const before = partAt(committed, search.table)
+  const table = partAt(optimistic, search.table)
   if (before === table || !isTable(before) || !isTable(table)) return null
   const changes = table[inside].changesSince(before, Infinity)!
   return { table, rows: new Map(changes.map(({ key }) => [key, call(table, 'get', [key])])) }

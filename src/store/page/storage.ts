@@ -34,7 +34,8 @@ export type StorageEffect =
 
 type Next = Transition<StorageState, StorageEffect>
 
-const [minDelayMs, maxDelayMs] = [250, 30_000]
+const minDelayMs = 250
+const maxDelayMs = 30_000
 
 /** The state while the task `Open` runs. */
 export const opening: StorageState = { _tag: 'Busy', covered: 0, requested: 0, queue: [] }
@@ -61,10 +62,11 @@ export const stepStorage = (state: StorageState, event: StorageEvent): Next => {
   }
 }
 
-const run = ([task, ...queue]: ReadonlyArray<StorageTask>, requested: number, effects: ReadonlyArray<StorageEffect> = []): Next =>
-  task === undefined
-    ? [{ _tag: 'Idle' }, effects]
-    : [{ _tag: 'Busy', covered: task === 'Save' ? requested : 0, requested, queue }, [...effects, { _tag: 'Run', task }]]
+const run = ([task, ...queue]: ReadonlyArray<StorageTask>, requested: number, effects: ReadonlyArray<StorageEffect> = []): Next => {
+  if (task === undefined) return [{ _tag: 'Idle' }, effects]
+  const covered = task === 'Save' ? requested : 0
+  return [{ _tag: 'Busy', covered, requested, queue }, [...effects, { _tag: 'Run', task }]]
+}
 
 const withTask = (queue: ReadonlyArray<StorageTask>, task: StorageTask): ReadonlyArray<StorageTask> =>
   queue.includes(task) ? queue : [...queue, task]

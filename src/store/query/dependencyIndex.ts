@@ -32,7 +32,8 @@ export class Readers<Reader> {
     if (shapeOf(before) !== shapeOf(after) || shapeOf(after) === 'leaf') return this.all(found)
     for (const reader of this.readers) found.add(reader)
     if (isTable(after)) return this.concernedByRows(before as AnyTable, after, found)
-    const [former, next] = [before as Parts, after as Parts]
+    const former = before as Parts
+    const next = after as Parts
     for (const [key, part] of this.below) {
       if (typeof key === 'string') part.concerned(own(former, key), own(next, key), found)
       else if (key === marks.keys && !hasSameKeys(former, next)) part.all(found)
@@ -80,7 +81,8 @@ export class Readers<Reader> {
 type Bounds<Reader> = Map<string | null, Readers<Reader>>
 
 const hasSameKeys = (a: Parts, b: Parts): boolean => {
-  const [former, next] = [Object.keys(a), Object.keys(b)]
+  const former = Object.keys(a)
+  const next = Object.keys(b)
   return former.length === next.length && former.every((key, i) => key === next[i])
 }
 

@@ -46,7 +46,7 @@ export const refusalOf = (question: Question, answering: Answering): QueryRefuse
   if (allow === undefined) return null
   const verdict = sharedRun('allow', question, answering, (run, context) => {
     const given: unknown = unawaited(allow(run.tracked(), args, context))
-    if (typeof given === 'object' && given !== null) throw new TypeError('`allow` must return true, false or a sentence, and no promise.')
+    if (typeof given === 'object' && given !== null) throw new TypeError('`allow` must return true, false or a string, not a promise.')
     return given
   })
   if (either.isLeft(verdict)) return verdict.left

@@ -128,8 +128,10 @@ class Searches {
   private areKnown({ fixed, others }: Bounds, found: unknown): boolean {
     const isKnown = (value: unknown): boolean => this.known.has(value)
     const unknown = leavesOf(fixed).filter((value) => !isKnown(value))
-    const shown = unknown.length === 0 ? [] : leavesOf(isSelection(found) ? found.values().next().value : found)
-    return leavesOf(others).every(isKnown) && unknown.every((value) => shown.includes(value))
+    if (!leavesOf(others).every(isKnown)) return false
+    if (unknown.length === 0) return true
+    const shown = leavesOf(isSelection(found) ? found.values().next().value : found)
+    return unknown.every((value) => shown.includes(value))
   }
 
   private sealing(selection: AnySelection, scope: string, isAfterPlainCursor: boolean): AnySelection {
@@ -167,7 +169,8 @@ interface Bounds {
 
 const boundsOf = (args: Search['args']): Bounds => {
   const options = args.findLast(isRecord) ?? {}
-  const [from, to] = [[options['from']].flat(), [options['to']].flat()]
+  const from = [options['from']].flat()
+  const to = [options['to']].flat()
   const common = commonLength(from, to)
   return {
     fixed: [args.slice(1).filter((arg) => arg !== options), from.slice(0, common)],
@@ -208,7 +211,7 @@ function* packing(value: unknown, { named, probed }: Searches, max: Size): Retur
 
   /** A part without selections stays the same object, so that it is quickly compared. */
   function* pack(part: unknown, at: Source['at']): TimeSliced<unknown> {
-    if (isTable(part)) throw new TypeError('A query returns no table: return a selection of it, such as `table.range({ limit: 50 })`.')
+    if (isTable(part)) throw new TypeError('A query cannot return a table: return a selection of it, such as `table.range({ limit: 50 })`.')
     const search = named.get(part) ?? null
     probed.delete(part)
     if (search !== null || isSelection(part)) sources.push({ at, search })

@@ -114,7 +114,8 @@ const proxyOf = (value: Parts, path: Read, tracking: Tracking): Parts => {
     get: (_, key) => get(key),
     has: (_, key) => get(key) !== undefined,
     getOwnPropertyDescriptor: (_, key) => {
-      const [part, isLength] = [get(key), isArray && key === 'length']
+      const part = get(key)
+      const isLength = isArray && key === 'length'
       return Object.hasOwn(value, key) ? { value: part, writable: true, enumerable: !isLength, configurable: !isLength } : undefined
     },
     ownKeys: () => {
@@ -158,7 +159,8 @@ const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { run,
   })
   const pick = (lookup: Lookup): AnyTable => {
     const name = JSON.stringify([path, lookup])
-    const [from, rows] = [partAt(earlier?.state, path), earlier?.picks.get(name)]
+    const from = partAt(earlier?.state, path)
+    const rows = earlier?.picks.get(name)
     picks.set(name, picked(table, lookup, isTable(from) && rows !== undefined ? { from, rows } : undefined))
     return picks.get(name)!
   }

@@ -40,9 +40,10 @@ export function where<Row, Indexes>(
 export function where(collection: object, field: OneOrSome<string>, value: OneOrSome<LookupValue>): object {
   const tracked = trackedBy(collection)
   const items = tracked?.value ?? (collection as Parts)
-  const [fields, values] = [[field].flat(), [value].flat()]
+  const fields = [field].flat()
+  const values = [value].flat()
   if (shapeOf(items) === 'leaf' || !fields.every((name) => typeof name === 'string') || !values.every(isLookupValue))
-    throw new TypeError('`where` takes a list, a map or a table, the name of a field, and a text, a number, a boolean or null.')
+    throw new TypeError('`where` takes a list, a map or a table, the name of a field, and a string, a number, a boolean or null.')
   for (const name of fields) for (const one of values) tracked?.record(marks.lookup, name, one)
   if (isTable(items)) return tracked?.pick?.({ fields, values }) ?? picked(items, { fields, values })
   const index = indexOf(items)

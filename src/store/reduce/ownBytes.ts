@@ -14,10 +14,12 @@ type Fields = Record<PropertyKey, unknown>
 /** Runs a recipe on a draft that may have bytes, or on a slice that is bytes. Returns what the recipe returns. */
 export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown): unknown => {
   /** What the reducer gets for a draft or for bytes, and the way back. */
-  const [shown, hidden] = [new Map<unknown, unknown>(), new Map<unknown, unknown>()]
+  const shown = new Map<unknown, unknown>()
+  const hidden = new Map<unknown, unknown>()
   /** The places at which the reducer has read or written bytes of the state. */
   const places: Array<readonly [parent: Fields, key: PropertyKey]> = []
-  let [isRunning, backups] = [true, null as Backups | null]
+  let isRunning = true
+  let backups = null as Backups | null
   const isOfState = (value: unknown): value is Uint8Array => isBytes(value) && isKnown(value)
   const handler: ProxyHandler<Fields> = {
     get: (parent, key) => {

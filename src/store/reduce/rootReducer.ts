@@ -82,7 +82,8 @@ export class InvalidCommand extends Error {
  * The settings of immer are ours alone: a program may change those of its own copy. `replicable` freezes what it has
  * checked. Immer would freeze first, and visit each hole of a list with a far index.
  */
-const [checkedFirst, frozenFirst] = [new Immer({ autoFreeze: false }), new Immer({ autoFreeze: true })]
+const checkedFirst = new Immer({ autoFreeze: false })
+const frozenFirst = new Immer({ autoFreeze: true })
 
 /** The longest problem that is kept for a client. */
 const maxProblem = 1_000
@@ -187,33 +188,30 @@ type SliceRecipe = (draft: unknown) => unknown
  * Other code has brought these fields. They stay if this code returns another slice, so that a deployment can be
  * undone.
  */
-const keeping = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe): SliceRecipe =>
-  fields === undefined
-    ? recipe
-    : (draft) => {
-        const returned = recipe(draft)
-        if (returned === draft || !isRecord(returned) || !isRecord(draft)) return returned
-        const lost = fields.filter((field) => Object.hasOwn(draft, field) && !Object.hasOwn(returned, field))
-        return lost.length === 0
-          ? returned
-          : Object.assign(copyOf(returned), Object.fromEntries(lost.map((field) => [field, draft[field]])))
-      }
+const keeping = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe): SliceRecipe => {
+  if (fields === undefined) return recipe
+  return (draft) => {
+    const returned = recipe(draft)
+    if (returned === draft || !isRecord(returned) || !isRecord(draft)) return returned
+    const lost = fields.filter((field) => Object.hasOwn(draft, field) && !Object.hasOwn(returned, field))
+    return lost.length === 0 ? returned : Object.assign(copyOf(returned), Object.fromEntries(lost.map((field) => [field, draft[field]])))
+  }
+}
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
 const changed = (state: State, name: string, given: SliceRecipe, terms: Terms): Omit<Reduced, 'problem'> => {
   const { logFormat, stateBytes } = terms
-  const [before, limit] = [state[name], terms.maxStateBytes ?? Infinity]
-  const [table, usedRows] = [tableIn(before), new Map() as UsedRows]
+  const before = state[name]
+  const limit = terms.maxStateBytes ?? Infinity
+  const table = tableIn(before)
+  const usedRows: UsedRows = new Map()
   const immer = supports(terms, 'changes') ? checkedFirst : frozenFirst
   const hasBytes = !supports(terms, 'changes') || hasBytesIn(before)
   const recipe: SliceRecipe = hasBytes && supports(terms, 'changes') ? (draft) => withOwnBytes(draft, given) : given
-  // Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing.
   const next =
-    table !== undefined
-      ? table[inside].produce(before, { immer, name, recipe, maxGrowth: limit, room: limit - stateBytes, logFormat, usedRows })
-      : isBytes(before)
-        ? freeze(recipe(before) ?? before, true)
-        : immer.produce(before, recipe)
+    table === undefined
+      ? produceWithoutTables(immer, before, recipe)
+      : table[inside].produce(before, { immer, name, recipe, maxGrowth: limit, room: limit - stateBytes, logFormat, usedRows })
   if (Object.is(next, before) && before !== undefined) return { state }
   const checked = replicable(before, next, { name, logFormat })
   if ('what' in checked) throw new Error(sentenceOf(checked))
@@ -226,8 +224,13 @@ const changed = (state: State, name: string, given: SliceRecipe, terms: Terms): 
   return { state: Object.freeze({ ...state, [name]: value }), growth, usedRows }
 }
 
+/** Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing. */
+const produceWithoutTables = (immer: Immer, slice: unknown, recipe: SliceRecipe): unknown =>
+  isBytes(slice) ? freeze(recipe(slice) ?? slice, true) : immer.produce(slice, recipe)
+
 /** Slices that have no table, and those that have no bytes. So a large record is searched only once. */
-const [withoutTables, withoutBytes] = [new WeakSet<object>(), new WeakSet<object>()]
+const withoutTables = new WeakSet<object>()
+const withoutBytes = new WeakSet<object>()
 
 const tableIn = (slice: unknown): AnyTable | undefined => {
   if (typeof slice !== 'object' || slice === null || withoutTables.has(slice)) return undefined

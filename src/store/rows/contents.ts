@@ -80,7 +80,8 @@ export const growthBy = ({ rows, counted }: Contents, head: string, json: string
 
 /** The contents with these sorted rows, and without indexes. Null stands for work that gave no row. */
 export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> {
-  let [rowBytes, hash] = [0, 0]
+  let rowBytes = 0
+  let hash = 0
   function* summed(): Generator<string | null, void> {
     for (const line of sorted) {
       rowBytes += bytesOfLine(line ?? undefined)
@@ -134,7 +135,8 @@ export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
 export function* indexing(contents: Contents, name?: string): TimeSliced<Contents> {
   const missing = contents.indexes.filter((index) => index.entries === null && (name ?? index.name) === index.name)
   if (missing.length === 0) return contents
-  const [works, isPauseDue] = [missing.map((index) => ({ index, unsorted: new Unsorted(), leftOut: 0 })), pacer()]
+  const works = missing.map((index) => ({ index, unsorted: new Unsorted(), leftOut: 0 }))
+  const isPauseDue = pacer()
   for (const line of linesIn(contents.rows)) {
     const row = parsed(line)
     for (const work of works) {
@@ -154,13 +156,15 @@ export function* indexing(contents: Contents, name?: string): TimeSliced<Content
  */
 export function* keepingIndexes(contents: Contents, former: Contents): TimeSliced<Contents> {
   if (contents === former || contents.indexes.length > 0 || contents.rows.size !== former.rows.size) return contents
-  const [formerLines, isPauseDue] = [linesIn(former.rows), pacer()]
+  const formerLines = linesIn(former.rows)
+  const isPauseDue = pacer()
   let { indexes } = former
   for (const line of linesIn(contents.rows)) {
     const formerLine = formerLines.next().value!
     if (indexes.length === 0 || !line.startsWith(headOfLine(formerLine))) return contents
     if (line !== formerLine) {
-      const [before, after] = [parsed(formerLine), parsed(line)]
+      const before = parsed(formerLine)
+      const after = parsed(line)
       indexes = indexes.filter((index) => isUntouched(index, before, after))
     }
     if (isPauseDue(line.length)) yield

@@ -7,7 +7,8 @@ import { type Lines, searchLine, withLines } from './lines.js'
  */
 
 /** A read of one line looks through so many writes at most. */
-const [maxWrites, maxCharacters] = [64, 1 << 16]
+const maxWrites = 64
+const maxCharacters = 1 << 16
 
 /** The line with this head. */
 export const lineAt = (tree: Lines, head: string): string | undefined => {
@@ -19,7 +20,8 @@ export const lineAt = (tree: Lines, head: string): string | undefined => {
 /** The tree with this line in the place of the one with this head. Without a line, that one is removed. */
 export const withLine = (tree: Lines, head: string, line = ''): Lines => {
   const last = tree instanceof Deferred ? tree.write : null
-  const [count, characters] = [(last?.count ?? 0) + 1, (last?.characters ?? 0) + head.length + line.length]
+  const count = (last?.count ?? 0) + 1
+  const characters = (last?.characters ?? 0) + head.length + line.length
   const next = new Deferred(tree, { head, line, count, characters })
   return count < maxWrites && characters < maxCharacters ? next : next.written()
 }

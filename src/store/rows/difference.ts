@@ -11,8 +11,10 @@ export interface Difference {
  * the other. Null: it would have to open more than `maxLeaves` leaves.
  */
 export const difference = (before: Lines, after: Lines, maxLeaves: number): Difference | null => {
-  const [removed, added] = [[] as string[], [] as string[]]
-  const [former, next]: readonly [Rest, Rest] = [[before], [after]]
+  const removed: string[] = []
+  const added: string[] = []
+  const former: Rest = [before]
+  const next: Rest = [after]
   let leaves = 0
   const open = (rest: Rest): void => {
     const { children, text } = rest.pop() as Lines

@@ -20,7 +20,8 @@ type Values = ReadonlyArray<ReadonlyArray<IndexValue | null>>
  * The entries of a row are made in one turn, and each repeats its key. So their number has a limit, and so has their
  * size as a multiple of the row's. Both are part of the log's format.
  */
-export const [maxEntries, maxFactor] = [10_000, 64]
+export const maxEntries = 10_000
+export const maxFactor = 64
 
 /**
  * A command cannot write a row beyond these limits, but a new index may find one. It then has one entry with this
@@ -35,7 +36,8 @@ export const oversizedAdvice =
 export const isOversized = (fields: Fields, line: string, row: unknown): boolean => exceedsLimits(valuesOf(fields, row), line)
 
 export const entriesOf = ({ fields, withNull }: Indexed, line: string, row: unknown): ReadonlyArray<string> => {
-  const [only, head] = [fields.length === 1 ? valueAt(row, fields[0]!) : undefined, headOfLine(line)]
+  const only = fields.length === 1 ? valueAt(row, fields[0]!) : undefined
+  const head = headOfLine(line)
   if (isIndexValue(only)) return [`${headOfValue(only)}${head}\n`] // The usual case needs no lists.
   const all = valuesOf(fields, row, withNull)
   if (exceedsLimits(all, line)) return [`${oversizedHead}${head}\n`]
@@ -72,7 +74,8 @@ const exceedsLimits = (all: Values, line: string): boolean =>
   all.some(({ length }) => length > 1 && (length > maxEntries || bytesOf(all, line) > maxFactor * bytesOfText(line)))
 
 const bytesOf = (all: Values, line: string): number => {
-  let [count, length] = [1, headOfLine(line).length + 1]
+  let count = 1
+  let length = headOfLine(line).length + 1
   for (const values of all) {
     length = length * values.length + count * values.reduce((sum: number, value) => sum + lengthOf(value), 0)
     count *= values.length

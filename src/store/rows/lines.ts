@@ -28,16 +28,21 @@ const maxChildren = 32
 const prefixLength = 12
 
 /** Long work handles so many lines between two pauses, or fewer long ones. */
-const [linesPerStep, charactersPerStep] = [256, 1 << 16]
+const linesPerStep = 256
+const charactersPerStep = 1 << 16
 
 /** Makes a function that gets the length of each line of long work, and says if a pause is due. */
 export const pacer = (): ((length: number) => boolean) => {
-  let [lines, characters] = [0, 0]
+  let lines = 0
+  let characters = 0
   return (length) => {
     lines++
     characters += length
     const isDue = lines >= linesPerStep || characters >= charactersPerStep
-    if (isDue) [lines, characters] = [0, 0]
+    if (isDue) {
+      lines = 0
+      characters = 0
+    }
     return isDue
   }
 }
@@ -73,7 +78,9 @@ export const rankOf = ({ text, children, prefixes }: Lines, bound: string): numb
 
 /** The lines from the rank `start` on, and before the rank `end`. */
 export function* linesIn(tree: Lines, start = 0, end = tree.size, isReversed = false): Generator<string, void> {
-  for (let [from, to] = [start, end]; from < to;) {
+  let from = start
+  let to = end
+  while (from < to) {
     const [leaf, first] = leafAt(tree, isReversed ? to - 1 : from)
     const lines = linesOf(leaf.text).slice(Math.max(0, from - first), to - first)
     yield* isReversed ? lines.reverse() : lines
@@ -93,11 +100,13 @@ export function* textsIn(tree: Lines): Generator<string, void> {
 /** The tree of lines that are sorted already. Null stands for work that gave no line. The nodes have room to grow. */
 export function* building(sorted: Iterable<string | null>): TimeSliced<Lines> {
   let level: Lines[] = []
-  let [lines, length] = [[] as string[], 0]
+  let lines: string[] = []
+  let length = 0
   const isPauseDue = pacer()
   const endLeaf = (): void => {
     if (lines.length > 0) level.push(leafOf(lines))
-    ;[lines, length] = [[], 0]
+    lines = []
+    length = 0
   }
   for (const line of sorted) {
     if (line === null || isPauseDue(line.length)) yield
@@ -169,7 +178,8 @@ const childBelow = (children: ReadonlyArray<Lines>, prefixes: string, bound: str
 
 /** The leaf that has the line of this rank, and the rank of its first line. */
 const leafAt = (tree: Lines, rank: number): readonly [leaf: Lines, first: number] => {
-  let [node, first] = [tree, 0]
+  let node = tree
+  let first = 0
   while (node.children !== null) {
     let at = 0
     while (first + node.children[at]!.size <= rank) first += node.children[at++]!.size
@@ -208,7 +218,8 @@ const withPrefixes = (prefixes: string, at: number, nodes: ReadonlyArray<Lines>)
 
 const replacedInLeaf = (leaf: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
   const parts: string[] = []
-  let [end, size] = [0, leaf.size]
+  let end = 0
+  let size = leaf.size
   for (const [head, line] of writes) {
     const start = offsetOf(leaf.text, head)
     parts.push(leaf.text.slice(end, start), line)
@@ -224,8 +235,10 @@ const leavesOf = (text: string, size: number): ReadonlyArray<Lines> => {
   return size === 0 ? [] : [{ text, size, children: null, prefixes: '' }]
 }
 
-const branchesOf = (nodes: ReadonlyArray<Lines>): ReadonlyArray<Lines> =>
-  nodes.length > maxChildren ? halves(nodes).flatMap(branchesOf) : nodes.length === 0 ? [] : [branchOf(nodes)]
+const branchesOf = (nodes: ReadonlyArray<Lines>): ReadonlyArray<Lines> => {
+  if (nodes.length > maxChildren) return halves(nodes).flatMap(branchesOf)
+  return nodes.length === 0 ? [] : [branchOf(nodes)]
+}
 
 /**
  * One string with memory of its own. A slice of a string keeps all of that one alive, and so does a sum of slices.

@@ -17,7 +17,9 @@ export const isIndexValue = (value: unknown): value is IndexValue =>
  */
 const unfit = /[\0-\x1f\ud7ff-\udfff]/g
 const marked = /[\x1f\ud7ff][^]/g
-const [controlMark, surrogateMark, distanceZero] = [0x1f, 0xd7ff, 0x40]
+const controlMark = 0x1f
+const surrogateMark = 0xd7ff
+const distanceZero = 0x40
 
 const escape = (character: string): string => {
   const code = character.charCodeAt(0)
@@ -52,7 +54,8 @@ const digitsOf = (value: number): string => {
   float.setFloat64(0, value + 0) // -0 becomes 0.
   let digits = ''
   for (let i = 15; i >= 0; i--) {
-    const byte = float.getUint8(i >> 1) ^ (value < 0 ? 0xff : i < 2 ? 0x80 : 0)
+    const signBit = i < 2 ? 0x80 : 0
+    const byte = float.getUint8(i >> 1) ^ (value < 0 ? 0xff : signBit)
     const digit = i % 2 === 0 ? byte >> 4 : byte & 0xf
     if (digit !== 0 || digits !== '') digits = hexDigits[digit]! + digits // Zeros at the end are left out.
   }

@@ -3,7 +3,8 @@ import { building, flat, type Lines, pacer } from './lines.js'
 
 /** The tree of lines that come in any order, some for each item. */
 export function* sorting<Item>(items: Iterable<Item>, linesFor: (item: Item) => ReadonlyArray<string>): TimeSliced<Lines> {
-  const [unsorted, isPauseDue] = [new Unsorted(), pacer()]
+  const unsorted = new Unsorted()
+  const isPauseDue = pacer()
   for (const item of items) if (isPauseDue(unsorted.add(linesFor(item)) + (typeof item === 'string' ? item.length : 0))) yield
   return yield* unsorted.sorting()
 }
@@ -59,7 +60,8 @@ interface Bucket {
 const fewLines = 32
 
 /** Between two pauses so many lines are read, and of each at most `maxShared` characters. */
-const [linesPerStep, maxShared] = [4_096, 64]
+const linesPerStep = 4_096
+const maxShared = 64
 
 /**
  * A radix sort: it deals the lines of a bucket by the first character in which they differ. Null stands for work that
@@ -110,7 +112,8 @@ const lineIn = (blocks: Blocks, place: Place): string => {
 
 /** The first position from `start` on at which a line differs from `first`, or ends. At most `most`. */
 const endOfShared = (blocks: Blocks, first: Place, places: ReadonlyArray<Place>, start: number, most: number): number => {
-  const [model, offset] = [blockOf(blocks, first), first % blockLength]
+  const model = blockOf(blocks, first)
+  const offset = first % blockLength
   let end = most
   for (let i = 0; i < places.length && end > start; i++) {
     const block = blockOf(blocks, places[i]!)

@@ -36,7 +36,8 @@ export const changesBetween = (before: Contents, after: Contents, maxLeaves: num
 const maxSharedLeaves = 8_192
 
 /** Their readers parse the changed lines in one turn. After a migration these may be all. */
-const [maxSharedLines, maxSharedCharacters] = [10_000, 8 << 20]
+const maxSharedLines = 10_000
+const maxSharedCharacters = 8 << 20
 
 const fewChangesBetween = (before: Contents, after: Contents): TableChanges | null => {
   const lines = difference(before.rows, after.rows, maxSharedLeaves)
@@ -56,7 +57,8 @@ export const sharedChangesBetween = (before: Contents, after: Contents): TableCh
 }
 
 const rowChangesOf = ({ removed, added }: Difference): ReadonlyArray<RowChange> => {
-  const [former, next] = [byHead(removed), byHead(added)]
+  const former = byHead(removed)
+  const next = byHead(added)
   const rowOf = (line: string | undefined): unknown => (line === undefined ? undefined : frozenRowOfLine(line))
   const heads = [...new Set([...former.keys(), ...next.keys()])].sort()
   return heads.map((head) => ({ key: keyOfHead(head), before: rowOf(former.get(head)), after: rowOf(next.get(head)) }))

@@ -21,7 +21,8 @@ export const draftGiven = (immer: Immer, given: object, check: (row: unknown) =>
   const follow = (key: PropertyKey): void => {
     if (typeof key === 'symbol' || !(Object.hasOwn(given, key) || Object.hasOwn(base, key) || taken.has(key))) return
     if (!taken.has(key)) taken.set(key, textOfField(base, key))
-    const [before, now] = [taken.get(key), textOfField(given, key)]
+    const before = taken.get(key)
+    const now = textOfField(given, key)
     if (now === before) return
     check(given)
     taken.set(key, now)

@@ -2,7 +2,8 @@
 export type Peek = (field: string) => unknown
 
 /** A search looks again at so many loose rows. Of more it takes the newest few, or a long import would be quadratic. */
-const [maxRows, newestRows] = [1_000, 16]
+const maxRows = 1_000
+const newestRows = 16
 
 interface Loose {
   readonly head: string

@@ -156,8 +156,12 @@ export abstract class Searchable extends AnyRows {
     const [contents, index] = typeof first === 'string' ? this.#indexed(first) : [this.contentsWith(), null]
     const options = typeof first === 'string' ? second : first
     const page = pageIn(options, 'from', 'to')
-    const boundOf = (value: unknown): string | null => (value === undefined ? null : index ? headOfValues(index, value) : headOf(value))
-    const [low, high] = [boundOf(options.from), boundOf(options.to)]
+    const boundOf = (value: unknown): string | null => {
+      if (value === undefined) return null
+      return index ? headOfValues(index, value) : headOf(value)
+    }
+    const low = boundOf(options.from)
+    const high = boundOf(options.to)
     if (low !== null && high !== null && low > high) reportSwapped(index, page)
     if (index !== null) checkLeftOut(index, Math.max([options.from].flat().length, [options.to].flat().length))
     return this.#select(contents, index, { ...page, after: placeIn(page.after, index), low, high })

@@ -1,7 +1,7 @@
 /** The draft of a table as a reducer gets it: it throws if it is treated as a record, which would lose the rows. */
 export const asNoRecord = <T extends { has(key: string): boolean }>(table: T, path: string): T => {
   const refuse = (advice: string): never => {
-    throw new TypeError(`${path} is a table, and no record: use ${advice}.`)
+    throw new TypeError(`${path} is a table, not a record: use ${advice}.`)
   }
   const isRow = (key: string | symbol): boolean => typeof key === 'string' && !(key in table) && table.has(key)
   return new Proxy(table, {

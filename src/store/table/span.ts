@@ -39,7 +39,8 @@ export const wholeSpan = (contents: Contents): Span => ({
 export const spanOf = (contents: Contents, index: Index | null, { low, high, after, limit, isReversed }: Query): Span => {
   if (index !== null) checkIndex(index)
   const tree = treeOf({ contents, index })
-  let [start, end] = [low === null ? 0 : rankOf(tree, low), high === null ? tree.size : rankOf(tree, high)]
+  let start = low === null ? 0 : rankOf(tree, low)
+  let end = high === null ? tree.size : rankOf(tree, high)
   if (after !== null) {
     const last = headOfCursor(index, after)
     if (isReversed) end = Math.min(end, rankOf(tree, last))
@@ -55,9 +56,9 @@ export const reachOf = (span: Span, { low, high, after }: Query): Reach => {
   const { index, start, end, isReversed, isCut } = span
   const headAt = (rank: number): string => (index === null ? headOfLine(lineOfRank(span, rank)) : lineOfRank(span, rank).slice(0, -1))
   const last = after === null ? null : headOfCursor(index, after)
-  return isReversed
-    ? { index, low: isCut ? headAt(start - 1) : low, high: last !== null && (high === null || last < high) ? last : high }
-    : { index, low: last !== null && (low === null || last >= low) ? above(last) : low, high: isCut ? above(headAt(end)) : high }
+  if (isReversed)
+    return { index, low: isCut ? headAt(start - 1) : low, high: last !== null && (high === null || last < high) ? last : high }
+  return { index, low: last !== null && (low === null || last >= low) ? above(last) : low, high: isCut ? above(headAt(end)) : high }
 }
 
 const headOfCursor = (index: Index | null, after: string): string => (index === null ? headOfKey(after) : `${after}\t`)
@@ -91,7 +92,8 @@ export const isSameSpan = (a: Span, b: Span): boolean => {
   const isSameOrder = a.isReversed === b.isReversed && (a.index && b.index ? isSameIndex(a.index, b.index) : a.index === b.index)
   if (size !== b.end - b.start || a.isCut !== b.isCut || !isSameOrder) return false
   if (size === 0 || (a.contents.rows === b.contents.rows && a.start === b.start)) return true
-  const [first, last] = [lineOfRank(a, a.start), lineOfRank(a, a.end - 1)]
+  const first = lineOfRank(a, a.start)
+  const last = lineOfRank(a, a.end - 1)
   if (first !== lineOfRank(b, b.start) || last !== lineOfRank(b, b.end - 1)) return false
   const changes = size > fewRows ? sharedChangesBetween(a.contents, b.contents) : null
   if (changes !== null) return !changes.linesIn(a.index).some((line) => first <= line && line <= last)

@@ -17,7 +17,8 @@ export const applyPatches = <S>(state: S, patches: ReadonlyArray<Patch>): S => {
   const copies = new Set<unknown>()
   for (const patch of patches) {
     const path = ['state', ...patch.path]
-    let [parent, at] = [root, 0]
+    let parent = root
+    let at = 0
     for (; at < path.length - 1 && !isTable(partOf(parent, path[at]!)); at++) parent = writable(parent, path[at]!, copies)
     const key = path[at]!
     if (at === path.length - 1) change(parent, key, patch)

@@ -3,7 +3,8 @@ import { isBytes } from './plain.js'
 
 /** Immer's `current`, which would take minutes after `list[1e9] = item`. Throws for such a list. */
 export const currentOf = (draft: object): unknown => {
-  const [open, seen] = [[draft], new Set<unknown>()]
+  const open = [draft]
+  const seen = new Set<unknown>()
   for (let value = open.pop(); value !== undefined; value = open.pop()) {
     let holes = 0
     const isProxy = isDraft(value)

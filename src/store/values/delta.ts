@@ -35,7 +35,8 @@ export const deltaOf = (before: unknown, after: unknown): readonly [Delta, Reado
   const isOfLongLeaf = (patch: Patch): boolean => patch.op === 'replace' && isLong(patch.value)
   if (!all.some(isOfLongLeaf)) return [{ patches: all }, all]
   // The path of a patch is the place in `after`. So the other patches bring each former leaf to that place.
-  const [patches, leaves] = [all.filter((patch) => !isOfLongLeaf(patch)), all.filter(isOfLongLeaf)]
+  const patches = all.filter((patch) => !isOfLongLeaf(patch))
+  const leaves = all.filter(isOfLongLeaf)
   const moved = applyPatches(before, patches)
   const splices = leaves.map(({ path, value }) => spliceOf(path, valueAt(moved, path), value as Leaf))
   return [{ patches, splices }, [...patches, ...leaves]]
@@ -63,7 +64,8 @@ const leafLike = (kind: Leaf, former: unknown): Leaf => {
 const spliceOf = (path: Patch['path'], former: unknown, after: Leaf): Splice => {
   const before = leafLike(after, former)
   const shorter = Math.min(before.length, after.length)
-  let [head, tail] = [0, 0]
+  let head = 0
+  let tail = 0
   while (head < shorter && before[head] === after[head]) head++
   while (head + tail < shorter && before[before.length - 1 - tail] === after[after.length - 1 - tail]) tail++
   return { path, at: head, removed: before.length - head - tail, value: after.slice(head, after.length - tail) }

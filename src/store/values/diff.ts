@@ -8,7 +8,8 @@ export type Parts = Readonly<Record<string, unknown>>
 
 export const shapeOf = (value: unknown): 'array' | 'object' | 'table' | 'leaf' => {
   if (typeof value !== 'object' || value === null || isBytes(value)) return 'leaf'
-  return Array.isArray(value) ? 'array' : isTable(value) ? 'table' : 'object'
+  if (Array.isArray(value)) return 'array'
+  return isTable(value) ? 'table' : 'object'
 }
 
 /** So many patches never replace their array or object. More do, if they outnumber its parts. */

@@ -13,7 +13,8 @@ const charactersPerSlice = 1 << 14
 
 /** A `Buffer` counts as its bytes: the snapshot of an older release does not say that it was one. */
 export function* hashOfDigest(digest: State): TimeSliced<number> {
-  let [sum, text] = [0, '']
+  let sum = 0
+  let text = ''
   for (const piece of piecesOf(digest, 4, textOf)) {
     if ((text += piece).length < charactersPerSlice) continue
     sum = crc32(encodeUtf8(text), sum)

@@ -9,7 +9,8 @@ const mark = '$#'
 
 /** The same JSON, in which no key has an escape. */
 export const withPlainKeys = (json: string): string => {
-  let [result, copied] = ['', 0]
+  let result = ''
+  let copied = 0
   for (let escape = json.indexOf('\\'); escape >= 0;) {
     let end = escape
     while (end < json.length && json[end] !== '"') end += json[end] === '\\' ? 2 : 1

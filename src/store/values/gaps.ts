@@ -19,15 +19,19 @@ export interface Gap<T> {
  */
 export const gapsBetween = <T>(before: ReadonlyArray<T>, after: ReadonlyArray<T>): ReadonlyArray<Gap<T>> => {
   const shorter = Math.min(before.length, after.length)
-  let [head, tail] = [0, 0]
+  let head = 0
+  let tail = 0
   while (head < shorter && before[head] === after[head]) head++
   while (head + tail < shorter && before[before.length - 1 - tail] === after[after.length - 1 - tail]) tail++
-  const [former, next] = [before.slice(head, before.length - tail), after.slice(head, after.length - tail)]
+  const former = before.slice(head, before.length - tail)
+  const next = after.slice(head, after.length - tail)
   const gaps: Gap<T>[] = []
-  let [i, j] = [0, 0]
+  let i = 0
+  let j = 0
   for (const [from, to] of [...longestRun(equalPairs(former, next)), [former.length, next.length] as const]) {
     if (from > i || to > j) gaps.push({ at: head + j, removed: former.slice(i, from), added: next.slice(j, to) })
-    ;[i, j] = [from + 1, to + 1]
+    i = from + 1
+    j = to + 1
   }
   return gaps
 }
@@ -39,7 +43,8 @@ type Pair = readonly [from: number, to: number]
 const equalPairs = (former: ReadonlyArray<unknown>, next: ReadonlyArray<unknown>): ReadonlyArray<Pair> => {
   // A single replaced item is a gap. It is not compared, because it may be large.
   if (former.length * next.length <= 1) return []
-  const [inFormer, inNext] = [new Set(former), new Set(next)]
+  const inFormer = new Set(former)
+  const inNext = new Set(next)
   const keyOf = (item: unknown): unknown => (typeof item === 'object' && inFormer.has(item) && inNext.has(item) ? item : stateTextOf(item))
   const positions = new Map<unknown, number[]>()
   for (let from = former.length - 1; from >= 0; from--) {
@@ -60,7 +65,8 @@ const longestRun = (pairs: ReadonlyArray<Pair>): ReadonlyArray<Pair> => {
   }
   const best: Run[] = []
   for (const last of pairs) {
-    let [low, high] = [0, best.length]
+    let low = 0
+    let high = best.length
     while (low < high) {
       const middle = (low + high) >> 1
       if (best[middle]!.last[0] < last[0]) low = middle + 1

@@ -12,7 +12,9 @@ import { isBuffer, newBuffer } from '../../platform.js'
  * without a prototype has `"$bare": true`, which they must not get.
  */
 
-const [bytesKey, bufferKey, bareKey] = ['$bytes', '$buffer', '$bare']
+const bytesKey = '$bytes'
+const bufferKey = '$buffer'
+const bareKey = '$bare'
 
 /** The same bytes in memory of their own. A `Buffer` stays one, and any other kind becomes a `Uint8Array`. */
 export const copyOfBytes = (bytes: Uint8Array, asBuffer = isBuffer(bytes)): Uint8Array => {
@@ -76,7 +78,8 @@ const unlessTooLarge = (value: unknown, write: typeof stateTextOf): string | nul
 
 function* insideOf(value: object, depth: number, write: typeof stateTextOf): Generator<Part | string, void> {
   const isArray = Array.isArray(value)
-  const empty = write(isArray ? [] : Object.getPrototypeOf(value) === null ? Object.create(null) : {})
+  const emptyObject: unknown = Object.getPrototypeOf(value) === null ? Object.create(null) : {}
+  const empty = write(isArray ? [] : emptyObject)
   // No piece ends between a mark and its comma, so `withoutBareMarks` can take each piece by itself.
   let opening = empty.slice(0, -1)
   const before = (key?: string): string => {

@@ -101,7 +101,8 @@ const closed = ({ value, bytes, height, hasTable, hasBytes }: Open): Measure => 
 }
 
 const leaf = (bytes: number): Measure => ({ bytes, height: 0, hasTable: false, hasBytes: false })
-const [ofNothing, ofScalar] = [leaf(0), leaf(scalarBytes)]
+const ofNothing = leaf(0)
+const ofScalar = leaf(scalarBytes)
 
 /** Undefined for an object or an array that is not measured yet. */
 const readyMeasureOf = (value: unknown): Measure | undefined => {

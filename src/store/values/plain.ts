@@ -40,7 +40,8 @@ const flawBelow = (value: unknown, depth: number, asJson: boolean): Flaw | null 
 /** What a value is, if it cannot be replicated whatever its parts are. Else null. */
 export const whatIsUnfit = (value: unknown, depth: number): string | null => {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return null
-  if (typeof value === 'number') return Object.is(value, -0) ? '-0' : Number.isFinite(value) ? null : String(value)
+  if (Object.is(value, -0)) return '-0'
+  if (typeof value === 'number') return Number.isFinite(value) ? null : String(value)
   if (typeof value !== 'object') return typeof value === 'undefined' ? 'undefined' : `a ${typeof value}`
   if (isBytes(value)) return null
   if (depth >= maxDepth) return tooDeep
@@ -52,8 +53,10 @@ export const whatIsUnfit = (value: unknown, depth: number): string | null => {
 }
 
 /** The same for an object that has this key. */
-export const whatIsUnfitKey = (key: PropertyKey): string | null =>
-  typeof key === 'symbol' ? 'an object with a symbol as a key' : key === '__proto__' ? 'an object with the key __proto__' : null
+export const whatIsUnfitKey = (key: PropertyKey): string | null => {
+  if (typeof key === 'symbol') return 'an object with a symbol as a key'
+  return key === '__proto__' ? 'an object with the key __proto__' : null
+}
 
 export const arrayWithNames = 'an array that has names'
 

@@ -135,14 +135,18 @@ class Walk {
   private record(before: unknown, next: Parts): object {
     const former = isRecord(before) ? before : {}
     if (former !== before) this.growth += containerBytes - measureOf(before).bytes
-    const [formerKeys, allKeys] = [Object.keys(former), Reflect.ownKeys(next)]
+    const formerKeys = Object.keys(former)
+    const allKeys = Reflect.ownKeys(next)
     const prototype = supports(this.options, 'bareObjects') && Object.getPrototypeOf(next) === null ? null : Object.prototype
-    const [keys, changed] = [[] as string[], new Map<string, unknown>()]
-    let [isOrdinary, inPlace] = [Object.getPrototypeOf(next) === prototype, 0]
+    const keys: string[] = []
+    const changed = new Map<string, unknown>()
+    let isOrdinary = Object.getPrototypeOf(next) === prototype
+    let inPlace = 0
     for (const key of allKeys as string[]) {
       refuse(whatIsUnfitKey(key))
       const isInPlace = formerKeys[keys.length] === key
-      const [was, part] = [isInPlace || Object.hasOwn(former, key) ? former[key] : undefined, next[key]]
+      const was = isInPlace || Object.hasOwn(former, key) ? former[key] : undefined
+      const part = next[key]
       if (part === undefined && supports(this.options, 'jsonValues')) {
         isOrdinary = false
         continue

@@ -11,7 +11,8 @@ import type { Code } from './migration.js'
  */
 export const partsBetween = (initial: State, before: State, after: State): ReadonlyArray<string> =>
   changedKeys(before, after).flatMap((name) => {
-    const [former, next] = [before[name], after[name]]
+    const former = before[name]
+    const next = after[name]
     if (!isRecord(former) || !isRecord(next)) return name
     return changedKeys(former, next).map((field) => (partAt(initial, [name, field]) === undefined ? name : `${name}.${field}`))
   })

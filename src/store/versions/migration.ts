@@ -98,7 +98,7 @@ export function* migratingRows(
   const slices = Object.entries({ ...initialIn(raised), ...next }).map(([name, slice]) => {
     const checked = replicable(state[name], slice, { name: `state.${name}`, logFormat, mayAddTables: hasTables })
     if ('value' in checked) return [name, checked.value] as const
-    throw new CannotApply(`After the migration to version ${raised.version}, ${checked.path} is ${checked.what}: mend it.`)
+    throw new CannotApply(`After the migration to version ${raised.version}, ${checked.path} is ${checked.what}: fix the migration.`)
   })
   const all = Object.freeze(Object.fromEntries(slices))
   return { state: hasTables ? yield* withCounted(raised.indexes ?? [], all) : frozen(all), returned: Object.keys(next) }
@@ -114,7 +114,7 @@ function* step(migration: Migration | undefined, state: State, to: number, maxBy
     return next
   } catch (thrown) {
     const cause = withCloneAdvice(thrown)
-    throw new CannotApply(`The migration to version ${to} failed: mend it, and start this server again. Nothing is lost.`, { cause })
+    throw new CannotApply(`The migration to version ${to} failed: fix it, and start this server again. Nothing is lost.`, { cause })
   }
 }
 
@@ -155,7 +155,8 @@ export const initialIn = ({ initial, tables = [] }: Versioned): State =>
 export function* withOwnIndexes({ initial }: Pick<Reducing, 'initial'>, state: State, former: State = {}): TimeSliced<State> {
   let indexed = state
   for (const { path, table } of tablesIn(state)) {
-    const [own, contents] = [partAt(initial, path), yield* table[inside].making()]
+    const own = partAt(initial, path)
+    const contents = yield* table[inside].making()
     const source = partAt(former, path)
     const kept = isTable(source) ? yield* keepingIndexes(contents, source[inside].contents) : contents
     const next = yield* indexing(withIndexes(kept, isTable(own) ? own[inside].contents.indexes : []))

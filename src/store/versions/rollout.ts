@@ -143,7 +143,7 @@ export const sentenceOf = (stage: Stage, active: number): string => {
     case 'Failed':
       return (
         `The migration to ${next} failed at ${stage.member}, so version ${active} stays active. ` +
-        `Deploy mended code, or the former code. ${stage.problem}`
+        `Deploy fixed code, or the former code. ${stage.problem}`
       )
   }
 }

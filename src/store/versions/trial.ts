@@ -92,7 +92,8 @@ const checkTables = (state: State, { tables = [] }: Versioned): void => {
 /** A field that a migration leaves out does not come back, although the reducers count on it. */
 const checkFields = (former: State, state: State, { initial }: Versioned): void => {
   for (const [name, own] of Object.entries(initial)) {
-    const [had, has] = [former[name], state[name]]
+    const had = former[name]
+    const has = state[name]
     if (!isRecord(own) || !isRecord(had) || !isRecord(has)) continue
     const forgotten = Object.keys(own).find((field) => Object.hasOwn(had, field) && !Object.hasOwn(has, field))
     if (forgotten !== undefined)

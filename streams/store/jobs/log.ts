@@ -53,5 +53,5 @@ export const maxNameLength = 128
 /** Throws `InvalidOption`. */
 export const checkJobName = (name: unknown): void => {
   if (typeof name !== 'string' || name === '' || name.length > maxNameLength)
-    throw new InvalidOption('name', `must be a text of 1 to ${maxNameLength} characters`)
+    throw new InvalidOption('name', `must be a string of 1 to ${maxNameLength} characters`)
 }

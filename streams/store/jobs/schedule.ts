@@ -155,10 +155,8 @@ export class Ticking {
       count++
     }
     const isMissed = count === maxSteps || (missed === 'skip' && now - at > graceMs)
-    const missed$ =
-      isMissed || count > 0
-        ? of<ScheduleEvent>({ _tag: 'Missed', at: isMissed ? at : this.cursor, count: count + Number(isMissed) })
-        : EMPTY
+    const lastMissedAt = isMissed ? at : this.cursor
+    const missed$ = isMissed || count > 0 ? of<ScheduleEvent>({ _tag: 'Missed', at: lastMissedAt, count: count + Number(isMissed) }) : EMPTY
     this.cursor = at
     if (isMissed) return missed$
     const claimed$ = this.claim(at, runs === 'atMostOnce')

@@ -23,7 +23,8 @@ export interface Channel extends Beside {
 const mark = new Uint8Array(0)
 
 export const channelOf = (server: () => Server | null): Channel => {
-  const [message$, request$] = [new Subject<Message>(), new Subject<Request>()]
+  const message$ = new Subject<Message>()
+  const request$ = new Subject<Request>()
   const receive = (from: NodeId, text: string): void => {
     // The text becomes one line of an entry.
     const batch = text.includes('\n') ? null : requestIn(text)
@@ -48,7 +49,8 @@ export const channelOf = (server: () => Server | null): Channel => {
     },
     takes: (event) => {
       if (event._tag !== 'Received' || event.message._tag !== 'Propose' || event.message.commands[0]?.length !== 0) return false
-      const [{ from, term, commands }, now] = [event.message, server()]
+      const { from, term, commands } = event.message
+      const now = server()
       const isWanted = now !== null && leads(now) && now.currentTerm === term && isMember(now, from, event.incarnation ?? null)
       if (isWanted) for (const command of commands.slice(1)) receive(from, decodeUtf8(command))
       return true

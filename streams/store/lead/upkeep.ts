@@ -100,9 +100,20 @@ export const causes = (store$: Observable<ReplicaState>): Observable<unknown> =>
 
 const knownOf = ({ log, commitIndex }: Server, { appliedIndex }: ReplicaState): Known => {
   const all = log.configurationAt(commitIndex)
-  const feature = allows(versionOf(all), 'storeFormat4') ? 'changes' : allows(versionOf(all), 'storeFormat3') ? 'tables' : 'users'
   const isCompacted = log.base.index > 0
-  return { version: stateMachineVersionOf(all), logFormat: formatOf(feature), check: checkOf(all), since: appliedIndex, isCompacted }
+  return {
+    version: stateMachineVersionOf(all),
+    logFormat: newestFormatAt(versionOf(all)),
+    check: checkOf(all),
+    since: appliedIndex,
+    isCompacted,
+  }
+}
+
+/** The newest log format that all members of a cluster of this version can apply. */
+const newestFormatAt = (clusterVersion: number): number => {
+  if (allows(clusterVersion, 'storeFormat4')) return formatOf('changes')
+  return formatOf(allows(clusterVersion, 'storeFormat3') ? 'tables' : 'users')
 }
 
 const awaitsHashes = (members: ReadonlyArray<string>): string =>

@@ -91,7 +91,9 @@ const pause = new Uint8Array(0)
  * size that the storage takes without a copy: each 64 MiB of new buffers cost a full garbage collection.
  */
 function* encoded(texts: Iterable<string | null>): Generator<Uint8Array, void> {
-  let [piece, length, pausedAt] = [pause, 0, 0]
+  let piece = pause
+  let length = 0
+  let pausedAt = 0
   for (const text of texts) {
     const maxBytes = 3 * (text?.length ?? 0)
     if (length + maxBytes > piece.length) {

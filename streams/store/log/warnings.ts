@@ -86,7 +86,8 @@ export const sizeWarnings = (
 }
 
 /** A reducer is slow if each of its last runs took `slowMs`, and together they took an election timeout. */
-const [slowMs, slowTogetherMs] = [15, 300]
+const slowMs = 15
+const slowTogetherMs = 300
 
 /** A run that takes so long has come near an election timeout. */
 const blockingMs = 150

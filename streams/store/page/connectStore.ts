@@ -136,7 +136,7 @@ const lacksQueries = (): never => {
 const withoutQueries: Querying<Queries> = { query$: lacksQueries, queryStore: lacksQueries, query: lacksQueries }
 
 const signalAtPage = (options: DispatchOptions | undefined): Signal | undefined => {
-  if (options?.user !== undefined) throw new InvalidOption('user', 'is no option at a page: its server takes the user from the token')
-  if (options?.version !== undefined) throw new InvalidOption('version', 'is no option at a page: give it to `connectStore`')
+  if (options?.user !== undefined) throw new InvalidOption('user', 'is not an option at a page: its server takes the user from the token')
+  if (options?.version !== undefined) throw new InvalidOption('version', 'is not an option at a page: give it to `connectStore`')
   return signalIn(options)
 }

@@ -100,8 +100,9 @@ export class PageConnection {
     defer(() => {
       this.step({ _tag: 'Requested', batch })
       track?.(this.state.tries > 0)
+      const persisted$ = batch === undefined ? of(null) : defer(() => this.options.store(batch))
       const sending$ = this.connection$.pipe(
-        switchMap(({ _tag }) => (_tag !== 'Following' ? EMPTY : batch === undefined ? of(null) : this.options.store(batch))),
+        switchMap(({ _tag }) => (_tag === 'Following' ? persisted$ : EMPTY)),
         tap(() => track?.(true)),
         tap(() => this.step({ _tag: 'Sendable', entry })),
         ignoreElements(),
@@ -193,7 +194,7 @@ export class PageConnection {
     if (typeof token !== 'function') return of(token)
     return defer(async () => {
       const found = (await token()) ?? null
-      if (found !== null && typeof found !== 'string') throw new Error('The function `token` must return a text, or null.')
+      if (found !== null && typeof found !== 'string') throw new Error('The function `token` must return a string, or null.')
       return found
     })
   }

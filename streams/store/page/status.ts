@@ -55,11 +55,16 @@ export const statusOf = ({
       pending: outbox.size,
       isSaved: outbox.size === 0 || unsaved$?.value === 0,
       version: version || null,
-      fit: version === 0 || fits(version, builtFor) ? 'Current' : version > builtFor! ? 'Outdated' : 'Early',
+      fit: compareVersions(version, builtFor),
     }
     return last !== undefined && shallow(last, status) ? last : (last = status)
   }
   const saved$: Observable<unknown> = unsaved$ ?? EMPTY
   const status$ = merge(outbox.changed$, saved$, page$).pipe(map(present), distinctUntilChanged())
   return { status$, store: externalStore(status$, present, present()) }
+}
+
+const compareVersions = (active: number, builtFor: number | undefined): Required<PageStatus>['fit'] => {
+  if (active === 0 || fits(active, builtFor)) return 'Current'
+  return active > builtFor! ? 'Outdated' : 'Early'
 }

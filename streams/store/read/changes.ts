@@ -126,10 +126,15 @@ function* changesIn({ changes, state: last }: ReplicaState, before: State, from:
     if (command === null) yield { _tag: 'State', position, index, state }
     else {
       const { user = null, version: _, ...dispatched } = command
-      const outcome = problem === null ? 'Reduced' : problem === declined ? 'Declined' : 'Threw'
+      const outcome = outcomeOf(problem)
       yield { _tag: 'Command', position, index, command: dispatched, user, outcome, patches, state }
     }
   }
+}
+
+const outcomeOf = (problem: string | null): 'Reduced' | 'Declined' | 'Threw' => {
+  if (problem === null) return 'Reduced'
+  return problem === declined ? 'Declined' : 'Threw'
 }
 
 /** The stream stands still while the state of the server does. The signal ends it then too, and within a batch. */

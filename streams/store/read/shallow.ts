@@ -12,7 +12,8 @@ import { hasSameRows } from '../../../src/store/values/tableInternals.js'
 export const shallow = (a: unknown, b: unknown): boolean => {
   if (isSame(a, b)) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null || classOf(a) !== classOf(b)) return false
-  const [parts, others] = [itemsOf(a), itemsOf(b)]
+  const parts = itemsOf(a)
+  const others = itemsOf(b)
   if (parts !== null) return parts.length === others!.length && parts.every((part, i) => isSame(part, others![i]))
   if (!isPlain(a) || !isPlain(b)) return false
   const keys = Object.keys(a)

@@ -88,7 +88,7 @@ export class Access {
       const verdict: unknown = mayDispatch === undefined ? true : unawaited(mayDispatch(command, user))
       if (verdict === true) return null
       if (typeof verdict === 'string' && verdict !== '') return verdict.slice(0, 1_000)
-      if (typeof verdict === 'object' && verdict !== null) throw new TypeError('It must return true, false or a sentence, and no promise.')
+      if (typeof verdict === 'object' && verdict !== null) throw new TypeError('It must return true, false or a string, not a promise.')
       return `${command.type}: this user may not dispatch it`
     } catch (error) {
       this.report('`mayDispatch` has failed, and the command is refused', error)
@@ -142,7 +142,7 @@ export class Access {
 const teardownIn = (returned: unknown): TeardownLogic => {
   const given = unawaited(returned) as { readonly unsubscribe?: unknown } | undefined
   if (given === undefined || typeof given === 'function' || typeof given.unsubscribe === 'function') return given as TeardownLogic
-  throw new TypeError('It must return nothing, a function or a subscription, and no promise.')
+  throw new TypeError('It must return nothing, a function or a subscription, not a promise.')
 }
 
 /** An error may quote the token, which must stay out of logs. A short one is no secret, and may be part of any word. */

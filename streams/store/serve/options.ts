@@ -20,7 +20,7 @@ export type { Authenticated, PartOf, User, UserOf } from './user.js'
  * @example
  * import { createServer } from 'node:http'
  *
- * const options: ServeStoreOptions = { port: 7501 }
+ * const options: ServeStoreOptions = { port: 8081 }
  * const beside: ServeStoreOptions = { server: createServer().listen(8080), path: '/store' }
  * serveStore(store, options).subscribe()
  */
@@ -74,7 +74,7 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
  *   maxQueries: 100, maxQueryRows: 10_000, maxQueryBytes: 8 << 20,
  *   reauthenticateMs: 60_000, onTrouble: (warning) => console.error(warning),
  * }
- * serveStore(store, { port: 7501, ...tuning }).subscribe()
+ * serveStore(store, { port: 8080, ...tuning }).subscribe()
  */
 export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   /** Default 127.0.0.1. */
@@ -177,7 +177,8 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     onTrouble: fn,
     scheduler,
   })
-  const [onTrouble, admitsAll] = [neverThrowing(tuned.onTrouble), options.authenticate === undefined]
+  const onTrouble = neverThrowing(tuned.onTrouble)
+  const admitsAll = options.authenticate === undefined
   // The name may belong to the caller, who spreads a larger object into the options. So it is not refused.
   const meant = Object.keys(given(options)).find((name) => admitsAll && /^auth/i.test(name))
   if (meant !== undefined) onTrouble(`\`serveStore\` has no option ${meant}, and lets every page in: did you mean authenticate?`)

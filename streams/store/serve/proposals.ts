@@ -51,11 +51,9 @@ export const proposalOf = ({ session, serial, commands }: Batch, user: User | nu
   // Versions are no part of what makes a retry the same batch: another server may log none, or have another default.
   const hasVersions = taken.some(({ version }) => version !== undefined)
   const bare = (): LoggedReduce => reduceEntry({ session, serial, commands: taken.map(({ version: _, ...command }) => command) })
-  const hash = hasSchema
-    ? hashOf(commands, supports(replica, 'usersInHashes') ? user : null)
-    : hasVersions
-      ? hashOfBatch(bare())
-      : undefined
+  let hash: number | undefined
+  if (hasSchema) hash = hashOf(commands, supports(replica, 'usersInHashes') ? user : null)
+  else if (hasVersions) hash = hashOfBatch(bare())
   return { _tag: 'Entry', entry: reduceEntry({ session, serial, commands: taken, ...(hash !== undefined && { hash }) }) }
 }
 

@@ -40,7 +40,7 @@ export interface StoreListening {
  * store. Fails with a `KvHttpError` if it cannot listen. Throws `InvalidOption`.
  *
  * @example
- * const serving = serveStore(store, { port: 7501, authenticate: (token) => token === 'f1a7c1e0b9d24d6e' })
+ * const serving = serveStore(store, { port: 8080, authenticate: (token) => token === 'f1a7c1e0b9d24d6e' })
  * serving.subscribe(({ port }) => console.log(`pages connect to port ${port}`))
  */
 export const serveStore = <S, Type extends string = string, Result extends Authenticated = boolean>(
@@ -64,7 +64,8 @@ const listen = (
   const feeds = options.view === undefined ? new WholeState(store, options) : new Views(store, options, report)
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, cutOff(store))
-  const [turn$, access] = [inTurn(options.scheduler, enterAtOnce), new Access(options, report)]
+  const turn$ = inTurn(options.scheduler, enterAtOnce)
+  const access = new Access(options, report)
   const context = { store, options, feeds, key$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }
   let pages = 0
   lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))
@@ -137,7 +138,7 @@ const maxRefused = 16
 
 /** For the developer of the page. A close frame holds 123 bytes. */
 const rejectionReasons: Readonly<Record<HandshakeRejection['_tag'], string>> = {
-  BadHost: 'The header host is no host name.',
+  BadHost: 'The Host header is not a host name.',
   UnknownHost: 'The server does not know itself by this host name: add it to hostNames.',
   ForeignOrigin: 'Pages of this origin may not connect: serve the page from here, or add its origin to corsOrigins.',
 }

@@ -18,7 +18,7 @@ export type UserOf<Result> = Result extends true ? null : Result extends string 
 
 /** A selection has a `next`, so the compiler shows this sentence for it. */
 interface NoSelection {
-  readonly next?: 'A view takes a table, and no selection of `by` or `range`: use `where`, or a query.'
+  readonly next?: 'A view takes a table, not a selection of `by` or `range`: use `where`, or a query.'
 }
 
 /** A state in which any key may be left out. */

@@ -33,7 +33,8 @@ export interface FormerCode {
 const nameOf = ({ id, incarnation }: Pick<Member, 'id' | 'incarnation'>): string => `${id} ${incarnation ?? ''}`
 
 export const formerCodeOf = ({ raft, store$, migrations: own }: VersionParts): FormerCode | null => {
-  const [replica, server] = [store$.value, present(raft.state$)]
+  const replica = store$.value
+  const server = present(raft.state$)
   if (server === null || replica.version === 0) return null
   const isFormer = !supports(replica, 'changes')
   const code = isFormer ? ofFormerFormat(0, replica.version) : replica.codeInLogs

@@ -96,7 +96,7 @@ describe('`onTrouble` hears of', () => {
 describe('a page', () => {
   it.each([
     [undefined, 'The server refused the token.'],
-    [{ token: 'ann' }, 'The function `token` must return a text, or null.'],
+    [{ token: 'ann' }, 'The function `token` must return a string, or null.'],
   ])('whose function `token` returns %j says why it waits', async (token, reason) => {
     const { open } = await app()
     await expect(open(() => token as undefined).is('Waiting')).resolves.toMatchObject({ reason })
@@ -104,7 +104,7 @@ describe('a page', () => {
 
   it('refuses the option `user`, and says when it was closed', async () => {
     const page = (await app()).open('ben')
-    expect(() => page.dispatch(notes.added('one'), { user: 'ann' } as never)).toThrow('user: is no option at a page')
+    expect(() => page.dispatch(notes.added('one'), { user: 'ann' } as never)).toThrow('user: is not an option at a page')
     page.close()
     await expect(page.dispatch(notes.added('one')).result()).rejects.toThrow('The page was closed.')
   })

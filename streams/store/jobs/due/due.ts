@@ -141,7 +141,8 @@ const run = (entry: string, time: DueTime, options: TunedDue, parts: RunParts): 
     end(entry, failure !== null && isStillDue ? retry : undefined)
     if (failure !== null) return { _tag: 'Failed', ...time, error: failure.error, attempt: count }
     if (time.at > wallNowOf(scheduler)()) queue.putBack(entry) // The clock was set back, so it may be early.
-    return { _tag: hasDropped ? 'Remade' : isStillDue ? 'StillDue' : 'Done', ...time }
+    if (hasDropped) return { _tag: 'Remade', ...time }
+    return { _tag: isStillDue ? 'StillDue' : 'Done', ...time }
   }
   const attempt$ = attempt(work, { dispatch: dispatchAfter(time.at, parts), isDue, drops, timeoutMs, scheduler })
   return (unsent === undefined ? suspects.watching(entry, count, attempt$) : attempt$).pipe(
@@ -158,7 +159,8 @@ const follower = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler
   return () => {
     const { state, changes } = store$.value
     const table = partAt(state, options.path)
-    const [before, after] = [last, isTable(table) ? table[inside].contents : undefined]
+    const before = last
+    const after = isTable(table) ? table[inside].contents : undefined
     if (before?.rows === after?.rows) return turn
     last = after
     const index = indexIn(state, options)
@@ -190,7 +192,8 @@ export const indexIn = (state: State, { path, at }: Pick<TunedDue, 'path' | 'at'
 }
 
 const dueTimeOf = (name: string, entry: string): DueTime => {
-  const [id, at] = [keyOfHead(headOfEntry(entry)), timeOf(entry)]
+  const id = keyOfHead(headOfEntry(entry))
+  const at = timeOf(entry)
   return { id, at, key: `${inAscii(name)}:${inAscii(id)}:${at}` }
 }
 

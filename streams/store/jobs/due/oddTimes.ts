@@ -14,7 +14,8 @@ const in1973 = 1e11
 export const oddNumberIn = (index: Lines, nowMs: number): string | null => {
   if (nowMs < in1973) return null // A test counts its time from 0.
   const firstIn = (from: number, to: number): string | undefined => {
-    const [start, end] = [rankOf(index, above(headOfValue(from))), rankOf(index, headOfValue(to))]
+    const start = rankOf(index, above(headOfValue(from)))
+    const end = rankOf(index, headOfValue(to))
     return start < end ? linesIn(index, start, end).next().value! : undefined
   }
   const entry = firstIn(0, in1973) ?? firstIn(nowMs * 500, nowMs * 2_000) ?? firstIn(nowMs * 5e5, nowMs * 2e6)

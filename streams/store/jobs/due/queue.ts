@@ -19,7 +19,8 @@ interface Run {
 }
 
 /** A larger change, such as a migration, would take too long to follow. The queue begins anew, as at a new holder. */
-const [maxLeaves, maxChanges] = [2_048, 10_000]
+const maxLeaves = 2_048
+const maxChanges = 10_000
 
 /**
  * The order in which a holder runs the entries of an index. An entry is a line with a time and the key of a row. The
@@ -125,7 +126,8 @@ export class DueQueue<Note> {
   }
 
   private shift(now: Now): string {
-    const [entry, line] = [firstOf(this.waiting), firstOf(this.pausing)]
+    const entry = firstOf(this.waiting)
+    const line = firstOf(this.pausing)
     if (msUntil(entry, now.wall) <= msUntil(line, now.steady)) {
       this.waiting = minus(this.waiting, entry!)
       return entry!

@@ -20,7 +20,8 @@ export class DueReport {
   ) {}
 
   add(event: DueEvent): void {
-    const [count, now] = [++this.ends[event._tag], this.scheduler.now()]
+    const count = ++this.ends[event._tag]
+    const now = this.scheduler.now()
     const isQuiet = event._tag !== 'Paused' && now < (this.loggedAt.get(event._tag) ?? -Infinity) + quietMs
     if (event._tag === 'Done' || isQuiet) return
     this.loggedAt.set(event._tag, now)

@@ -87,7 +87,9 @@ export class Suspects {
   /** Emits how long the entry pauses from now on. Null if it may run. The pause begins when a holder finds the loss. */
   pause(entry: string): Observable<number> | null {
     if (this.lostRuns(entry) < pausedAt) return null
-    const [note, now, { min, max }] = [this.noteOf(rowOf(entry)), Math.floor(this.wallNow()), this.options.pauseMs]
+    const note = this.noteOf(rowOf(entry))
+    const now = Math.floor(this.wallNow())
+    const { min, max } = this.options.pauseMs
     const ms = Math.min(min * 2 ** (note.count - pausedAt), max)
     if (note.pausedUntil === null) return this.keep({ ...note, pausedUntil: now + ms }).pipe(map(() => ms))
     return note.pausedUntil > now ? of(Math.min(note.pausedUntil - now, ms)) : null

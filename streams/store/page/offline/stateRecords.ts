@@ -21,7 +21,8 @@ export interface StateRecordsOptions {
 }
 
 /** The wait for another tab that reads or writes the state. */
-const [lockRetryMs, maxLockRetries] = [20, 250]
+const lockRetryMs = 20
+const maxLockRetries = 250
 
 /** The state in the database. Each row of a table is a record, so a change writes only its rows. */
 export class StateRecords {

@@ -224,7 +224,8 @@ export class TabJournal implements PageJournal {
   }
 
   private async storeState(records: Records): Promise<void> {
-    const [page, kept] = [this.page.page$.value, this.page.results?.kept$.value]
+    const page = this.page.page$.value
+    const kept = this.page.results?.kept$.value
     if (page.phase !== 'Received') return
     await this.state.store(records, page)
     await this.results?.store(records, kept!, page)

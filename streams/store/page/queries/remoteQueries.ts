@@ -143,7 +143,8 @@ class AskingPage implements PageQueries {
   /** All of the new state can be read before any stream emits, so a subscriber never sees two places in the log. */
   private perform(state: AskingState<PageState>, messages: ReadonlyArray<PageMessage>): void {
     const { reducing, isStoring } = this.page
-    const [before, page] = [this.state.page, state.page!]
+    const before = this.state.page
+    const page = state.page!
     const isLoading = page.state === reducing.initial
     this.state = state
     this.joined = isLoading ? unjoined(reducing) : joined(this.joined, page.state, shownResults(state), reducing.initial)

@@ -8,13 +8,13 @@ import { shallow } from '../../read/shallow.js'
 export const showing = (): ((result: Result | undefined, isLive: boolean, stages: () => Stages) => QueryResult<unknown>) => {
   const valueOf = drawing()
   let last: QueryResult<unknown> = loadingResult
+  const toQueryResult = (result: Result | undefined, isLive: boolean, stages: () => Stages): QueryResult<unknown> => {
+    if (result === undefined) return loadingResult
+    if (!isSelected(result)) return result
+    return { _tag: isLive ? 'Live' : 'Stored', value: valueOf(result, stages()) }
+  }
   return (result, isLive, stages) => {
-    const next: QueryResult<unknown> =
-      result === undefined
-        ? loadingResult
-        : isSelected(result)
-          ? { _tag: isLive ? 'Live' : 'Stored', value: valueOf(result, stages()) }
-          : result
+    const next = toQueryResult(result, isLive, stages)
     const isSame = next._tag === last._tag && (next._tag === 'Refused' ? shallow(next, last) : next.value === last.value)
     return isSame ? last : (last = next)
   }

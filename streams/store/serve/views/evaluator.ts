@@ -98,11 +98,16 @@ export class Parts {
     )
     return (function* () {
       const results: Record<string, Result> = {}
-      let [rows, bytes] = [maxQueryRows, maxQueryBytes]
+      let rows = maxQueryRows
+      let bytes = maxQueryBytes
       const hasRoom = (): boolean => rows >= 0 && bytes >= 0
       for (const [key, making, isSpare] of makings) {
         if (making === null) continue
-        const made: Sized = typeof making !== 'function' ? either.left(making) : hasRoom() ? yield* making() : either.right(null)
+        if (typeof making !== 'function') {
+          results[key] = making
+          continue
+        }
+        const made: Sized = hasRoom() ? yield* making() : either.right(null)
         const sized = either.isLeft(made) ? null : made.right
         rows -= sized?.size.rows ?? 0
         bytes -= sized?.size.bytes ?? 0

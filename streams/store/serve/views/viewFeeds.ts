@@ -21,7 +21,8 @@ const manyViews = 100
 const roundsAtOnce = 16
 
 /** The longest key of a query. A character of it takes at most three bytes of a message. */
-export const [maxKeyLength, askBytes] = [4_096, 128]
+export const maxKeyLength = 4_096
+export const askBytes = 128
 
 /**
  * The feeds of a server with a `view`. Guarantees:
