@@ -5,10 +5,10 @@ import type { Command, DispatchEvent, DueRun } from '../streams/store.js'
 import { dueRuns } from '../streams/store/jobs/due/due.js'
 import { tunedDue } from '../streams/store/jobs/due/options.js'
 import { Runs } from '../streams/store/jobs/runs.js'
-import { Reducing } from '../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../src/store/reduce/rootReducer.js'
 import { alarms, ofAlarms } from '../test/store/jobs/alarms.js'
 
-const reducing = new Reducing({ alarms })
+const rootReducer = new RootReducer({ alarms })
 const letters = { Done: 'd', Failed: 'f', StillDue: 's', CutOff: 'o', Paused: 'p', Remade: 'r' }
 
 type Rows = Record<'times' | 'start' | 'ended', string> & Partial<Record<'edits' | 'fails' | 'asked' | 'hands', string>>
@@ -20,11 +20,11 @@ type Rows = Record<'times' | 'start' | 'ended', string> & Partial<Record<'edits'
 const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = '', fails = '', asked = '', hands = '' }: Rows): void => {
   const scheduler = new TestScheduler((actual, expected) => expect(actual).toEqual(expected))
   scheduler.run(({ cold, hot, expectObservable }) => {
-    const store$ = new BehaviorSubject({ state: reducing.initial, changes: [] })
+    const store$ = new BehaviorSubject({ state: rootReducer.initial, changes: [] })
     const [start$, cutOff$, hands$] = [new Subject<string>(), new Subject<string>(), new Subject<string>()]
     const dispatch = (command: Command): Observable<DispatchEvent> => {
       if (fails[scheduler.now()] === 'r') return of({ _tag: 'Overloaded', limit: 'maxPending' })
-      store$.next({ state: reducing.reduce(store$.value.state, command, 1).state, changes: [] })
+      store$.next({ state: rootReducer.reduce(store$.value.state, command, 1).state, changes: [] })
       return of({ _tag: 'Reduced', index: 1 })
     }
     for (const { 0: id, index } of times.matchAll(/\w/g)) dispatch(alarms.set({ [id]: index }))
@@ -36,7 +36,7 @@ const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = 
       start$.next(id)
       return cold(works[count++] ?? works.at(-1)!, { k: alarms.rung({ id, at }), n: alarms.set({}) })
     }
-    const options = tunedDue({ ...ofAlarms, work, concurrency: 2, retryMs: { min: 3, max: 8 }, timeoutMs: 12 } as never, reducing, 100)
+    const options = tunedDue({ ...ofAlarms, work, concurrency: 2, retryMs: { min: 3, max: 8 }, timeoutMs: 12 } as never, rootReducer, 100)
     const runs = new Runs(6, scheduler)
     hot(asked)
       .pipe(mergeMap(() => runs.drain(() => of('h'))))

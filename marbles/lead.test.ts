@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { map, of, Subject, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import type { Link, Request, Tip } from '../src/store/lead/inflight.js'
-import { maxWeight } from '../src/store/lead/step.js'
+import type { InflightEntry, ReceivedBatch, SpeculativeState } from '../src/store/lead/inflight.js'
+import { maxQueuedBytes } from '../src/store/lead/step.js'
 import { lead } from '../streams/store/lead/lead.js'
 
 /*
@@ -29,20 +29,20 @@ interface Rows {
 /**
  * An entry has one byte. That of `L` has two parts. A digit is a batch of another server, and `H` is half of a queue.
  */
-const expectRows = (rows: Rows, windowBytes = 100): void =>
+const expectRows = (rows: Rows, maxInflightBytes = 100): void =>
   new TestScheduler((actual, expected) => expect(actual).toEqual(expected)).run(({ hot, expectObservable }) => {
     const [reduce$, on$, propose$] = [new Subject<string>(), new Subject<string>(), new Subject<string>()]
-    const tipOf = (stateId: string) => ({ stateId }) as Tip
-    const half = 'x'.repeat(maxWeight / 2)
-    const requestOf = (name: string): Request => ({
+    const tipOf = (stateId: string) => ({ stateId }) as SpeculativeState
+    const half = 'x'.repeat(maxQueuedBytes / 2)
+    const requestOf = (name: string): ReceivedBatch => ({
       from: /\d/.test(name) ? 'n3' : 'n2',
       text: name === 'H' || name === 'I' ? half : '',
       batch: { _tag: 'Reduce', session: name.charCodeAt(0), serial: 0, hash: 0, commands: [] },
     })
-    const nameOf = ({ batch }: Request): string => String.fromCharCode(batch.session)
-    const linkOf = (request: Request): Link => {
+    const nameOf = ({ batch }: ReceivedBatch): string => String.fromCharCode(batch.session)
+    const linkOf = (request: ReceivedBatch): InflightEntry => {
       const id = nameOf(request)
-      return { request, id, entries: Array.from({ length: id === 'L' ? 2 : 1 }, () => Uint8Array.of(0)), made: null, tip: tipOf(id) }
+      return { request, id, chunks: Array.from({ length: id === 'L' ? 2 : 1 }, () => Uint8Array.of(0)), reduced: null, after: tipOf(id) }
     }
     // Entries end in the order in which they were proposed.
     const inFlight: Array<readonly [string, Subject<boolean>]> = []
@@ -53,7 +53,7 @@ const expectRows = (rows: Rows, windowBytes = 100): void =>
     hot(rows.passes ?? '').subscribe(end(false))
     hot(rows.fails ?? '').subscribe(end(true))
     lead({
-      windowBytes,
+      maxInflightBytes,
       applied$: hot(rows.applied).pipe(map((name) => (name === 'x' ? null : tipOf(name)))),
       request$: hot(rows.requests).pipe(map(requestOf)),
       reduce: ([first], { stateId }) => {

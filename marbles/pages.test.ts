@@ -1,18 +1,18 @@
 import { describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, map, mergeMap, type Observable, Subject, timer } from 'rxjs'
 import { type RunHelpers, TestScheduler } from 'rxjs/testing'
-import type { Answered } from '../src/store/dispatch/outbox.js'
-import { failed, opened, type ServerEvent, stepServer } from '../src/store/page/server.js'
+import type { Response } from '../src/store/dispatch/outbox.js'
+import { failed, initialServerState, type ServerEvent, stepServer } from '../src/store/page/server.js'
 import { transitions } from '../streams/base/rx/transitions.js'
 import { Outbox } from '../streams/store/dispatch/outbox.js'
-import { PageConnection } from '../streams/store/page/connection.js'
+import { ServerConnection } from '../streams/store/page/connection.js'
 import { StorageTasks } from '../streams/store/page/offline/storageTasks.js'
 import type { PageSocket } from '../streams/store/page/options.js'
-import { loading } from '../streams/store/page/pageState.js'
-import { Reducing } from '../src/store/reduce/rootReducer.js'
+import { loadingState } from '../streams/store/page/pageState.js'
+import { RootReducer } from '../src/store/reduce/rootReducer.js'
 import { counter } from '../test/store/cluster.js'
 
-const reducing = new Reducing({ counter })
+const rootReducer = new RootReducer({ counter })
 
 /** Runs a diagram. `row` makes a subject that must emit as it is drawn. */
 const diagram = (draw: (helpers: RunHelpers & { scheduler: TestScheduler; row: (marbles: string) => Subject<string> }) => void): void => {
@@ -29,7 +29,7 @@ const diagram = (draw: (helpers: RunHelpers & { scheduler: TestScheduler; row: (
 
 describe('the outbox', () => {
   const refused = { _tag: 'Refused', at: 0, message: 'no' } as const
-  const answers: Readonly<Record<string, Answered>> = {
+  const answers: Readonly<Record<string, Response>> = {
     s: { result: { _tag: 'Registered', session: 1 }, mayBeApplied: false },
     k: { result: { _tag: 'Reduced', index: 2, problems: [] }, mayBeApplied: false },
     n: { result: refused, mayBeApplied: false },
@@ -44,15 +44,15 @@ describe('the outbox', () => {
       const box = new Outbox({
         execute: (_entry, _track, batch) => (sent$.next(String(batch?.id.first ?? 'S')), back$),
         replica$: new BehaviorSubject({ version: 1 }),
-        isReduced: () => false,
-        reducing,
+        hasAppliedBatch: () => false,
+        rootReducer,
         scheduler,
         maxPending: 9,
         maxCommandBytes: () => 1_000,
       })
       box.run$.subscribe()
       hot(rows.adds)
-        .pipe(mergeMap(() => box.add(reducing.checked(counter.added(1)))))
+        .pipe(mergeMap(() => box.add(rootReducer.validate(counter.added(1)))))
         .subscribe(({ _tag }) => ends$.next({ Reduced: 'k', Refused: 'n', Indeterminate: 'u' }[_tag as string] ?? _tag))
     })
 
@@ -110,15 +110,15 @@ describe("a page's end of a connection", () => {
         close = () => listeners.clear()
         addEventListener = (type: string, listener: (event: never) => void) => void listeners.set(type, listener)
       }
-      const connection = new PageConnection({
+      const connection = new ServerConnection({
         ...{ urls: ['ws://n1'], webSocket: Socket, token: null, connectTimeoutMs: 8, reconnectMs: { min: 2, max: 2 }, random: () => 0 },
         ...{
-          page$: new BehaviorSubject(loading(reducing.initial)),
-          reducing,
+          page$: new BehaviorSubject(loadingState(rootReducer.initial)),
+          rootReducer,
           scheduler,
           inherits: false,
           onOtherUser: () => undefined,
-          store: () => timer(0),
+          persistBatch: () => timer(0),
         },
       })
       expectObservable(connection.run$, `^ ${rows.hears.length}ms !`).toBe('')
@@ -189,7 +189,7 @@ describe("a server's end of a connection", () => {
   const expectServer = (rows: Record<'gets' | 'does', string>) =>
     diagram(({ hot, expectObservable }) => {
       const effect$ = hot(rows.gets, events).pipe(
-        transitions(stepServer<{ readonly id: string }>, opened),
+        transitions(stepServer<{ readonly id: string }>, initialServerState),
         mergeMap(([, all]) => all.map(({ _tag }) => _tag)),
       )
       expectObservable(effect$).toBe(rows.does, effects)

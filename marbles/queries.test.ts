@@ -3,7 +3,7 @@ import { map, type Observable, Subject, switchMap, timer } from 'rxjs'
 import { type RunHelpers, TestScheduler } from 'rxjs/testing'
 import { z } from 'zod'
 import type { Ask } from '../src/store/page/messages.js'
-import { askedIn, queryKey, refused } from '../src/store/query/results.js'
+import { parseQueryKey, queryKey, refuseQuery } from '../src/store/query/results.js'
 import { connectStore, type PageSocket, query, type QueryResult, remoteQueries, slice, type StateOf, table } from '../streams/store.js'
 
 /*
@@ -51,7 +51,7 @@ const scriptedServer = (letter$: Observable<string>, asks$: Subject<string>): ne
   }
   letter$.subscribe((letter) => {
     if (letter === 'x') return listeners.get('error')?.(undefined as never)
-    if (letter === 'n') return send(refused('Denied', 'no'))
+    if (letter === 'n') return send(refuseQuery('Denied', 'no'))
     if (letter !== 'w')
       return send({ value: { title: letter }, sources: [{ at: [], search: { table: ['notes'], method: 'get', args: [id] } }] })
     hasSnapshot = false
@@ -63,7 +63,7 @@ const scriptedServer = (letter$: Observable<string>, asks$: Subject<string>): ne
     send = (text: string) => {
       if (!text.includes('"Ask"')) return
       const { query: key, wants, hash } = JSON.parse(text) as Ask
-      const asked = askedIn(key)!.args as string
+      const asked = parseQueryKey(key)!.args as string
       if (wants === 'Spare') return // The page still follows it, if there is room.
       if (wants === 'Result') id = asked
       asks$.next(wants !== 'Result' ? asked.toUpperCase() : hash === undefined ? asked : 'h')

@@ -1,6 +1,6 @@
 /**
- * rxraft/store: a replicated state for applications. Commands reduce it with immer, on every server the same. It runs
- * in Node and in browsers.
+ * rxraft/store: a replicated state for applications. The leader reduces commands with immer, and every server
+ * applies the changes. It runs in Node and in browsers.
  *
  * @module rxraft/store
  */

@@ -120,7 +120,7 @@ describe('only one module writes the entries of a store', () => {
   it.each([
     ['streams/shards/a.ts', "const entries = [{ _tag: 'Reduce', session, serial: 0, commands }]"],
     ['streams/shards/a.ts', "import { reduceEntry } from '../../src/store/log/entry.js'"],
-    ['streams/store/a.ts', "propose(encodeUtf8(textOf({ _tag: 'Register' })))"],
+    ['streams/store/a.ts', "propose(encodeUtf8(toJson({ _tag: 'Register' })))"],
     ['streams/store/a.ts', 'propose(encodeUtf8(JSON.stringify(rolloutEntry(move))))'],
   ])('a violation is detected: %s has %s', (path, text) => {
     expect(strayEntryWrites(parse(path, text))).toHaveLength(1)

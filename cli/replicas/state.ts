@@ -5,7 +5,7 @@ import { showState, type StateAt } from '../../streams/open/admin/showState.js'
 import { BackupError, contentsIn } from '../../streams/open/backup/format.js'
 import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
 import { CannotApply } from '../../src/store/format/cannotApply.js'
-import { readingSnapshot } from '../../streams/store/log/snapshots.js'
+import { parseSnapshot } from '../../streams/store/log/snapshots.js'
 import { openBackup } from '../client/backupFile.js'
 import { withScratch } from '../client/scratch.js'
 import { textOption } from '../client/values.js'
@@ -43,7 +43,7 @@ export const state: Command = async (call) => {
 const stateIn = (file: LargeBytes): StateAt => {
   const { base, snapshot: data } = contentsIn(file)
   try {
-    const [{ appliedIndex, version }, read] = atOnce(readingSnapshot({ index: base.index, data }, { version: Infinity }))
+    const [{ appliedIndex, version }, read] = atOnce(parseSnapshot({ index: base.index, data }, { version: Infinity }))
     return { appliedIndex, version, state: read }
   } catch (cause) {
     if (!(cause instanceof CannotApply)) throw cause

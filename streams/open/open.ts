@@ -10,7 +10,7 @@ import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
 import type { StoreOptions } from '../store/options.js'
-import { partsOfStore } from '../store/internals.js'
+import { internalsOfStore } from '../store/internals.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
@@ -53,14 +53,14 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     return {
       server,
       raft: server.raft,
-      readIndex: partsOfStore(server).settledReadIndex,
+      readIndex: internalsOfStore(server).settledReadIndex,
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
       condition: () => ({ version: server.getVersion(), activation: server.activation(), formerCode: server.formerCode() }),
       families: () => [
         ...sizeFamilies(server.size()),
         hashAlarmFamily(Number(present(server.hashAlarm$) !== null)),
-        ...dueFamilies(partsOfStore(server)),
+        ...dueFamilies(internalsOfStore(server)),
       ],
     }
   })

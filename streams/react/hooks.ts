@@ -1,8 +1,8 @@
 import { useMemo, useRef, useSyncExternalStore } from 'react'
 import type { QueryResult } from '../../src/store/query/results.js'
-import type { Asked, Queries, QueryValue } from '../../src/store/query/query.js'
+import type { Queries, QueryCallArgs, QueryValue } from '../../src/store/query/query.js'
 import type { Querying } from '../store/page/queries/types.js'
-import { checkedKey } from '../store/read/queryError.js'
+import { validQueryKey } from '../store/read/queryError.js'
 import type { ExternalStore } from '../store/read/stateReader.js'
 import { shallow } from '../store/read/shallow.js'
 
@@ -19,9 +19,9 @@ import { shallow } from '../store/read/shallow.js'
 export const useQuery = <Q extends Queries, Name extends keyof Q & string>(
   page: Querying<Q>,
   name: Name,
-  ...args: Asked<Q[Name]>
+  ...args: QueryCallArgs<Q[Name]>
 ): QueryResult<QueryValue<Q[Name]>> => {
-  const key = checkedKey(name, args[0])
+  const key = validQueryKey(name, args[0])
   const { subscribe, getState, getInitialState } = useMemo(() => page.queryStore(name, ...args), [page, key])
   return useSyncExternalStore(subscribe, getState, getInitialState)
 }

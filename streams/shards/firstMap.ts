@@ -1,7 +1,7 @@
 import type { Observable } from 'rxjs'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
-import { Reducing } from '../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../src/store/reduce/rootReducer.js'
 import { emptyReplica } from '../../src/store/log/replica.js'
 import { snapshotOf } from '../store/log/snapshots.js'
 import { realClock } from '../base/time/clock.js'
@@ -9,4 +9,4 @@ import { mapSlice } from './mapSlice.js'
 
 /** The snapshot with which the group of the map begins, if the store is not a new one. */
 export const firstMap = (shards: ShardMap): Observable<Snapshot> =>
-  snapshotOf({ ...emptyReplica(new Reducing({ shards: mapSlice })), appliedIndex: 1, version: 1, state: { shards } }, realClock)
+  snapshotOf({ ...emptyReplica(new RootReducer({ shards: mapSlice })), appliedIndex: 1, version: 1, state: { shards } }, realClock)

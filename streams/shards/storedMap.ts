@@ -4,9 +4,9 @@ import { after } from '../../src/raft/ids.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'
 import type { OpenStorage } from '../raft/storage/storage.js'
-import { Reducing } from '../../src/store/reduce/rootReducer.js'
-import { emptyReplica, type Rules } from '../../src/store/log/replica.js'
-import { restoring } from '../store/log/snapshots.js'
+import { RootReducer } from '../../src/store/reduce/rootReducer.js'
+import { emptyReplica, type MachineConfig } from '../../src/store/log/replica.js'
+import { restoreReplica } from '../store/log/snapshots.js'
 import { mapStore } from './mapSlice.js'
 import type { LogEnd } from '../../src/store/lead/offline.js'
 import { applyEntries } from '../../src/store/log/apply.js'
@@ -22,7 +22,7 @@ export const storedMap = ({
   recovered: { log, snapshot },
   snapshots,
 }: Required<Pick<OpenStorage, 'recovered' | 'snapshots'>>): Observable<StoredMap | null> => {
-  const rules: Rules = { ...mapStore, reducing: new Reducing(mapStore.slices) }
+  const rules: MachineConfig = { ...mapStore, rootReducer: new RootReducer(mapStore.slices) }
   const data$: Observable<Uint8Array | null> = snapshot === null ? of(null) : from(snapshots.read(snapshot.ref, 0, snapshot.size))
   const commands = Array.from(log).flatMap((entry, i): ReadonlyArray<ApplyMsg> =>
     entry.kind === 'command' ? [{ index: after(log.base.index, i + 1), term: entry.term, command: entry.command }] : [],
@@ -30,7 +30,7 @@ export const storedMap = ({
   return data$.pipe(
     mergeMap((data) =>
       of(data).pipe(
-        map((data) => (data === null ? emptyReplica(rules.reducing) : atOnce(restoring({ index: log.base.index, data }, rules)))),
+        map((data) => (data === null ? emptyReplica(rules.rootReducer) : atOnce(restoreReplica({ index: log.base.index, data }, rules)))),
         map((replica) => applyEntries(rules, replica, commands).store),
         map((replica) => {
           const shards = replica.state['shards'] as Partial<ShardMap> | undefined

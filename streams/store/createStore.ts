@@ -18,18 +18,18 @@ import { type LinearizableReads, linearizableReads } from './read/linearizableRe
 import { type StoreQueries, storeQueries } from './read/queries.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './dispatch/outbox.js'
-import { withParts } from './internals.js'
-import { isReduced, type StoreResult } from '../../src/store/log/replica.js'
+import { attachInternals } from './internals.js'
+import { hasAppliedBatch, type StoreResult } from '../../src/store/log/replica.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
 import { timeWarnings } from './lead/upkeep.js'
-import type { Activating } from './versions/activation.js'
+import type { ActivationApi } from './versions/activation.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
-import { versionsOf } from './versions/versions.js'
-import { type Views, viewsOf } from './read/storeReader.js'
-import { anachronismWarnings, sizeWarnings } from './log/warnings.js'
+import { manageVersions } from './versions/versions.js'
+import { createStoreReader, type StoreReader } from './read/storeReader.js'
+import { codeSkewWarnings, sizeWarnings } from './log/warnings.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
-import { outdated } from '../../src/store/format/problems.js'
-import { replicated } from './replicated.js'
+import { outdatedProblem } from '../../src/store/format/problems.js'
+import { createReplicatedStore } from './replicated.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
@@ -44,7 +44,7 @@ import { replicated } from './replicated.js'
  * }
  */
 export interface Store<S, Type extends string = string>
-  extends Views<S>, LinearizableReads<S>, StoreQueries<S>, StoreJobs<S, Type>, Activating, Disposing {
+  extends StoreReader<S>, LinearizableReads<S>, StoreQueries<S>, StoreJobs<S, Type>, ActivationApi, Disposing {
   readonly id: string
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, StoreResult>
@@ -74,7 +74,7 @@ export interface Store<S, Type extends string = string>
    * Every command after a position, once and in order, with its patches and the state after it. Where the log no longer
    * has the next one, and where a migration replaces the state, the whole state comes. `for await` reads at its own
    * pace, without a buffer. It completes only when the server is closed or killed, and fails with a `ChangesError`.
-   * Throws `InvalidOption` if `after` is no position.
+   * Throws `InvalidOption` if `after` is not a position.
    */
   changes(options?: ChangesOptions): IterableObservable<StateChange<S>>
 }
@@ -87,13 +87,13 @@ export interface Store<S, Type extends string = string>
  * const store = createStore({ id: 'n1', network, storage, slices: { counter } })
  * store.start()
  * store.select((state) => state.counter).subscribe((sum) => console.log(sum))
- * await store.dispatch(counter.added(2)).result() // committed, and reduced here
+ * await store.dispatch(counter.added(2)).result() // committed, and applied here
  */
 export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>, CommandTypeOf<Slices>> => storeOver(createStoreRaft, options)
 
-/** A command that has waited so long for `start()` causes a warning, and waits on. */
+/** A command that has waited this long for `start()` causes a warning, and waits on. */
 const startWaitMs = 10_000
 
 const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler: SchedulerLike): Subscription =>
@@ -102,7 +102,7 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
     .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
 
 /** Throws `InvalidOption`. */
-const checkedDispatch = (options: DispatchOptions | undefined): DispatchOptions => {
+const checkDispatchOptions = (options: DispatchOptions | undefined): DispatchOptions => {
   const signal = signalIn(options, 'user', 'version')
   const { user, version } = options ?? {}
   optional(checkUser)('user', user)
@@ -120,39 +120,45 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const tuned = tunedStore(options)
   const { version, scheduler, onTrouble, heap } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
-  const { raft, rules, machine, writes, checks, headStart } = replicated(makeRaft, { ...tuned, maxCommandBytes })
-  const { reducing } = rules
+  const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes })
+  const { rootReducer } = code
   const { store$ } = machine
   const { execute } = writes
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)
-  const versions = versionsOf({ ...tuned, raft, reducing, store$, execute, readIndex, headStart, maxCommandBytes })
+  const versions = manageVersions({ ...tuned, raft, rootReducer, store$, execute, readIndex, trialCache, maxCommandBytes })
   const dispatch = (command: Command): Dispatched => store.dispatch(command)
-  const working = jobsOf({ ...tuned, raft, reducing, store$, execute, settled$: versions.settled$, isStopped$, dispatch })
-  const { jobs, dueReports } = working
-  const close = (): Observable<StopReason> => working.raft.close()
+  const jobRunner = jobsOf({ ...tuned, raft, rootReducer, store$, execute, settled$: versions.settled$, isStopped$, dispatch })
+  const { jobs, dueReports } = jobRunner
+  const close = (): Observable<StopReason> => jobRunner.raft.close()
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
-  const outbox = new Outbox({ ...bounds, execute, reducing, scheduler, replica$: store$, isReduced })
+  const outbox = new Outbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const views = viewsOf({ store$: served$, stopped$, outbox, reducing, version, scheduler, maxHistory: tuned.maxHistory }) as Views<
-    StateOf<Slices>
-  >
-  let keeping: Subscription | undefined
+  const reader = createStoreReader({
+    store$: served$,
+    stopped$,
+    outbox,
+    rootReducer,
+    version,
+    scheduler,
+    maxHistory: tuned.maxHistory,
+  }) as StoreReader<StateOf<Slices>>
+  let background: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
     id: raft.id,
-    raft: working.raft,
+    raft: jobRunner.raft,
     stopped$,
     hashAlarm$: checks.alarm$,
     start: () => {
       warning?.unsubscribe()
       raft.start()
       const work$ = merge(writes.run(), outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft))
-      keeping ??= merge(
+      background ??= merge(
         work$,
         timeWarnings(raft, store$),
-        anachronismWarnings(store$, scheduler),
+        codeSkewWarnings(store$, scheduler),
         sizeWarnings(raft, store$, heap, scheduler),
       )
         .pipe(takeUntil(stopped$))
@@ -161,21 +167,37 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
     close,
     kill: () => raft.kill(),
-    dispatch: <V, E>(command: Command, how?: DispatchOptions) => {
-      const { signal, user, version: madeFor } = checkedDispatch(how)
-      if (keeping === undefined) warning ??= warnOfStart(raft, scheduler)
+    dispatch: <V, E>(command: Command, callOptions?: DispatchOptions) => {
+      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
+      if (background === undefined) warning ??= warnOfStart(raft, scheduler)
       if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      if (isOutdated(rules, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdated))
-      return outbox.add(reducing.checked(command, maxCommandBytes), signal, user, madeFor) as Dispatched<V, E>
+      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
+      return outbox.add(rootReducer.validate(command, maxCommandBytes), signal, user, madeFor) as Dispatched<V, E>
     },
-    changes: (how) => stateChanges({ raft, rules, store$, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
-    ...views,
-    ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
-    ...storeQueries({ store$: served$, stopped$, getState: views.getState, read: (select, how) => store.read(select, how) }),
+    changes: (callOptions) =>
+      stateChanges({ raft, code, store$, isStopped$, scheduler }, callOptions) as IterableObservable<StateChange<StateOf<Slices>>>,
+    ...reader,
+    ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : reader.getState()), scheduler, maxReads }),
+    ...storeQueries({
+      store$: served$,
+      stopped$,
+      getState: reader.getState,
+      read: (select, callOptions) => store.read(select, callOptions),
+    }),
     ...(jobs as StoreJobs<StateOf<Slices>>),
-    ...versions.activating,
+    ...versions.api,
     ...disposing(close),
   }
   const reads = { readIndex, settledReadIndex: versions.readIndex }
-  return withParts(store, { ...rules, ...reads, replica$: served$, execute, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
+  return attachInternals(store, {
+    ...code,
+    ...reads,
+    replica$: served$,
+    execute,
+    maxCommandBytes,
+    scheduler,
+    stopped$,
+    isStopped$,
+    dueReports,
+  })
 }

@@ -4,10 +4,10 @@ import type { Execute } from './dispatch/executor.js'
 import type { DueReport } from './jobs/due/report.js'
 import type { ReadIndex } from './log/machine.js'
 import type { ReplicaState } from '../../src/store/log/replica.js'
-import type { Converting } from '../../src/store/reduce/conversions.js'
+import type { CommandCode } from '../../src/store/reduce/conversions.js'
 
 /** The internals of a store that `serveStore` needs. */
-export interface StoreParts extends Converting {
+export interface StoreInternals extends CommandCode {
   /** That of this server's code. */
   readonly version: number
   readonly replica$: BehaviorSubject<ReplicaState>
@@ -24,16 +24,17 @@ export interface StoreParts extends Converting {
 }
 
 /**
- * The key of a store's parts. All copies of this package share it: a program may load the one for `import` and the one
- * for `require`.
+ * The key of a store's internals. All copies of this package share it: a program may load the one for `import` and the
+ * one for `require`.
  */
-const parts: unique symbol = Symbol.for('rxraft.store')
+const internalsKey: unique symbol = Symbol.for('rxraft.store')
 
-export const withParts = <S extends object>(store: S, own: StoreParts): S => Object.defineProperty(store, parts, { value: own })
+export const attachInternals = <S extends object>(store: S, own: StoreInternals): S =>
+  Object.defineProperty(store, internalsKey, { value: own })
 
-/** The parts of a store that `createStore` made. Throws `InvalidOption`. */
-export const partsOfStore = (store: unknown): StoreParts => {
-  const found = (store as { readonly [parts]?: StoreParts } | null | undefined)?.[parts]
+/** The internals of a store that `createStore` made. Throws `InvalidOption`. */
+export const internalsOfStore = (store: unknown): StoreInternals => {
+  const found = (store as { readonly [internalsKey]?: StoreInternals } | null | undefined)?.[internalsKey]
   if (found === undefined) throw new InvalidOption('store', 'must be made by `createStore`, or by `await openStore`')
   return found
 }

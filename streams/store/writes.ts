@@ -13,57 +13,57 @@ import {
   tap,
 } from 'rxjs'
 import { leaderOf, leads, type Server } from '../../src/raft/state/server.js'
-import { awaitsExtension, type Owing } from '../../src/store/lead/duties.js'
+import { awaitsExtension, type LeaderConfig } from '../../src/store/lead/duties.js'
 import { supports } from '../../src/store/format/formats.js'
-import type { Made, ReplicaState, StoreResult } from '../../src/store/log/replica.js'
+import type { ReducedBatch, ReplicaState, StoreResult } from '../../src/store/log/replica.js'
 import { isPaused } from '../../src/store/versions/rollout.js'
 import { present } from '../base/rx/present.js'
 import type { StoreHooks } from '../raft/server/createRaft.js'
 import { defaultTuning, type Tuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
-import { type Execute, executor } from './dispatch/executor.js'
-import { type Route, submitter } from './dispatch/submit.js'
+import { createExecutor, type Execute } from './dispatch/executor.js'
+import { createSubmitter, type Route } from './dispatch/submit.js'
 import type { StoreMachine } from './log/machine.js'
-import type { Timed } from './log/warnings.js'
-import { channelOf } from './lead/channel.js'
-import { reducingAsLeader } from './lead/lead.js'
-import { patienceOf } from './lead/electionGrace.js'
-import { causes, upkeep } from './lead/upkeep.js'
+import type { TimedReducer } from './log/warnings.js'
+import { createBatchChannel } from './lead/channel.js'
+import { reduceWhileLeading } from './lead/lead.js'
+import { createElectionGrace } from './lead/electionGrace.js'
+import { dutyTriggers, performDuties } from './lead/upkeep.js'
 import { bothBeside } from '../raft/loop/sources.js'
 
-export interface WriteOptions extends Owing, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
+export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
   /** The Raft server is made later, with the hooks. */
   readonly raft: () => Raft<Uint8Array, StoreResult>
   readonly machine: Pick<StoreMachine, 'store$' | 'result$' | 'isRestoring'>
-  readonly madeHere: Map<string, Made>
-  readonly timed: Timed
+  readonly reducedHere: Map<string, ReducedBatch>
+  readonly timed: TimedReducer
   readonly sessionTtlMs: number
   readonly scheduler: SchedulerLike
   readonly onTrouble: (warning: string) => void
 }
 
-/** The way of a server's writes: to the leader, and as the leader into the log. */
-export interface Writes {
+/** Wires up a server's writes: it sends batches to the leader, and while it leads, it reduces and proposes them. */
+export interface WritePath {
   readonly hooks: Required<Pick<StoreHooks, 'beside' | 'isPatient'>>
   readonly execute: Execute
   /** Subscribe to it before anything is executed. Emits nothing. */
   readonly run: () => Observable<never>
 }
 
-export const writesOf = (options: WriteOptions): Writes => {
+export const createWritePath = (options: WriteOptions): WritePath => {
   const { raft, machine, scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = options
   const { maxUncommittedBytes = defaultTuning.maxUncommittedBytes } = options
   const { store$, result$, isRestoring } = machine
   const server = (): Server | null => present(raft().state$)
-  const channel = channelOf(server)
-  const patience = patienceOf(store$, server, scheduler)
+  const channel = createBatchChannel(server)
+  const grace = createElectionGrace(store$, server, scheduler)
   const route$ = new ReplaySubject<Route | null>(1)
   route$.next(null)
   const restored$ = store$.pipe(
     skip(1),
     filter(({ changes }) => changes[0]?.term === null),
   )
-  const submit = submitter({ route$, restored$, result$, send: channel.send, silenceMs: electionTimeoutMs.max, scheduler })
+  const submit = createSubmitter({ route$, restored$, result$, send: channel.send, resendMs: electionTimeoutMs.max, scheduler })
 
   const isReducible = (replica: ReplicaState): boolean =>
     supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)
@@ -71,15 +71,15 @@ export const writesOf = (options: WriteOptions): Writes => {
   const run = (): Observable<never> => {
     const { state$ } = raft()
     const isCurrent$ = combineLatest([state$, store$]).pipe(
-      map(([now]) => hasFormerTerms(now) && !isRestoring()),
+      map(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
       distinctUntilChanged(),
     )
-    const mayReduce$ = combineLatest([isCurrent$, causes(store$)]).pipe(map(([isCurrent]) => isCurrent && isReducible(store$.value)))
+    const mayReduce$ = combineLatest([isCurrent$, dutyTriggers(store$)]).pipe(map(([isCurrent]) => isCurrent && isReducible(store$.value)))
     const leader = { ...options, ...options.timed, raft: raft(), store$ }
     return merge(
       // The leader listens before its own dispatchers learn that it leads.
-      reducingAsLeader({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
-      upkeep({ ...leader, isCurrent$ }),
+      reduceWhileLeading({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
+      performDuties({ ...leader, isCurrent$ }),
       routes(state$, store$).pipe(
         tap((route) => route$.next(route)),
         ignoreElements(),
@@ -87,14 +87,14 @@ export const writesOf = (options: WriteOptions): Writes => {
     )
   }
   return {
-    hooks: { beside: bothBeside(channel, patience)!, isPatient: patience.isPatient },
-    execute: executor({ propose: (entry) => raft().propose(entry), submit, store$, scheduler }),
+    hooks: { beside: bothBeside(channel, grace)!, isPatient: grace.isPatient },
+    execute: createExecutor({ propose: (entry) => raft().propose(entry), submit, store$, scheduler }),
     run,
   }
 }
 
 /** True if this server leads, and has applied all entries of former terms. Without a no-op it cannot know (§8). */
-const hasFormerTerms = (server: Server): boolean =>
+const hasAppliedFormerTerms = (server: Server): boolean =>
   leads(server) && (!server.settings.leaderNoop || server.log.termAt(server.lastApplied) === server.currentTerm)
 
 /** A batch waits at its own server during a migration, so that it can still be withdrawn. */

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from '@jest/globals'
 import { maxMembers } from '../../src/raft/autopilot/status.js'
-import { leastMaxChanges } from '../../src/store/lead/reduce.js'
+import { minChangesLimit } from '../../src/store/lead/reduce.js'
 import { heapOf } from '../../src/store/log/heap.js'
 import { maxSchedules } from '../../src/store/log/jobs.js'
 import { maxUserLength } from '../../src/store/format/users.js'
-import { maxReply } from '../../src/store/reduce/rootReducer.js'
+import { maxReplyLength } from '../../src/store/reduce/rootReducer.js'
 import { maxEntries, maxFactor } from '../../src/store/rows/entries.js'
 import { maxRowsPerCommand } from '../../src/store/table/draft.js'
 import { maxDepth } from '../../src/store/values/plain.js'
@@ -13,7 +13,7 @@ import { maxBackupBytes } from '../../streams/open/backup/format.js'
 import { maxFounders } from '../../streams/open/peers.js'
 import { defaultTuning } from '../../streams/raft/server/options.js'
 import { maxNameLength } from '../../streams/store/jobs/log.js'
-import { firstLimitOf } from '../../streams/store/log/warnings.js'
+import { defaultStateLimit } from '../../streams/store/log/warnings.js'
 import { maxKeyLength } from '../../streams/store/serve/views/viewFeeds.js'
 import { defaultsIn, valueOf } from './defaults.js'
 
@@ -21,15 +21,15 @@ const page = readFileSync(new URL('../../docs/production.md', import.meta.url), 
 
 it('the table of limits has the defaults of the code', () => {
   const { maxCommandBytes, maxReads, maxLogBytes } = defaultTuning
-  expect(defaultsIn(page)).toEqual({ maxStateBytes: firstLimitOf(undefined), maxCommandBytes, maxReads, maxLogBytes })
+  expect(defaultsIn(page)).toEqual({ maxStateBytes: defaultStateLimit(undefined), maxCommandBytes, maxReads, maxLogBytes })
 })
 
 it('its fixed limits are those of the code', () => {
   const rows = [...page.matchAll(/^\| – \| ([^|]+) \| ([^|,]+?)(?:,| \|)/gm)]
   expect(Object.fromEntries(rows.map(([, value, what]) => [what, valueOf(value!)]))).toEqual({
-    'the changes of a batch': leastMaxChanges,
+    'the changes of a batch': minChangesLimit,
     'levels of nesting': maxDepth,
-    'characters of an answer': maxReply,
+    'characters of an answer': maxReplyLength,
     'rows of a table that a command drafts or writes': maxRowsPerCommand,
     'entries of a row in an index': maxEntries,
     'the size of these entries': maxFactor,

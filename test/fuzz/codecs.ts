@@ -27,8 +27,8 @@ import { closeFrame, readClose } from '../../streams/raft/network/tcp/refusal.js
 import { keepAlive, writtenIn } from '../../streams/raft/network/tcp/keepAlive.js'
 import { admit } from '../../streams/raft/network/inbound.js'
 import { PageMessage, ServerMessage } from '../../src/store/page/messages.js'
-import { messageIn as pageMessageIn } from '../../streams/store/page/framing.js'
-import { textOf } from '../../src/store/values/json.js'
+import { parseMessage as pageMessageIn } from '../../streams/store/page/framing.js'
+import { toJson } from '../../src/store/values/json.js'
 import {
   encodeSegmentHeader,
   decodeSegmentHeader,
@@ -111,7 +111,7 @@ const pageText = fc
     { _tag: 'Changes', changes: [{ place, batch, patches: [{ op: 'add', path: ['a', 0], value: 'b' }] }] },
     { _tag: 'Answer', isUnsure: false, result: { _tag: 'Reduced', index: 7, problems: [null, 'b'] } },
   )
-  .map(textOf)
+  .map(toJson)
 
 const identity = { id: nodeId('n1'), clusterId: 'test', incarnation: settings.incarnation }
 const aPointer = pointer(1, 300, 7)

@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
 import { filter, firstValueFrom, interval } from 'rxjs'
 import { openStore } from '../../streams/node.js'
-import { partsOfStore } from '../../streams/store/internals.js'
+import { internalsOfStore } from '../../streams/store/internals.js'
 import { counter, ids } from '../store/cluster.js'
 import { running } from '../store/table/cluster.js'
 
@@ -53,7 +53,7 @@ it('a replica frees the states from the time of a migration, and the last one th
   endOf(counter.added(1))
   for (const id of ids) {
     restart(id, { version: 2, migrations: { 2: () => ({ counter: 10 }) } })
-    partsOfStore(store(id)).replica$.subscribe(({ state }) => states.push(new WeakRef(state)))
+    internalsOfStore(store(id)).replica$.subscribe(({ state }) => states.push(new WeakRef(state)))
   }
   run(5_000)
   expect(store('n1').getState().counter).toBe(10)

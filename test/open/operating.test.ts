@@ -12,7 +12,7 @@ import { openRaft, openStore, restoreReplica } from '../../streams/node.js'
 import { openStoreOn } from '../../streams/open/open.js'
 import { type FileSystem, nodeFileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { createStore } from '../../streams/store/createStore.js'
-import { partsOfStore } from '../../streams/store/internals.js'
+import { internalsOfStore } from '../../streams/store/internals.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter, ids } from '../store/cluster.js'
 
@@ -58,7 +58,7 @@ describe('a backup', () => {
     expect(await tokenOf(stores[1]!)).toBeGreaterThan(token)
     await until(() => stores.every((store) => store.health().voters.length === 3 && store.health().isReady))
     expect(await stores[0]!.read()).toEqual({ counter: 1 })
-    expect([...partsOfStore(stores[2]).replica$.value.clients.sessions.inOrderOfUse().entries]).toEqual([])
+    expect([...internalsOfStore(stores[2]).replica$.value.clients.sessions.inOrderOfUse().entries]).toEqual([])
   }, 60_000)
 
   it.each([0, 4])(

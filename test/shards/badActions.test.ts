@@ -16,7 +16,7 @@ import { serverOn } from '../../streams/shards/mapLeading.js'
 import { mapSlice, mapStore } from '../../streams/shards/mapSlice.js'
 import { prefixText } from '../../streams/kv/prefix.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
-import { admitted, Reducing } from '../../src/store/reduce/rootReducer.js'
+import { RootReducer, validatePageCommand } from '../../src/store/reduce/rootReducer.js'
 import type { State } from '../../src/store/values/state.js'
 import { last } from '../kvService/cluster.js'
 import { machinesOf } from './cluster.js'
@@ -72,9 +72,9 @@ describe('a prefix', () => {
   })
 })
 
-const reducing = new Reducing(mapStore.slices)
+const rootReducer = new RootReducer(mapStore.slices)
 const mapIn = (state: State): ShardMap => state['shards'] as ShardMap
-const begun = reducing.reduce(reducing.initial, mapSlice.begun({ machines: three, copies: 2 }), 1).state
+const begun = rootReducer.reduce(rootReducer.initial, mapSlice.begun({ machines: three, copies: 2 }), 1).state
 
 const name = fc.constantFrom(...three, 'n4', 'n5', '', 'N4', 'n4=a:1', 'constructor', 'toString', '__proto__', '\ud800', 'x'.repeat(65))
 const prefix = fc.array(fc.constantFrom('/', 'a', 'ü', '用', '\ud800', '\0'), { maxLength: 3 }).map((units) => units.join(''))
@@ -102,7 +102,7 @@ const aCommand = fc.oneof(
 const settled = (state: State, version: number): State =>
   mapIn(state).groups.reduce((now, { group, wanted }) => {
     const report = { _tag: 'Settled', group, leader: 'n1', term: 1, index: 1, members: wanted.filter(isMachineName), epoch: 99 } as const
-    return reducing.reduce(now, mapSlice.reported(report), version).state
+    return rootReducer.reduce(now, mapSlice.reported(report), version).state
   }, state)
 
 /** All that machines and leaders make of a map. */
@@ -128,8 +128,8 @@ describe('any log of the map', () => {
       fc.property(fc.array(fc.tuple(aCommand, fc.boolean()), { maxLength: 25, size: 'max' }), members, (commands, voters) => {
         let state = begun
         for (const [command, settles] of commands) {
-          const { state: next, problem } = reducing.reduce(state, command, version)
-          const ofReducer = admitted(reducing, command, version)._tag === 'Right' ? problem : null
+          const { state: next, problem } = rootReducer.reduce(state, command, version)
+          const ofReducer = validatePageCommand(rootReducer, command, version)._tag === 'Right' ? problem : null
           expect([ofReducer].filter((one) => one !== null && !sentences.test(one))).toEqual([])
           const after = settles ? settled(next, version) : next
           use(mapIn(state), mapIn(after), voters)
@@ -140,7 +140,7 @@ describe('any log of the map', () => {
         // The leader of the map comes to an end with removing machines.
         for (let left = commands.length, unfit; (unfit = unfitMachine(mapIn(state))) !== undefined; left--) {
           expect(left).toBeGreaterThan(0)
-          state = reducing.reduce(state, mapSlice.left(unfit), checkedSince).state
+          state = rootReducer.reduce(state, mapSlice.left(unfit), checkedSince).state
         }
       }),
       { numRuns: 150 },

@@ -4,13 +4,13 @@ import { importsOf, offences, type Source } from './source.js'
 const writer = 'src/store/log/entry.ts'
 
 /** Code outside the store does not know which format is in force. It may read entries, and write one that fits all. */
-const forOutsiders = ['StoreEntry', 'entryIn', 'encodeRecoveryEntry']
+const forOutsiders = ['StoreEntry', 'decodeEntry', 'encodeRecoveryEntry']
 
 const isBatchLiteral = (node: ts.Node): boolean =>
   ts.isObjectLiteralExpression(node) && /^\{\s*_tag: 'Reduce(WithUsers)?',\s*session\b/.test(node.getText())
 
 const serializesEntry = (node: ts.Node): boolean =>
-  ts.isCallExpression(node) && /^(textOf|stateTextOf|JSON\.stringify)\((\{\s*_tag:|entry\)|\w+Entry\b)/.test(node.getText())
+  ts.isCallExpression(node) && /^(toJson|stateToJson|JSON\.stringify)\((\{\s*_tag:|entry\)|\w+Entry\b)/.test(node.getText())
 
 /** The places at which a source builds or serializes an entry of a store, and must leave that to `writer`. */
 export const strayEntryWrites = (source: Source): ReadonlyArray<string> => {

@@ -1,16 +1,16 @@
 import { freeze } from 'immer'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { jsonOfLine } from '../rows/contents.js'
-import { pacer } from '../rows/lines.js'
+import { createPacer } from '../rows/lines.js'
 import { headOfLine } from '../rows/order.js'
 import type { Delta } from '../values/delta.js'
-import { stateTextOf, valueOf } from '../values/json.js'
+import { fromJson, stateToJson } from '../values/json.js'
 import type { Edit, RowEdit, TableEdit } from './edits.js'
 import type { LoggedCommand, Reply } from '../format/command.js'
 
 /*
  * The body of a `Changes` entry, as lines. The first is the batch as its dispatcher sent it. Then each command has a
- * line for its end, and one for each row that it has changed. With `→` for a tab:
+ * line for its result, and one for each row that it has changed. With `→` for a tab:
  *
  *   {"_tag":"Reduce","session":4,"serial":7,"commands":[{"type":"box/moved","payload":"b17"}],"hash":3054}
  *   {"growth":-52,"tables":[{"field":"bookings","rows":3}]}
@@ -19,8 +19,8 @@ import type { LoggedCommand, Reply } from '../format/command.js'
  *   b19→~{"patches":[{"op":"remove","path":["guests",0]}]}    a large row changes
  */
 
-/** How a command ended at the leader, and what it changed. */
-export interface End {
+/** The result of a command at the leader, and its changes, as the log holds them. */
+export interface LoggedResult {
   /** The command for the active version, if it was made for another one. */
   readonly converted?: LoggedCommand | undefined
   readonly problem: string | null
@@ -30,17 +30,17 @@ export interface End {
   readonly edit: Edit | null
 }
 
-/** The first line of an end. It leaves out what is null, false or 0. */
-interface EndLine extends Partial<Omit<End, 'edit'>> {
+/** The first line of a result. It leaves out what is null, false or 0. */
+interface ResultLine extends Partial<Omit<LoggedResult, 'edit'>> {
   readonly delta?: Delta
   readonly tables?: ReadonlyArray<{ readonly field?: string; readonly isCleared?: true; readonly rows: number }>
 }
 
 const deltaMark = '~'
 
-export function* linesOfEnd({ converted, problem, reply, growth, edit }: End): Generator<string, void> {
+export function* encodeResult({ converted, problem, reply, growth, edit }: LoggedResult): Generator<string, void> {
   const tables = edit?.tables ?? []
-  const line: EndLine = {
+  const line: ResultLine = {
     ...(converted && { converted }),
     ...(problem !== null && { problem }),
     ...(reply && { reply }),
@@ -48,31 +48,31 @@ export function* linesOfEnd({ converted, problem, reply, growth, edit }: End): G
     ...(edit?.delta && { delta: edit.delta }),
     ...(tables.length > 0 && { tables: tables.map(summaryOf) }),
   }
-  yield `${stateTextOf(line)}\n`
+  yield `${stateToJson(line)}\n`
   for (const { rows } of tables) for (const [head, next] of rows) yield `${head}${encodeRowEdit(next)}\n`
 }
 
 const encodeRowEdit = (next: RowEdit[1]): string => {
   if (next === null) return ''
-  return typeof next === 'string' ? next : deltaMark + stateTextOf(next)
+  return typeof next === 'string' ? next : deltaMark + stateToJson(next)
 }
 
-const summaryOf = ({ field, isCleared, rows }: TableEdit): NonNullable<EndLine['tables']>[number] => ({
+const summaryOf = ({ field, isCleared, rows }: TableEdit): NonNullable<ResultLine['tables']>[number] => ({
   ...(field !== null && { field }),
   ...(isCleared && { isCleared }),
   rows: rows.length,
 })
 
-/** Takes the next end from the lines. Throws if they end too early. */
-export function* readingEnd(nextLine: () => string): TimeSliced<End> {
-  const { converted, problem = null, reply, growth = 0, delta = null, tables: summaries = [] } = valueOf(nextLine()) as EndLine
+/** Reads the result of the next command from the lines. Throws if they end too early. */
+export function* decodeResult(nextLine: () => string): TimeSliced<LoggedResult> {
+  const { converted, problem = null, reply, growth = 0, delta = null, tables: summaries = [] } = fromJson(nextLine()) as ResultLine
   const tables: TableEdit[] = []
-  const isPauseDue = pacer()
+  const isPauseDue = createPacer()
   for (const { field = null, isCleared = false, rows: count } of summaries) {
     const rows: RowEdit[] = []
     while (rows.length < count) {
       const line = nextLine()
-      rows.push([headOfLine(line), nextRowIn(jsonOfLine(line))])
+      rows.push([headOfLine(line), decodeRowEdit(jsonOfLine(line))])
       if (isPauseDue(line.length)) yield
     }
     tables.push({ field, isCleared, rows })
@@ -80,4 +80,4 @@ export function* readingEnd(nextLine: () => string): TimeSliced<End> {
   return { converted, problem, reply: freeze(reply, true), growth, edit: delta === null && tables.length === 0 ? null : { delta, tables } }
 }
 
-const nextRowIn = (json: string): RowEdit[1] => (json.startsWith(deltaMark) ? (valueOf(json.slice(1)) as Delta) : json || null)
+const decodeRowEdit = (json: string): RowEdit[1] => (json.startsWith(deltaMark) ? (fromJson(json.slice(1)) as Delta) : json || null)

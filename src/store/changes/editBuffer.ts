@@ -1,133 +1,135 @@
 import type { Patch } from 'immer'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { partAt, type PlacedTable, type State, tablesOfSlice, withField, withPartAt } from '../values/state.js'
-import { emptied, jsonOfLine, replacingLine } from '../rows/contents.js'
+import { jsonOfLine, replaceLine, withoutRows } from '../rows/contents.js'
 import { lineAt } from '../rows/deferred.js'
-import { pacer } from '../rows/lines.js'
-import { type AnyTable, inside, isTable } from '../values/tableInternals.js'
+import { createPacer } from '../rows/lines.js'
+import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import { applyDelta, type Delta } from '../values/delta.js'
-import { trusting } from '../values/measure.js'
-import { stateTextOf, valueOf } from '../values/json.js'
+import { measureIfNewSliced } from '../values/measure.js'
+import { fromJson, stateToJson } from '../values/json.js'
 import { type Edit, type TableEdit, withoutTables } from './edits.js'
-import { type Patches, patchesOfRows, patchesOfSlice, reachesTable, replacing, type ShownRow, shownRow } from './patches.js'
+import { type LazyPatches, makeRowDiff, patchesOfRows, patchesOfSlice, replacePatch, type RowDiff, touchesTable } from './patches.js'
 
-/** A row that edits have changed, and its table has not. */
-interface OpenRow {
+/** A changed row that is not written to its table yet. `head` is its encoded key; without `json` it is deleted. */
+interface BufferedRow {
   readonly head: string
   /** Its line in the table. */
   readonly line: string | undefined
   readonly json: string | undefined
 }
 
-interface OpenTable extends PlacedTable {
+interface BufferedTable extends PlacedTable {
   /** By their heads. */
-  readonly rows: Map<string, OpenRow>
+  readonly rows: Map<string, BufferedRow>
 }
 
 /** The rows after a `TableEdit`. */
 interface EditedRows {
-  readonly open: OpenTable
-  readonly rows: ReadonlyArray<OpenRow>
-  readonly shown: ReadonlyArray<ShownRow>
+  readonly open: BufferedTable
+  readonly rows: ReadonlyArray<BufferedRow>
+  readonly diffs: ReadonlyArray<RowDiff>
   readonly isCleared: boolean
 }
 
 const maxCharacters = 1 << 16
 
 /**
- * A state while the edits of one entry are applied to it. No reader sees the states in between. So each table is
- * written once, and so is a row that many commands change.
+ * A write buffer for the edits of one entry. No reader sees the states in between, so each table and each row is
+ * written once, however many commands change it.
  */
-export class Editing {
+export class EditBuffer {
   /** By their paths. */
-  private readonly tables = new Map<string, OpenTable>()
+  private readonly tables = new Map<string, BufferedTable>()
 
   private characters = 0
 
   constructor(private state: State) {}
 
-  /** True if so much waits that it should be written. */
+  /** True if the caller should flush, to bound the memory of the buffer. */
   get isFull(): boolean {
     return this.characters >= maxCharacters
   }
 
   /** Applies an edit of the slice `name`. Throws if it does not fit, and has then changed nothing. */
-  *applying({ delta, tables }: Edit, name: string): TimeSliced<Patches> {
+  *apply({ delta, tables }: Edit, name: string): TimeSliced<LazyPatches> {
     const places = delta === null ? [] : tablesOfSlice(name, this.state[name])
-    const [state, ofDelta] = delta === null ? [this.state, []] : yield* applyingDelta(this.state, name, places, delta)
+    const [state, deltaPatches] = delta === null ? [this.state, []] : yield* applySliceDelta(this.state, name, places, delta)
     const edited: EditedRows[] = []
-    for (const edit of tables) edited.push(yield* editingRows(this.openTable(state, name, edit), edit))
+    for (const edit of tables) edited.push(yield* editRows(this.openTable(state, name, edit), edit))
     this.state = state
-    const ofTables: Patches[] = []
-    for (const { open, rows, shown, isCleared } of edited) {
+    const tablePatches: LazyPatches[] = []
+    for (const { open, rows, diffs, isCleared } of edited) {
       this.tables.set(keyOf(open.path), open)
       for (const row of rows) {
         open.rows.set(row.head, row)
         this.characters += row.head.length + (row.json?.length ?? 0)
       }
-      ofTables.push(isCleared ? replacing(open.path, partAt(yield* this.writing(), open.path)) : patchesOfRows(open.path, shown))
+      tablePatches.push(isCleared ? replacePatch(open.path, partAt(yield* this.flush(), open.path)) : patchesOfRows(open.path, diffs))
     }
-    return reachesTable(ofDelta, places) ? replacing([name], (yield* this.writing())[name]) : patchesOfSlice(name, ofDelta, ofTables)
+    return touchesTable(deltaPatches, places)
+      ? replacePatch([name], (yield* this.flush())[name])
+      : patchesOfSlice(name, deltaPatches, tablePatches)
   }
 
-  /** The state after all edits so far. */
-  *writing(): TimeSliced<State> {
+  /** Writes the buffered rows to their tables, and returns the state after all edits so far. */
+  *flush(): TimeSliced<State> {
     const tables = [...this.tables.values()]
-    const isPauseDue = pacer()
+    const isPauseDue = createPacer()
     this.tables.clear()
     this.characters = 0
     for (const { path, table, rows } of tables) {
-      let { contents } = table[inside]
+      let { contents } = table[internals]
       for (const { head, line, json } of rows.values()) {
-        contents = replacingLine(contents, head, line, json)
+        contents = replaceLine(contents, head, line, json)
         if (isPauseDue(json?.length ?? 0)) yield
       }
-      this.state = withPartAt(this.state, path, table[inside].withContents(contents))
+      this.state = withPartAt(this.state, path, table[internals].withContents(contents))
     }
     return this.state
   }
 
-  private openTable(state: State, name: string, { field, isCleared }: TableEdit): OpenTable {
+  private openTable(state: State, name: string, { field, isCleared }: TableEdit): BufferedTable {
     const path: PlacedTable['path'] = field === null ? [name] : [name, field]
     const known = isCleared ? undefined : this.tables.get(keyOf(path))
     if (known !== undefined) return known
     const table = partAt(state, path)
     if (!isTable(table)) throw new Error(`${path.join('.')} is not a table.`)
-    return { path, table: isCleared ? table[inside].withContents(emptied(table[inside].contents)) : table, rows: new Map() }
+    return { path, table: isCleared ? table[internals].withContents(withoutRows(table[internals].contents)) : table, rows: new Map() }
   }
 }
 
 /** The name of a slice has no slash. */
 const keyOf = (path: PlacedTable['path']): string => path.join('/')
 
-function* applyingDelta(
+function* applySliceDelta(
   before: State,
   name: string,
   places: ReadonlyArray<PlacedTable>,
   delta: Delta,
 ): TimeSliced<readonly [State, ReadonlyArray<Patch>]> {
-  // Else this server would measure them all at once when it leads, and its first command would wait for that.
-  for (const { value } of delta.patches) yield* trusting(value)
+  // Measure new values now. Otherwise the first command after this server's election would wait for all of them.
+  for (const { value } of delta.patches) yield* measureIfNewSliced(value)
   const [slice, patches] = applyDelta(withoutTables(before, places)[name], delta)
   return [places.reduce((next, { path, table }) => withPartAt(next, path, table), withField(before, name, slice)), patches]
 }
 
-function* editingRows(open: OpenTable, edit: TableEdit): TimeSliced<EditedRows> {
-  const rows: OpenRow[] = []
-  const shown: ShownRow[] = []
-  const isPauseDue = pacer()
+function* editRows(open: BufferedTable, edit: TableEdit): TimeSliced<EditedRows> {
+  const rows: BufferedRow[] = []
+  const diffs: RowDiff[] = []
+  const isPauseDue = createPacer()
   for (const [head, next] of edit.rows) {
-    const { line, json: former } = open.rows.get(head) ?? rowIn(open.table, head)
-    const [row, patches] = next === null || typeof next === 'string' ? [] : applyDelta(valueOf(former!), next)
-    const json = patches === undefined ? ((next as string | null) ?? undefined) : stateTextOf(row)
+    const { line, json: former } = open.rows.get(head) ?? readRow(open.table, head)
+    const [row, patches] = next === null || typeof next === 'string' ? [] : applyDelta(fromJson(former!), next)
+    const json = patches === undefined ? ((next as string | null) ?? undefined) : stateToJson(row)
     rows.push({ head, line, json })
-    if (!edit.isCleared) shown.push(patches === undefined ? shownRow(head, former, json) : { head, patches })
+    if (!edit.isCleared) diffs.push(patches === undefined ? makeRowDiff(head, former, json) : { head, patches })
     if (isPauseDue(json?.length ?? 0)) yield
   }
-  return { open, rows, shown, isCleared: edit.isCleared }
+  return { open, rows, diffs, isCleared: edit.isCleared }
 }
 
-const rowIn = (table: AnyTable, head: string): OpenRow => {
-  const line = lineAt(table[inside].contents.rows, head)
+const readRow = (table: AnyTable, head: string): BufferedRow => {
+  const line = lineAt(table[internals].contents.rows, head)
   return { head, line, json: line && jsonOfLine(line) }
 }

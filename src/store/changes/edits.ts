@@ -1,28 +1,30 @@
-import type { Reduced } from '../reduce/rootReducer.js'
+import type { ReduceResult } from '../reduce/rootReducer.js'
 import { partAt, type PlacedTable, type State, tablesOfSlice, withPartAt } from '../values/state.js'
 import { type Contents, jsonOfLine } from '../rows/contents.js'
 import { difference } from '../rows/difference.js'
 import { linesIn } from '../rows/lines.js'
 import { headOfLine } from '../rows/order.js'
-import { type AnyTable, inside } from '../values/tableInternals.js'
+import { type AnyTable, internals } from '../values/tableInternals.js'
 import { type Delta, deltaOf, isEmpty } from '../values/delta.js'
-import { stateTextOf, valueOf } from '../values/json.js'
+import { fromJson, stateToJson } from '../values/json.js'
 import { lineAt } from '../rows/deferred.js'
 import {
+  type LazyPatches,
+  makeRowDiff,
   maxSmallRow,
   noPatches,
-  type Patches,
   patchesOfRows,
   patchesOfSlice,
-  reachesTable,
-  replacing,
-  shownRow,
-  type ShownRow,
+  replacePatch,
+  type RowDiff,
+  touchesTable,
 } from './patches.js'
+
+/* The leader compares the states before and after a reducer. The log gets an edit, and readers get patches. */
 
 /** The change that one command has made to its slice. The leader takes it from the reducer's run. */
 export interface Edit {
-  /** That of the slice, in which null stands for each table. Null: only tables have changed. */
+  /** The change outside the slice's tables, which count as null here. Null if only tables have changed. */
   readonly delta: Delta | null
   readonly tables: ReadonlyArray<TableEdit>
 }
@@ -39,49 +41,49 @@ export interface TableEdit {
 export type RowEdit = readonly [head: string, next: string | Delta | null]
 
 /** The edit of a reducer's run on the slice `name`. Null if it has changed nothing. */
-export const editOf = (before: State, { state: after, usedRows }: Reduced, name: string): readonly [Edit | null, Patches] => {
+export const computeEdit = (before: State, { state: after, usedRows }: ReduceResult, name: string): readonly [Edit | null, LazyPatches] => {
   if (after === before) return [null, noPatches]
   const places = tablesOfSlice(name, before[name])
   const [delta, patches] = deltaOf(withoutTables(before, places)[name], withoutTables(after, places)[name])
-  const made = places.flatMap((place) => {
+  const computed = places.flatMap((place) => {
     const table = partAt(after, place.path) as AnyTable
-    return table === place.table ? [] : [tableEditOf(place, table, usedRows?.get(place.path[1]))]
+    return table === place.table ? [] : [computeTableEdit(place, table, usedRows?.get(place.path[1]))]
   })
-  const tables = made.map(([edit]) => edit).filter(({ isCleared, rows }) => isCleared || rows.length > 0)
+  const tables = computed.map(([edit]) => edit).filter(({ isCleared, rows }) => isCleared || rows.length > 0)
   if (isEmpty(delta) && tables.length === 0) return [null, noPatches]
-  const ofTables = made.map(([, shown]) => shown)
-  const shown = reachesTable(patches, places) ? replacing([name], after[name]) : patchesOfSlice(name, patches, ofTables)
-  return [{ delta: isEmpty(delta) ? null : delta, tables }, shown]
+  const tablePatches = computed.map(([, forReaders]) => forReaders)
+  const forReaders = touchesTable(patches, places) ? replacePatch([name], after[name]) : patchesOfSlice(name, patches, tablePatches)
+  return [{ delta: isEmpty(delta) ? null : delta, tables }, forReaders]
 }
 
 export const withoutTables = (state: State, places: ReadonlyArray<PlacedTable>): State =>
   places.reduce((next, { path }) => withPartAt(next, path, null), state)
 
-/** `used` has the heads of the rows that the reducer had in its hands. Without them the two trees are compared. */
-const tableEditOf = (
+/** `used` has the encoded keys of the rows that the reducer has accessed. Without it, the two tables are compared. */
+const computeTableEdit = (
   { path, table }: PlacedTable,
   next: AnyTable,
   used: ReadonlyArray<string> | undefined,
-): readonly [TableEdit, Patches] => {
-  const before = table[inside].contents
-  const after = next[inside].contents
+): readonly [TableEdit, LazyPatches] => {
+  const before = table[internals].contents
+  const after = next[internals].contents
   const field = path[1] ?? null
   const heads = used ?? differingHeads(before, after)
   if (heads === null) {
     const rows = Array.from(linesIn(after.rows), (line): RowEdit => [headOfLine(line), jsonOfLine(line)])
-    return [{ field, isCleared: true, rows }, replacing(path, next)]
+    return [{ field, isCleared: true, rows }, replacePatch(path, next)]
   }
   const rows: RowEdit[] = []
-  const shown: ShownRow[] = []
+  const forReaders: RowDiff[] = []
   for (const head of [...heads].sort()) {
     const former = jsonAt(before, head)
     const json = jsonAt(after, head)
     if (former === json) continue
-    const [delta, patches] = rowDeltaOf(former, json) ?? []
+    const [delta, patches] = computeRowDelta(former, json) ?? []
     rows.push([head, delta ?? json ?? null])
-    shown.push(patches === undefined ? shownRow(head, former, json) : { head, patches })
+    forReaders.push(patches === undefined ? makeRowDiff(head, former, json) : { head, patches })
   }
-  return [{ field, isCleared: false, rows }, patchesOfRows(path, shown)]
+  return [{ field, isCleared: false, rows }, patchesOfRows(path, forReaders)]
 }
 
 /** Null if the table is shorter than its changes, as it is after `clear()`. */
@@ -90,11 +92,11 @@ const differingHeads = (before: Contents, after: Contents): ReadonlyArray<string
   return lines && [...new Set([...lines.removed, ...lines.added].map(headOfLine))]
 }
 
-/** Null if the JSON of the row is as short. */
-const rowDeltaOf = (former: string | undefined, json: string | undefined): ReturnType<typeof deltaOf> | null => {
+/** The delta of a large row. Null if it is cheaper to log the whole row. */
+const computeRowDelta = (former: string | undefined, json: string | undefined): ReturnType<typeof deltaOf> | null => {
   if (former === undefined || json === undefined || json.length <= maxSmallRow) return null
-  const made = deltaOf(valueOf(former), valueOf(json))
-  return stateTextOf(made[0]).length < json.length ? made : null
+  const computed = deltaOf(fromJson(former), fromJson(json))
+  return stateToJson(computed[0]).length < json.length ? computed : null
 }
 
 const jsonAt = ({ rows }: Contents, head: string): string | undefined => {

@@ -3,35 +3,38 @@ import { lazy } from '../../lazy.js'
 import { keyOfHead } from '../rows/order.js'
 import type { PlacedTable } from '../values/state.js'
 import { diff } from '../values/diff.js'
-import { valueOf } from '../values/json.js'
+import { fromJson } from '../values/json.js'
 
 /*
- * The patches of an edit, for readers. The leader and the others make the same ones. They do not hold the former slice,
- * so the changes of a while keep no old states alive.
+ * Turns an edit into immer patches for readers. The leader and its followers make the same ones. They do not refer to
+ * the previous slice, so a history of changes keeps no old states in memory.
  */
 
 /** Most servers have no reader for patches, so those of rows are made when they are asked for. */
-export type Patches = () => ReadonlyArray<Patch>
+export type LazyPatches = () => ReadonlyArray<Patch>
 
-export const noPatches: Patches = () => []
+export const noPatches: LazyPatches = () => []
 
-/** A row with a longer JSON goes as a delta. */
+/** A row with a longer JSON is logged as a delta. */
 export const maxSmallRow = 1_024
 
 /** What readers need of a changed row: its patches, or its JSON before and after. */
-export type ShownRow = { readonly head: string } & (
+export type RowDiff = { readonly head: string } & (
   { readonly patches: ReadonlyArray<Patch> } | { readonly before: string | undefined; readonly after: string | undefined }
 )
 
-/** A large row that has gone is not kept. Any other value gives a patch that removes or replaces all of it. */
-export const shownRow = (head: string, before: string | undefined, after: string | undefined): ShownRow => {
+/**
+ * To save memory, a large old row is swapped for a placeholder that differs from `after`. The patch then removes or
+ * replaces the whole row.
+ */
+export const makeRowDiff = (head: string, before: string | undefined, after: string | undefined): RowDiff => {
   const isLarge = before !== undefined && before.length > maxSmallRow
   const placeholder = after === '0' ? '1' : '0'
   return { head, before: isLarge ? placeholder : before, after }
 }
 
 export const patchesOfRows =
-  (path: PlacedTable['path'], rows: ReadonlyArray<ShownRow>): Patches =>
+  (path: PlacedTable['path'], rows: ReadonlyArray<RowDiff>): LazyPatches =>
   () =>
     rows.flatMap((row) => {
       const place = [...(path as ReadonlyArray<string>), keyOfHead(row.head)]
@@ -39,15 +42,15 @@ export const patchesOfRows =
       return row.patches.map((patch) => ({ ...patch, path: [...place, ...patch.path] }))
     })
 
-const rowOf = (json: string | undefined): unknown => (json === undefined ? undefined : freeze(valueOf(json), true))
+const rowOf = (json: string | undefined): unknown => (json === undefined ? undefined : freeze(fromJson(json), true))
 
-export const replacing =
-  (path: PlacedTable['path'], value: unknown): Patches =>
+export const replacePatch =
+  (path: PlacedTable['path'], value: unknown): LazyPatches =>
   () => [{ op: 'replace', path: [...(path as ReadonlyArray<string>)], value }]
 
-/** A patch of the delta that reaches the place of a table has null for it. Readers then get the whole slice. */
-export const reachesTable = (ofDelta: ReadonlyArray<Patch>, places: ReadonlyArray<PlacedTable>): boolean =>
-  ofDelta.some(({ path: [field] }) => places.some(({ path }) => field === undefined || field === path[1]))
+/** True if a patch overwrites a table. A delta has null in place of tables, so readers then need the whole slice. */
+export const touchesTable = (deltaPatches: ReadonlyArray<Patch>, places: ReadonlyArray<PlacedTable>): boolean =>
+  deltaPatches.some(({ path: [field] }) => places.some(({ path }) => field === undefined || field === path[1]))
 
-export const patchesOfSlice = (name: string, ofDelta: ReadonlyArray<Patch>, ofTables: ReadonlyArray<Patches>): Patches =>
-  lazy(() => [...ofDelta.map((patch) => ({ ...patch, path: [name, ...patch.path] })), ...ofTables.flatMap((patches) => patches())])
+export const patchesOfSlice = (name: string, deltaPatches: ReadonlyArray<Patch>, tablePatches: ReadonlyArray<LazyPatches>): LazyPatches =>
+  lazy(() => [...deltaPatches.map((patch) => ({ ...patch, path: [name, ...patch.path] })), ...tablePatches.flatMap((patches) => patches())])

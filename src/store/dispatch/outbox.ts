@@ -5,11 +5,12 @@ import type { LoggedCommand, Reply } from '../format/command.js'
 import type { JobResult } from '../log/jobs.js'
 import { enqueue, itemsOf, type Queue, queueOf } from './queue.js'
 import { stateIsFull } from '../format/size.js'
-import { changesTooLarge, isNotInForce, outdated } from '../format/problems.js'
+import { changesTooLarge, isNotInForce, outdatedProblem } from '../format/problems.js'
 
 /*
- * The commands that were dispatched here and have not ended. They are sent in order, one batch at a time, under a
- * session (§8). A command gets a new serial only when no log can reduce it under its former one.
+ * The outbox holds the commands that this server or page has dispatched, until each has an outcome. It sends them in
+ * order, one batch at a time. A session and a serial identify each batch, so the log can drop duplicates (§8). A
+ * command gets a new serial only when it is certain that it will never be applied under its old one.
  *
  *   Idle → Gathering → Registering → Sending → Idle, Lingering, or Gathering again
  */
@@ -17,7 +18,7 @@ import { changesTooLarge, isNotInForce, outdated } from '../format/problems.js'
 export interface OutboxState<C> {
   readonly phase: Phase
   readonly session: { readonly id: number; readonly proof: string | null; readonly nextSerial: number } | null
-  /** The commands that have serials: the batch in flight, and those that closed pages have left. They go first. */
+  /** The commands that have serials: the batch in flight, and those restored from closed pages. They are sent first. */
   readonly batches: ReadonlyArray<Batch<C>>
   readonly waiting: Queue<C>
 }
@@ -26,18 +27,18 @@ type Phase =
   | { readonly _tag: 'Idle' }
   /** Waits for the next turn, so that all commands of this turn go together. */
   | { readonly _tag: 'Gathering' }
-  /** Waits a little longer, or until so many commands are here. */
+  /** Waits a little longer, or until this many commands are here. */
   | { readonly _tag: 'Lingering'; readonly expected: number }
   | { readonly _tag: 'Registering' }
   /** The first batch is in flight. */
   | { readonly _tag: 'Sending'; readonly mayBeApplied: boolean }
-  | { readonly _tag: 'Stopped'; readonly ending: Ending }
+  | { readonly _tag: 'Stopped'; readonly outcome: Outcome }
 
 export interface QueuedCommand {
-  /** As the optimistic state reduces it. Null: this code cannot. */
+  /** The command for the optimistic state. Null if it was restored, and this code cannot reduce it. */
   readonly command: LoggedCommand | null
   readonly bytes: number
-  /** The version that its reducer came with, or that it was made for. */
+  /** The lowest version of the application under which it may be sent. */
   readonly since: number
 }
 
@@ -47,7 +48,7 @@ export interface BatchId {
   readonly proof: string | null
   /** The serial of its first command. */
   readonly first: number
-  /** The log cannot have it at this index, or before. */
+  /** The applied index when the batch was made. Its entry can only have a higher one. */
   readonly after: number
 }
 
@@ -59,23 +60,24 @@ export interface Batch<C> {
 }
 
 /** What the outbox must know of its store at the time of an event. */
-export interface Conditions {
-  /** 0 before the state has begun. */
+export interface OutboxContext {
+  /** The active version of the application. 0 until the first leader has initialized the state. */
   readonly version: number
   readonly appliedIndex: number
   readonly maxPending: number
   readonly maxCommandBytes: number
-  /** Null if commands can have users. */
+  /** Why commands with a user are refused. Null if they are accepted. */
   readonly whyNoUsers: string | null
+  /** How long the next batch may wait for more commands: see `linger`. */
   readonly lingerMs?: number | undefined
 }
 
-/** A server does not take the command at this position in the batch, and has proposed nothing. */
+/** A server has rejected the command at position `at` of a page's batch, and has proposed nothing. */
 export interface Refused {
   readonly _tag: 'Refused'
   readonly at: number
   readonly message: string
-  /** True if the command is in order, and only the batch has grown too long: a server adds users and runs schemas. */
+  /** True if the command is valid, but the batch became too large when the server added users and ran schemas. */
   readonly isFull?: boolean
 }
 
@@ -86,7 +88,8 @@ interface Reduced {
   readonly replies?: ReadonlyArray<Reply | null>
 }
 
-export interface Answered {
+/** The response to the request `Register` or `Send`. */
+export interface Response {
   readonly result:
     | { readonly _tag: 'Registered'; readonly session: number; readonly proof?: string }
     | Reduced
@@ -99,7 +102,7 @@ export interface Answered {
 }
 
 /** How a command ends. `DispatchEvent` explains each case. */
-export type Ending =
+export type Outcome =
   | { readonly _tag: 'Reduced'; readonly index: number; readonly answer?: unknown }
   | { readonly _tag: 'Declined'; readonly index: number; readonly reason: unknown }
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
@@ -110,24 +113,24 @@ export type Ending =
   | { readonly _tag: 'Aborted' }
   | { readonly _tag: 'Indeterminate' }
 
-export type Endings<C> = ReadonlyArray<readonly [C, Ending]>
+export type Outcomes<C> = ReadonlyArray<readonly [C, Outcome]>
 
 /** The commands that closed pages have left. */
-export interface Restored<C> {
+export interface RestoredCommands<C> {
   readonly batches: ReadonlyArray<Batch<C>>
   readonly waiting: ReadonlyArray<C>
 }
 
 export type OutboxEvent<C> =
-  | { readonly _tag: 'Dispatched'; readonly command: C; readonly conditions: Conditions }
-  | ({ readonly _tag: 'Restored'; readonly goesFirst: boolean } & Restored<C>)
-  | { readonly _tag: 'Gathered'; readonly conditions: Conditions }
+  | { readonly _tag: 'Dispatched'; readonly command: C; readonly context: OutboxContext }
+  | ({ readonly _tag: 'Restored'; readonly goesFirst: boolean } & RestoredCommands<C>)
+  | { readonly _tag: 'Gathered'; readonly context: OutboxContext }
   /** A try of the batch in flight has begun, or has failed for sure. */
   | { readonly _tag: 'Tried'; readonly mayBeApplied: boolean }
-  | ({ readonly _tag: 'Answered'; readonly conditions: Conditions } & Answered)
-  | { readonly _tag: 'Withdrawn'; readonly commands: ReadonlyArray<C>; readonly ending: Ending }
+  | ({ readonly _tag: 'Answered'; readonly context: OutboxContext } & Response)
+  | { readonly _tag: 'Withdrawn'; readonly commands: ReadonlyArray<C>; readonly outcome: Outcome }
   | { readonly _tag: 'UserChanged' }
-  | { readonly _tag: 'Stopped'; readonly ending: Ending }
+  | { readonly _tag: 'Stopped'; readonly outcome: Outcome }
 
 /** Each request cancels the one before it. */
 export type OutboxRequest<C> =
@@ -137,36 +140,41 @@ export type OutboxRequest<C> =
 
 export type OutboxEffect<C> =
   | OutboxRequest<C>
+  /** The command is accepted: write it to the offline journal, if there is one. */
   | { readonly _tag: 'Keep'; readonly command: C }
   /** These commands have no serials any more. */
   | { readonly _tag: 'Unbatch'; readonly commands: ReadonlyArray<C> }
-  /** These commands have left the outbox. */
-  | { readonly _tag: 'End'; readonly endings: Endings<C> }
-  /** Ends only the waits of the callers. What is kept stays. */
-  | { readonly _tag: 'Reject'; readonly endings: Endings<C> }
+  /** These commands have left the outbox: notify their callers, and delete them from the offline journal. */
+  | { readonly _tag: 'End'; readonly outcomes: Outcomes<C> }
+  /** Only notifies the callers. The offline journal keeps what it has. */
+  | { readonly _tag: 'Reject'; readonly outcomes: Outcomes<C> }
 
 type Next<C> = Transition<OutboxState<C>, OutboxEffect<C>>
 
 export const emptyOutbox: OutboxState<never> = { phase: { _tag: 'Idle' }, session: null, batches: [], waiting: queueOf([]) }
 
-export const indeterminate: Ending = { _tag: 'Indeterminate' }
+export const indeterminate: Outcome = { _tag: 'Indeterminate' }
 
-export const refusal = (message: string): Ending => ({ _tag: 'Refused', message, ...(message === outdated && { isOutdated: true }) })
+export const refusal = (message: string): Outcome => ({
+  _tag: 'Refused',
+  message,
+  ...(message === outdatedProblem && { isOutdated: true }),
+})
 
 /** The bytes that a batch needs beside its commands. */
 const envelopeBytes = 128
 
-export const sizeOf = ({ batches, waiting }: OutboxState<unknown>): number =>
+export const countPending = ({ batches, waiting }: OutboxState<unknown>): number =>
   batches.reduce((size, { commands }) => size + commands.length, waiting.size)
 
-/** The commands in order, without the batches that `isReduced`, and without the first `skipped` of the others. */
-export const unreduced = <C>(
+/** The pending commands in order, without the batches that are applied, and without the first `skipped` others. */
+export const listUnapplied = <C>(
   { batches, waiting }: OutboxState<C>,
-  isReduced: (batch: Batch<C>) => boolean,
+  isApplied: (batch: Batch<C>) => boolean,
   skipped: number,
 ): ReadonlyArray<C> => {
   const found: C[] = []
-  for (const { commands } of batches.filter((batch) => !isReduced(batch))) {
+  for (const { commands } of batches.filter((batch) => !isApplied(batch))) {
     found.push(...commands.slice(skipped))
     skipped = Math.max(0, skipped - commands.length)
   }
@@ -175,13 +183,13 @@ export const unreduced = <C>(
 
 export const stepOutbox = <C extends QueuedCommand>(state: OutboxState<C>, event: OutboxEvent<C>): Next<C> => {
   const { phase, batches, waiting } = state
-  if (phase._tag === 'Stopped') return [state, event._tag === 'Dispatched' ? [reject([event.command], phase.ending)] : []]
+  if (phase._tag === 'Stopped') return [state, event._tag === 'Dispatched' ? [reject([event.command], phase.outcome)] : []]
   switch (event._tag) {
     case 'Dispatched': {
-      const { command, conditions } = event
-      const unfit = whyUnfit(command, conditions)
-      if (unfit !== null) return [state, [reject([command], unfit)]]
-      if (sizeOf(state) >= conditions.maxPending) return [state, [reject([command], { _tag: 'Overloaded', limit: 'maxPending' })]]
+      const { command, context } = event
+      const rejection = findRejection(command, context)
+      if (rejection !== null) return [state, [reject([command], rejection)]]
+      if (countPending(state) >= context.maxPending) return [state, [reject([command], { _tag: 'Overloaded', limit: 'maxPending' })]]
       return wake({ ...state, waiting: enqueue(waiting, command) }, [{ _tag: 'Keep', command }])
     }
     case 'Restored': {
@@ -190,26 +198,26 @@ export const stepOutbox = <C extends QueuedCommand>(state: OutboxState<C>, event
     }
     case 'Gathered':
       if (phase._tag !== 'Gathering' && phase._tag !== 'Lingering') return [state, []]
-      return sendNext(...endWaiting(state, [], (command) => whyUnfit(command, event.conditions)), event.conditions)
+      return sendNext(...settleWaiting(state, [], (command) => findRejection(command, event.context)), event.context)
     case 'Tried':
       return [phase._tag === 'Sending' ? { ...state, phase: { ...phase, mayBeApplied: event.mayBeApplied } } : state, []]
     case 'Answered': {
-      const { result, conditions } = event
-      if (phase._tag === 'Sending') return answered(state, event, conditions)
+      const { result, context } = event
+      if (phase._tag === 'Sending') return handleResponse(state, event, context)
       if (phase._tag !== 'Registering') return [state, []]
       if (result._tag !== 'Registered') return gather(state, [])
-      return sendNext({ ...state, session: { id: result.session, proof: result.proof ?? null, nextSerial: 0 } }, [], conditions)
+      return sendNext({ ...state, session: { id: result.session, proof: result.proof ?? null, nextSerial: 0 } }, [], context)
     }
     case 'Withdrawn':
-      return withdraw(state, event.commands, event.ending)
+      return withdraw(state, event.commands, event.outcome)
     case 'UserChanged': {
       const [known] = phase._tag === 'Sending' && !phase.mayBeApplied ? unbatch(state) : [state]
       return gather<C>(emptyOutbox, [
-        { _tag: 'End', endings: endingsOfAll(known, { _tag: 'Refused', message: 'The page has another user now.' }) },
+        { _tag: 'End', outcomes: abandonAll(known, { _tag: 'Refused', message: 'The page has another user now.' }) },
       ])
     }
     case 'Stopped':
-      return [{ ...emptyOutbox, phase: event }, [{ _tag: 'Reject', endings: endingsOfAll(state, event.ending) }]]
+      return [{ ...emptyOutbox, phase: event }, [{ _tag: 'Reject', outcomes: abandonAll(state, event.outcome) }]]
   }
 }
 
@@ -220,30 +228,30 @@ const gather = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> => [
   [...effects, { _tag: 'Gather' }],
 ]
 
-/** An idle outbox goes to work if it has some, and a lingering one if it has enough. */
+/** Begins to gather if the outbox is idle and has commands, or lingers and has as many as it expected. */
 const wake = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> => {
   const { phase } = state
-  const hasWork = phase._tag === 'Lingering' ? sizeOf(state) >= phase.expected : phase._tag === 'Idle' && sizeOf(state) > 0
+  const hasWork = phase._tag === 'Lingering' ? countPending(state) >= phase.expected : phase._tag === 'Idle' && countPending(state) > 0
   return hasWork ? gather(state, effects) : [state, effects]
 }
 
-/** Fewer callers than these never wait for each other. */
-const leastToLinger = 5
+/** With fewer concurrent callers, lingering would only add latency. */
+const minCallersToLinger = 5
 
 /**
  * The callers that were just answered often come back at once. A batch costs as much as a dozen of its commands, so
  * the next one waits for them. Otherwise the callers would take turns in two groups.
  */
-const linger = <C>(state: OutboxState<C>, effects: Effects<C>, callers: number, { lingerMs = 0 }: Conditions): Next<C> => {
+const linger = <C>(state: OutboxState<C>, effects: Effects<C>, callers: number, { lingerMs = 0 }: OutboxContext): Next<C> => {
   const expected = Math.min(callers, defaultMaxUnanswered)
-  if (lingerMs === 0 || expected < leastToLinger || sizeOf(state) >= expected) return wake(state, effects)
+  if (lingerMs === 0 || expected < minCallersToLinger || countPending(state) >= expected) return wake(state, effects)
   return [{ ...state, phase: { _tag: 'Lingering', expected } }, [...effects, { _tag: 'Gather', afterMs: lingerMs }]]
 }
 
 const sendNext = <C extends QueuedCommand>(
   state: OutboxState<C>,
   effects: Effects<C>,
-  conditions: Conditions,
+  context: OutboxContext,
   maxCommands = defaultMaxUnanswered,
 ): Next<C> => {
   const { session, batches, waiting } = state
@@ -251,8 +259,8 @@ const sendNext = <C extends QueuedCommand>(
   if (waiting.size === 0) return [{ ...state, phase: { _tag: 'Idle' } }, effects]
   if (session === null) return [{ ...state, phase: { _tag: 'Registering' } }, [...effects, { _tag: 'Register' }]]
   const all = itemsOf(waiting)
-  const count = Math.max(1, countFitting(all.slice(0, maxCommands), conditions.maxCommandBytes - envelopeBytes))
-  const id = { session: session.id, proof: session.proof, first: session.nextSerial, after: conditions.appliedIndex }
+  const count = Math.max(1, countFitting(all.slice(0, maxCommands), context.maxCommandBytes - envelopeBytes))
+  const id = { session: session.id, proof: session.proof, first: session.nextSerial, after: context.appliedIndex }
   const batch = { id, commands: all.slice(0, count), isRestored: false }
   return send(
     { ...state, session: { ...session, nextSerial: id.first + count }, batches: [batch], waiting: queueOf(all.slice(count)) },
@@ -265,35 +273,47 @@ const send = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> => [
   [...effects, { _tag: 'Send', batch: state.batches[0]! }],
 ]
 
-const countFitting = (commands: ReadonlyArray<QueuedCommand>, room: number): number => {
-  const beyond = commands.findIndex(({ bytes }) => (room -= bytes + 1) < 0)
+const countFitting = (commands: ReadonlyArray<QueuedCommand>, bytesLeft: number): number => {
+  const beyond = commands.findIndex(({ bytes }) => (bytesLeft -= bytes + 1) < 0)
   return beyond === -1 ? commands.length : beyond
 }
 
-/** A refusal and a lost session speak only of one try. After several, only the log can say that none was reduced. */
-const answered = <C extends QueuedCommand>(state: OutboxState<C>, { result, mayBeApplied }: Answered, conditions: Conditions): Next<C> => {
+/**
+ * Settles the batch in flight, or queues its commands again. A refusal or an unknown session speaks only of the last
+ * attempt. If an earlier one may have been applied, the outcome is `Indeterminate`.
+ */
+const handleResponse = <C extends QueuedCommand>(
+  state: OutboxState<C>,
+  { result, mayBeApplied }: Response,
+  context: OutboxContext,
+): Next<C> => {
   const { commands, isRestored } = state.batches[0]!
   if (result._tag === 'Fenced') return gather(...unbatch(state))
   if (result._tag === 'Refused' && !mayBeApplied) {
     const { at, message, isFull = false } = result
-    if (isFull) return sendNext(...unbatch(state), conditions, at)
-    return gather(...endWaiting(...unbatch(state), (command) => (command === commands[at] ? refusal(message) : null)))
+    if (isFull) return sendNext(...unbatch(state), context, at)
+    return gather(...settleWaiting(...unbatch(state), (command) => (command === commands[at] ? refusal(message) : null)))
   }
   const session = result._tag === 'Reduced' || isRestored ? state.session : null
   if (result._tag === 'UnknownSession' && !mayBeApplied) return gather(...unbatch({ ...state, session }))
-  const endings = commands.map((command, i) => [command, result._tag === 'Reduced' ? endingIn(result, i, command) : indeterminate] as const)
+  const outcomes = commands.map(
+    (command, i) => [command, result._tag === 'Reduced' ? outcomeAt(result, i, command) : indeterminate] as const,
+  )
   const idle: OutboxState<C> = { ...state, phase: { _tag: 'Idle' }, session, batches: state.batches.slice(1) }
-  return linger(idle, [{ _tag: 'End', endings }], sizeOf(state), conditions)
+  return linger(idle, [{ _tag: 'End', outcomes }], countPending(state), context)
 }
 
-/** A command that a log may have stays in its batch, so that the others in it are reduced once. Only its wait ends. */
-const withdraw = <C>(state: OutboxState<C>, commands: ReadonlyArray<C>, ending: Ending): Next<C> => {
+/**
+ * Cancels commands. One that may be in a log stays in its batch, because a retry must be identical. Its caller gets
+ * `Indeterminate`.
+ */
+const withdraw = <C>(state: OutboxState<C>, commands: ReadonlyArray<C>, outcome: Outcome): Next<C> => {
   const { phase, batches } = state
-  const endingOf = (command: C): Ending | null => (commands.includes(command) ? ending : null)
+  const outcomeOf = (command: C): Outcome | null => (commands.includes(command) ? outcome : null)
   const isInFlight = phase._tag === 'Sending' && batches[0]!.commands.some((command) => commands.includes(command))
-  if (!isInFlight) return endWaiting(state, [], endingOf)
+  if (!isInFlight) return settleWaiting(state, [], outcomeOf)
   if (phase.mayBeApplied) return [state, [reject(commands, indeterminate)]]
-  return gather(...endWaiting(...unbatch(state), endingOf))
+  return gather(...settleWaiting(...unbatch(state), outcomeOf))
 }
 
 /** The commands of the first batch wait again. Its serials are never used again. */
@@ -303,41 +323,51 @@ const unbatch = <C>(state: OutboxState<C>): Next<C> => {
   return [{ ...state, batches: state.batches.slice(1), waiting }, [{ _tag: 'Unbatch', commands }]]
 }
 
-const endWaiting = <C>(state: OutboxState<C>, effects: Effects<C>, endingOf: (command: C) => Ending | null): Next<C> => {
+/** Removes the waiting commands for which `outcomeOf` gives an outcome. */
+const settleWaiting = <C>(state: OutboxState<C>, effects: Effects<C>, outcomeOf: (command: C) => Outcome | null): Next<C> => {
   const staying: C[] = []
-  const endings: [C, Ending][] = []
+  const outcomes: [C, Outcome][] = []
   for (const command of itemsOf(state.waiting)) {
-    const ending = endingOf(command)
-    if (ending === null) staying.push(command)
-    else endings.push([command, ending])
+    const outcome = outcomeOf(command)
+    if (outcome === null) staying.push(command)
+    else outcomes.push([command, outcome])
   }
-  return [{ ...state, waiting: queueOf(staying) }, endings.length === 0 ? effects : [...effects, { _tag: 'End', endings }]]
+  return [{ ...state, waiting: queueOf(staying) }, outcomes.length === 0 ? effects : [...effects, { _tag: 'End', outcomes }]]
 }
 
-const whyUnfit = ({ bytes, since, command }: QueuedCommand, { version, maxCommandBytes, whyNoUsers }: Conditions): Ending | null => {
+/** The outcome of a command that must not be sent. Null if it may be. */
+const findRejection = (
+  { bytes, since, command }: QueuedCommand,
+  { version, maxCommandBytes, whyNoUsers }: OutboxContext,
+): Outcome | null => {
   if (bytes + envelopeBytes > maxCommandBytes) return { _tag: 'Overloaded', limit: 'maxCommandBytes' }
   if (version === 0) return null
   if (since > version) return { _tag: 'NotInForce', since }
   return command?.user === undefined || whyNoUsers === null ? null : { _tag: 'Refused', message: whyNoUsers }
 }
 
-const endingIn = ({ index, problems, replies }: Reduced, i: number, { since }: QueuedCommand): Ending => {
+/** The outcome of the command at position `i` of an applied batch. */
+const outcomeAt = ({ index, problems, replies }: Reduced, i: number, { since }: QueuedCommand): Outcome => {
   const reply = replies?.[i] ?? null
   if (reply !== null)
     return reply.isDeclined ? { _tag: 'Declined', index, reason: reply.value } : { _tag: 'Reduced', index, answer: reply.value }
   const message = problems[i] ?? null
   if (message === stateIsFull) return { _tag: 'Overloaded', limit: 'maxStateBytes' }
-  if (message === outdated) return refusal(message)
+  if (message === outdatedProblem) return refusal(message)
   if (message === changesTooLarge) return { _tag: 'Overloaded', limit: 'maxStateBytes', message }
   if (message === null) return { _tag: 'Reduced', index }
   return isNotInForce(message) ? { _tag: 'NotInForce', since, message } : { _tag: 'Threw', index, message }
 }
 
-const each = <C>(commands: ReadonlyArray<C>, ending: Ending): Endings<C> => commands.map((command) => [command, ending])
+const withOutcome = <C>(commands: ReadonlyArray<C>, outcome: Outcome): Outcomes<C> => commands.map((command) => [command, outcome])
 
-const reject = <C>(commands: ReadonlyArray<C>, ending: Ending): OutboxEffect<C> => ({ _tag: 'Reject', endings: each(commands, ending) })
+const reject = <C>(commands: ReadonlyArray<C>, outcome: Outcome): OutboxEffect<C> => ({
+  _tag: 'Reject',
+  outcomes: withOutcome(commands, outcome),
+})
 
-const endingsOfAll = <C>({ batches, waiting }: OutboxState<C>, ending: Ending): Endings<C> => [
-  ...batches.flatMap(({ commands }) => each(commands, indeterminate)),
-  ...each(itemsOf(waiting), ending),
+/** Gives up all commands. Those that have serials may still be applied, so they are `Indeterminate`. */
+const abandonAll = <C>({ batches, waiting }: OutboxState<C>, outcome: Outcome): Outcomes<C> => [
+  ...batches.flatMap(({ commands }) => withOutcome(commands, indeterminate)),
+  ...withOutcome(itemsOf(waiting), outcome),
 ]

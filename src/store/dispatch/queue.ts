@@ -3,12 +3,12 @@ export interface Queue<T> {
   readonly size: number
   readonly front: ReadonlyArray<T>
   /** The items after `front`, newest first. */
-  readonly back: Link<T> | null
+  readonly back: ListNode<T> | null
 }
 
-interface Link<T> {
+interface ListNode<T> {
   readonly item: T
-  readonly before: Link<T> | null
+  readonly before: ListNode<T> | null
 }
 
 export const queueOf = <T>(front: ReadonlyArray<T>): Queue<T> => ({ size: front.length, front, back: null })
@@ -18,6 +18,6 @@ export const enqueue = <T>({ size, front, back }: Queue<T>, item: T): Queue<T> =
 /** The items in order, without the first `skipped`. Those cost no time. */
 export const itemsOf = <T>({ size, front, back }: Queue<T>, skipped = 0): ReadonlyArray<T> => {
   const newest: T[] = []
-  for (let link = back; link !== null && newest.length < size - skipped; link = link.before) newest.push(link.item)
+  for (let node = back; node !== null && newest.length < size - skipped; node = node.before) newest.push(node.item)
   return front.slice(skipped).concat(newest.reverse())
 }

@@ -25,7 +25,7 @@ export const LoggedCommand: t.Type<LoggedCommand> = t.intersection([
 ])
 
 /** The command with its fields in the order of the log, and without those that are undefined. */
-export const loggedCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => ({
+export const normalizeCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => ({
   type,
   ...(payload !== undefined && { payload }),
   ...(user !== undefined && { user }),

@@ -8,7 +8,7 @@ export const firstLogFormat = 1
 /** The newest format that this release knows. */
 export const newestLogFormat = 4
 
-const cameWith = {
+const introducedIn = {
   users: 2,
   /** Sessions count the replies that they keep. */
   replies: 2,
@@ -42,10 +42,10 @@ const cameWith = {
 } as const
 
 /** A rule or a kind of entry that came with a format. */
-export type LogFeature = keyof typeof cameWith
+export type LogFeature = keyof typeof introducedIn
 
-export const formatOf = (feature: LogFeature): number => cameWith[feature]
+export const formatOf = (feature: LogFeature): number => introducedIn[feature]
 
 /** True if the format of a replica, an entry or a page has this feature. Older releases name no format. */
 export const supports = ({ logFormat = firstLogFormat }: { readonly logFormat?: number | undefined }, feature: LogFeature): boolean =>
-  logFormat >= cameWith[feature]
+  logFormat >= introducedIn[feature]

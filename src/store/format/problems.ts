@@ -1,18 +1,22 @@
 import { stateIsFull } from './size.js'
 
-/* The problems of commands that no reducer has thrown. The log holds them as texts, which releases share. */
+/*
+ * A problem is the message that says why a command changed nothing. Most come from reducers that threw; these come from
+ * the store itself. They are logged, and other releases compare them, so their wording must not change.
+ */
 
 /** The problem of a command whose version is not the active one. */
-export const outdated = 'It was made for another version of the store.'
+export const outdatedProblem = 'It was made for another version of the store.'
 
 const notInForce = 'The leader has no such reducer in force'
 
-export const lacksReducer = (leader: string, type: string): string =>
+export const missingReducerProblem = (leader: string, type: string): string =>
   `${notInForce}: ${leader} does not know ${type}. Dispatch it again when every server has the same code.`
 
 export const isNotInForce = (problem: string): boolean => problem.startsWith(notInForce)
 
 export const changesTooLarge = 'The changes of its batch would be more than twice maxStateBytes: dispatch it again, or change less at once.'
 
-/** True for a problem that quotes nothing of the state. */
-export const isOfStore = (problem: string): boolean => [outdated, stateIsFull, changesTooLarge].includes(problem) || isNotInForce(problem)
+/** True for a problem of the store itself. It quotes nothing of the state, so any page may see it. */
+export const isBuiltInProblem = (problem: string): boolean =>
+  [outdatedProblem, stateIsFull, changesTooLarge].includes(problem) || isNotInForce(problem)

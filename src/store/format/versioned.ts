@@ -14,9 +14,9 @@ export type Conversions = t.TypeOf<typeof Conversions>
  * Older releases write no `logFormat`, and ignore it. `tables` are the paths of the records in `initial` that are
  * tables.
  */
-export const Versioned = t.intersection([
+export const VersionSpec = t.intersection([
   t.type({ version: t.number, initial: t.UnknownRecord }),
   t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), indexes: LoggedIndexes, maxStateBytes: t.number }),
   Conversions,
 ])
-export type Versioned = t.TypeOf<typeof Versioned>
+export type VersionSpec = t.TypeOf<typeof VersionSpec>

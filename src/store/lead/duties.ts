@@ -1,33 +1,34 @@
 import { type CheckHashes, isAlarmed } from '../../service/hashCheck/hashCheck.js'
-import { bytesOfEntry, hashEntry, type StoreEntry } from '../log/entry.js'
+import { encodeEntry, hashEntry, type StoreEntry } from '../log/entry.js'
 import { formatOf, supports } from '../format/formats.js'
-import { versionedOf } from '../versions/migration.js'
-import { newPathsOf, partsAt, pathsThatBegan } from '../values/initialPaths.js'
+import { makeVersionSpec } from '../versions/migration.js'
+import { initializedPaths, newPathsOf, partsAt } from '../values/initialPaths.js'
 import type { ReplicaState } from '../log/replica.js'
 import { isPaused } from '../versions/rollout.js'
-import { conversionsOf, type Converting } from '../reduce/conversions.js'
+import { type CommandCode, conversionsOf } from '../reduce/conversions.js'
 import { areCounted, indexesOf } from '../table/counted.js'
 import { tablesIn } from '../values/state.js'
 
 /*
- * Beside the batches, a leader proposes the state's beginning, its format, its limit, and what is new in the code.
+ * A leader's duties are the entries that it proposes on its own: to initialize the state, to raise the log format, to
+ * set the size limit, and to add the slices, fields and indexes that are new in its code.
  */
 
 /** The code and the options of the leader. */
-export interface Owing extends Converting {
+export interface LeaderConfig extends CommandCode {
   readonly version: number
   /** The limit of size that the program asks for, if it does. */
   readonly maxStateBytes?: number | undefined
   /** The limit of a store that has none yet. */
-  readonly firstLimit: number
+  readonly defaultMaxStateBytes: number
   readonly maxCommandBytes: number
 }
 
-/** What the committed configuration says that every member knows. */
-export interface Known {
+/** The application version and the log format that all members support, by the committed configuration. */
+export interface ClusterSupport {
   readonly version: number
   readonly logFormat: number
-  /** A check of these members. */
+  /** The command that starts a hash check of these members. */
   readonly check: CheckHashes
   /** The last entry that the leader had applied when it learnt this. */
   readonly since: number
@@ -45,33 +46,40 @@ export type Duty =
 
 const propose = (entry: StoreEntry): Duty => ({ _tag: 'Propose', entry })
 
-export const dutyOf = (owing: Owing, replica: ReplicaState, known: Known): Duty => {
-  const { reducing, version, maxStateBytes, firstLimit } = owing
+/** The most urgent duty. The caller performs it, and asks again. */
+export const nextDuty = (config: LeaderConfig, replica: ReplicaState, cluster: ClusterSupport): Duty => {
+  const { rootReducer, version, maxStateBytes, defaultMaxStateBytes } = config
   const isBegun = replica.version > 0
-  const hasTables = supports(known, 'tables')
-  const limit = { maxStateBytes: maxStateBytes ?? firstLimit }
-  const format = (logFormat: number) => ({ _tag: 'Format', logFormat, ...limit, ...conversionsOf(owing) }) as const
+  const hasTables = supports(cluster, 'tables')
+  const limit = { maxStateBytes: maxStateBytes ?? defaultMaxStateBytes }
+  const format = (logFormat: number) => ({ _tag: 'Format', logFormat, ...limit, ...conversionsOf(config) }) as const
   if (isBegun && hasTables && !supports(replica, 'tables')) return propose(format(formatOf('tables')))
-  const next = isBegun ? Math.min(known.version, version) : version
+  const next = isBegun ? Math.min(cluster.version, version) : version
   if (next > replica.version) {
-    if (!hasTables && reducing.tables.length > 0) return { _tag: 'AwaitTables' }
-    const versioned = { ...versionedOf(reducing, next, hasTables), ...conversionsOf(owing) }
+    if (!hasTables && rootReducer.tables.length > 0) return { _tag: 'AwaitTables' }
+    const spec = { ...makeVersionSpec(rootReducer, next, hasTables), ...conversionsOf(config) }
     // A configuration is ahead of the state if a leader that does not hold its version has raised it. That is final.
-    if (isBegun) return propose({ _tag: 'Raise', ...versioned })
-    return propose({ _tag: 'Begin', ...versioned, ...(hasTables && { ...limit, logFormat: known.logFormat }) })
+    if (isBegun) return propose({ _tag: 'Raise', ...spec })
+    return propose({ _tag: 'Begin', ...spec, ...(hasTables && { ...limit, logFormat: cluster.logFormat }) })
   }
-  const extension = extensionOf(owing, replica)
+  const extension = makeExtendEntry(config, replica)
   if (extension !== null) return propose(extension)
-  const indexes = indexesOf(reducing.tables)
+  const indexes = indexesOf(rootReducer.tables)
   if (version === replica.version && !areCounted(indexes, replica.state)) return propose({ _tag: 'Indexes', indexes })
   if (maxStateBytes !== undefined && replica.maxStateBytes !== null && replica.maxStateBytes !== maxStateBytes)
     return propose({ _tag: 'Limit', maxStateBytes })
-  if (!supports(known, 'changes') || supports(replica, 'changes') || replica.anachronism !== null) return { _tag: 'None' }
-  return agreement(replica, known) ?? propose({ ...format(known.logFormat), paths: pathsThatBegan(reducing.initial, replica.state) })
+  if (!supports(cluster, 'changes') || supports(replica, 'changes') || replica.codeSkew !== null) return { _tag: 'None' }
+  return (
+    requireEqualStates(replica, cluster) ??
+    propose({ ...format(cluster.logFormat), paths: initializedPaths(rootReducer.initial, replica.state) })
+  )
 }
 
-/** Replicas that have reduced commands may differ, and changes fit only equal states. Null if they are equal. */
-const agreement = ({ hashCheck, codeIndex }: ReplicaState, { check, since, isCompacted }: Known): Duty | null => {
+/**
+ * Before format 4 each replica ran the reducers, so replicas may have diverged. Logged changes fit only equal states,
+ * so a fresh hash check must pass first. Null once it has, or if no reducer ever ran.
+ */
+const requireEqualStates = ({ hashCheck, codeIndex }: ReplicaState, { check, since, isCompacted }: ClusterSupport): Duty | null => {
   if (codeIndex === 0 && !isCompacted) return null
   if (hashCheck === null || hashCheck.index <= since) return propose(hashEntry(check))
   const members = hashCheck.replicas.filter(({ id, hasReported }) => !hasReported && check.voters.flat().includes(id)).map(({ id }) => id)
@@ -79,25 +87,23 @@ const agreement = ({ hashCheck, codeIndex }: ReplicaState, { check, since, isCom
 }
 
 /** The entry that adds what is new in `initial`. Null if nothing is, or if this code may not add it now. */
-const extensionOf = ({ reducing, version }: Owing, replica: ReplicaState): StoreEntry | null => {
+const makeExtendEntry = ({ rootReducer, version }: LeaderConfig, replica: ReplicaState): StoreEntry | null => {
   if (!supports(replica, 'changes') || version !== replica.version || isPaused(replica)) return null
-  const paths = newPathsOf(reducing.initial, replica.paths)
+  const paths = newPathsOf(rootReducer.initial, replica.paths)
   if (paths.length === 0) return null
-  const initial = partsAt(reducing.initial, paths)
+  const initial = partsAt(rootReducer.initial, paths)
   const tables = tablesIn(initial).map(({ path }) => path as ReadonlyArray<string>)
-  return { _tag: 'Extend', version, paths, initial, tables, indexes: indexesOf(reducing.tables) }
+  return { _tag: 'Extend', version, paths, initial, tables, indexes: indexesOf(rootReducer.tables) }
 }
 
-/** True while the reducers of this code must wait for that entry. They do not wait for one that is too large. */
-export const awaitsExtension = (owing: Owing, replica: ReplicaState): boolean => {
-  const extension = extensionOf(owing, replica)
-  return extension !== null && bytesOfEntry(extension).length <= owing.maxCommandBytes
+/** True while the reducers must wait for an `Extend` entry. They do not wait for one that is too large to propose. */
+export const awaitsExtension = (config: LeaderConfig, replica: ReplicaState): boolean => {
+  const extension = makeExtendEntry(config, replica)
+  return extension !== null && encodeEntry(extension).length <= config.maxCommandBytes
 }
 
-/**
- * The parts of a replica that can bring a duty. Commands bring none, so duties are looked for only when one changes.
- */
-export const causesOf = ({ version, logFormat, paths, maxStateBytes, hashCheck, rollout }: ReplicaState): ReadonlyArray<unknown> => [
+/** The fields whose change can cause a duty. Commands change none of them, so they cost no call of `nextDuty`. */
+export const dutyInputsOf = ({ version, logFormat, paths, maxStateBytes, hashCheck, rollout }: ReplicaState): ReadonlyArray<unknown> => [
   version,
   logFormat,
   paths,

@@ -1,8 +1,8 @@
 import type { BatchRequest } from '../log/entry.js'
-import type { Made, ReplicaState } from '../log/replica.js'
+import type { ReducedBatch, ReplicaState } from '../log/replica.js'
 
 /** A batch that a dispatcher has sent to the leader. */
-export interface Request {
+export interface ReceivedBatch {
   /** The server of the dispatcher. */
   readonly from: string
   readonly batch: BatchRequest
@@ -10,21 +10,24 @@ export interface Request {
   readonly text: string
 }
 
-/** All on which the end of a reducer depends. States are immutable, so it costs a reference. */
-export type Tip = Pick<
+/**
+ * Everything that a reducer's result depends on, as it will be once the entries in flight are applied. Only the
+ * leader's reducers see it.
+ */
+export type SpeculativeState = Pick<
   ReplicaState,
   'stateId' | 'state' | 'stateBytes' | 'maxStateBytes' | 'version' | 'logFormat' | 'conversions' | 'paths'
 >
 
-/** A batch that the leader has reduced. */
-export interface Link {
-  readonly request: Request
-  /** The name of its entry. No other entry of any term has it. */
+/** An entry that the leader has made of a batch, and has not applied yet. */
+export interface InflightEntry {
+  readonly request: ReceivedBatch
+  /** Unique among the entries of all terms. It becomes the `stateId` if the batch changes the state. */
   readonly id: string
-  /** Its entry. A large one has parts before it. */
-  readonly entries: ReadonlyArray<Uint8Array>
+  /** The bytes to propose: one chunk, or for a large change several `Part` entries and then a `Changes` entry. */
+  readonly chunks: ReadonlyArray<Uint8Array>
   /** Null for a retry, which runs no reducer. */
-  readonly made: Made | null
-  /** The tip after it. */
-  readonly tip: Tip
+  readonly reduced: ReducedBatch | null
+  /** The state on which the next batch is reduced. */
+  readonly after: SpeculativeState
 }

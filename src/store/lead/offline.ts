@@ -1,10 +1,10 @@
 import { atOnce } from '../../service/timeSlices.js'
-import { bytesOfEntry, hashOfBatch, reduceEntry, textOfRequest } from '../log/entry.js'
+import { encodeEntry, encodeRequest, hashOfBatch, reduceEntry } from '../log/entry.js'
 import type { StoreCommand } from '../format/command.js'
 import { supports } from '../format/formats.js'
 import type { ReplicaState } from '../log/replica.js'
-import type { Reducing } from '../reduce/rootReducer.js'
-import { type Leader, reducingRun } from './reduce.js'
+import type { RootReducer } from '../reduce/rootReducer.js'
+import { type LeaderContext, reduceBatches } from './reduce.js'
 
 /** The end of a log that no server has open. */
 export interface LogEnd {
@@ -18,28 +18,28 @@ export interface LogEnd {
  * them in place of a leader. It has no clock, so the reducers must not read `now`.
  */
 export const reduceOffline = (
-  reducing: Reducing,
+  rootReducer: RootReducer,
   { replica, lastIndex }: LogEnd,
   commands: ReadonlyArray<StoreCommand>,
 ): ReadonlyArray<Uint8Array> => {
-  const register = bytesOfEntry({ _tag: 'Register' })
+  const register = encodeEntry({ _tag: 'Register' })
   const session = lastIndex + 1 // The id of a session is the index of its `Register`.
   const entry = reduceEntry({ session, serial: 0, commands })
-  if (!supports(replica, 'changes')) return [register, bytesOfEntry(entry)]
-  const leader: Leader = {
+  if (!supports(replica, 'changes')) return [register, encodeEntry(entry)]
+  const leader: LeaderContext = {
     id: 'the recovery',
     // No real leader has term 0, so the id of the entry is unique.
     term: 0,
     nextNumber: () => session,
-    reducing,
-    reduce: reducing.reduce,
+    rootReducer,
+    reduce: rootReducer.reduce,
     replica: () => replica,
     isSlow: () => false,
     now: () => 0,
     maxCommandBytes: Infinity,
-    windowBytes: Infinity,
+    maxInflightBytes: Infinity,
   }
   const batch = { ...entry, hash: hashOfBatch(entry) }
-  const reduced = atOnce(reducingRun(leader, [{ from: leader.id, batch, text: textOfRequest(batch) }], replica))
-  return [register, ...reduced.flatMap(({ entries }) => entries)]
+  const reduced = atOnce(reduceBatches(leader, [{ from: leader.id, batch, text: encodeRequest(batch) }], replica))
+  return [register, ...reduced.flatMap(({ chunks }) => chunks)]
 }

@@ -1,139 +1,169 @@
 import { encodeUtf8 } from '../../platform.js'
-import { changesTooLarge, lacksReducer, outdated } from '../format/problems.js'
+import { changesTooLarge, missingReducerProblem, outdatedProblem } from '../format/problems.js'
 import { isDecided } from '../log/batches.js'
-import { type End, linesOfEnd } from '../changes/body.js'
-import { editOf } from '../changes/edits.js'
-import { bytesOfEntry, entriesOfChanges, requestIn } from '../log/entry.js'
+import { encodeResult, type LoggedResult } from '../changes/body.js'
+import { computeEdit } from '../changes/edits.js'
+import { decodeRequest, encodeChanges, encodeEntry } from '../log/entry.js'
 import type { LoggedCommand } from '../format/command.js'
-import { endsItsLeader, isGuilty, needsEachNoted, type NoteEntry, noteOf, notesOf } from '../log/attempts.js'
-import type { Ending, ReplicaState } from '../log/replica.js'
-import { type Converting, inVersion } from '../reduce/conversions.js'
-import { type Reducing, sliceOf } from '../reduce/rootReducer.js'
+import { findMarker, isPoison, makeMarkerEntries, type MarkerEntry, mustMarkEachCommand, poisonProblem } from '../log/attempts.js'
+import type { AppliedResult, ReplicaState } from '../log/replica.js'
+import { type CommandCode, convertCommand } from '../reduce/conversions.js'
+import { type RootReducer, sliceOf } from '../reduce/rootReducer.js'
 import type { State } from '../values/state.js'
-import { trusting } from '../values/measure.js'
-import { joined } from '../values/json.js'
-import type { Link, Request, Tip } from './inflight.js'
+import { measureIfNewSliced } from '../values/measure.js'
+import { joinIntoChunks } from '../values/json.js'
+import type { InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
 import { noPatches } from '../changes/patches.js'
 
+/* The leader runs the reducers of a batch, and encodes their results and changes as an entry of the log. */
+
 /** What a leader needs to make entries of batches. */
-export interface Leader extends Converting {
+export interface LeaderContext extends CommandCode {
   readonly id: string
   readonly term: number
-  /** `reducing.reduce`, or a function that watches it. */
-  readonly reduce: Reducing['reduce']
+  /** `rootReducer.reduce`, or a wrapper that times it. */
+  readonly reduce: RootReducer['reduce']
   /** True for the type of a command that has blocked this server. */
   readonly isSlow: (type: string) => boolean
   readonly replica: () => ReplicaState
   /** The wall clock, in whole milliseconds. */
   readonly now: () => number
-  /** Gives each number once. */
+  /** A counter for the ids of entries. */
   readonly nextNumber: () => number
   readonly maxCommandBytes: number
-  readonly windowBytes: number
+  readonly maxInflightBytes: number
 }
 
-/** Work that yields after each command. Where it yields a note, it goes on when that is applied. */
-export type Noting<T> = Generator<NoteEntry | undefined, T>
+/**
+ * Time-sliced work that may also yield an attempt marker (log/attempts.ts). The caller must commit that before it
+ * resumes the work.
+ */
+export type MarkedWork<T> = Generator<MarkerEntry | undefined, T>
 
-/** Reduces batches one after another, until their entries fill the window. */
-export function* reducingRun(leader: Leader, requests: ReadonlyArray<Request>, tip: Tip): Noting<ReadonlyArray<Link>> {
+/** Reduces batches in order, each on the state after the one before. It may stop early, as at `maxInflightBytes`. */
+export function* reduceBatches(
+  leader: LeaderContext,
+  requests: ReadonlyArray<ReceivedBatch>,
+  speculative: SpeculativeState,
+): MarkedWork<ReadonlyArray<InflightEntry>> {
   const { term, replica } = leader
-  const batches = requests.filter((request) => needsNote(leader, request)).map(({ batch: { session, serial } }) => ({ session, serial }))
-  yield* notesOf(term, batches, leader.maxCommandBytes)
-  const links: Link[] = []
+  const batches = requests.filter((request) => needsMarker(leader, request)).map(({ batch: { session, serial } }) => ({ session, serial }))
+  yield* makeMarkerEntries(term, batches, leader.maxCommandBytes)
+  const inflight: InflightEntry[] = []
   let bytes = 0
   for (const request of requests) {
-    const base = links.at(-1)?.tip ?? tip
-    const isSuspect = needsEachNoted(noteOf(replica().notes, request.batch), term)
-    const link = isDecided(replica(), request.batch) ? retryOf(leader, request, base) : yield* reducingBatch(leader, request, base)
-    links.push(link)
-    bytes += link.entries[0]!.length
-    // The entry of a suspect goes before the next note. Else it would be blamed for what the next batch does.
-    if (isSuspect || link.entries.length > 1 || bytes >= leader.windowBytes) break
+    const base = inflight.at(-1)?.after ?? speculative
+    const isSuspect = mustMarkEachCommand(findMarker(replica().attemptMarkers, request.batch), term)
+    const entry = isDecided(replica(), request.batch) ? makeRetryEntry(leader, request, base) : yield* reduceBatch(leader, request, base)
+    inflight.push(entry)
+    bytes += entry.chunks[0]!.length
+    // Propose a suspect's entry before the next marker, or it would be blamed for a crash in the next batch.
+    if (isSuspect || entry.chunks.length > 1 || bytes >= leader.maxInflightBytes) break
   }
-  return links
+  return inflight
 }
 
-const needsNote = ({ replica, term, isSlow }: Leader, { batch }: Request): boolean => {
-  const note = noteOf(replica().notes, batch)
-  const mayBlock = batch.isRetry === true || note !== undefined || batch.commands.some(({ type }) => isSlow(type))
-  return mayBlock && !needsEachNoted(note, term) && !isDecided(replica(), batch)
+/** True if the batch may block or crash this leader, and needs one marker for all its commands. */
+const needsMarker = ({ replica, term, isSlow }: LeaderContext, { batch }: ReceivedBatch): boolean => {
+  const marker = findMarker(replica().attemptMarkers, batch)
+  const mayBlock = batch.isRetry === true || marker !== undefined || batch.commands.some(({ type }) => isSlow(type))
+  return mayBlock && !mustMarkEachCommand(marker, term) && !isDecided(replica(), batch)
 }
 
-const idOf = ({ term, nextNumber }: Leader): string => `${term}.${nextNumber()}`
+const nextEntryId = ({ term, nextNumber }: LeaderContext): string => `${term}.${nextNumber()}`
 
-const retryOf = (leader: Leader, request: Request, tip: Tip): Link => {
+/** The entry for a duplicate, or for a batch of an expired session. No reducer runs, and the session answers. */
+const makeRetryEntry = (leader: LeaderContext, request: ReceivedBatch, speculative: SpeculativeState): InflightEntry => {
   const { session, serial, hash } = request.batch
-  return { request, id: idOf(leader), entries: [bytesOfEntry({ _tag: 'Retry', session, serial, hash })], made: null, tip }
+  return {
+    request,
+    id: nextEntryId(leader),
+    chunks: [encodeEntry({ _tag: 'Retry', session, serial, hash })],
+    reduced: null,
+    after: speculative,
+  }
 }
 
-/** The changes of a batch may be so large, or twice the limit of the state. */
-export const leastMaxChanges = 256 << 20
+/** The encoded changes of a batch may have this length, or twice `maxStateBytes` if that is more. */
+export const minChangesLimit = 256 << 20
 
-function* reducingBatch(leader: Leader, request: Request, base: Tip): Noting<Link> {
+function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: SpeculativeState): MarkedWork<InflightEntry> {
   const { batch, text } = request
   const { session, serial } = batch
   const { term, replica } = leader
-  const id = idOf(leader)
+  const id = nextEntryId(leader)
   const now = leader.now()
-  const isEachNoted = needsEachNoted(noteOf(replica().notes, batch), term)
-  const endings: Ending[] = []
+  const marksEachCommand = mustMarkEachCommand(findMarker(replica().attemptMarkers, batch), term)
+  const results: AppliedResult[] = []
   const lines = [`${text}\n`]
-  let tip = base
-  let room = Math.max(leastMaxChanges, 2 * (base.maxStateBytes ?? 0))
-  for (const [at, given] of requestIn(text)!.commands.entries()) {
-    if (isEachNoted) yield { _tag: 'Note', term, batches: [{ session, serial }], at }
-    yield* trusting(tip.state[sliceOf(given.type)])
-    const mustSkip = isEachNoted && isGuilty(noteOf(replica().notes, batch), at)
-    const ran = mustSkip ? failed(endsItsLeader) : ranOn(leader, tip, given, now, room)
-    const { converted = batch.commands[at]!, problem, reply, growth, edit } = ran.end
-    endings.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: ran.patches })
-    for (const line of ran.lines) {
+  let speculative = base
+  let lengthLeft = Math.max(minChangesLimit, 2 * (base.maxStateBytes ?? 0))
+  for (const [at, dispatched] of decodeRequest(text)!.commands.entries()) {
+    if (marksEachCommand) yield { _tag: 'Note', term, batches: [{ session, serial }], at }
+    yield* measureIfNewSliced(speculative.state[sliceOf(dispatched.type)])
+    const mustSkip = marksEachCommand && isPoison(findMarker(replica().attemptMarkers, batch), at)
+    const run = mustSkip ? failedRun(poisonProblem) : runReducer(leader, speculative, dispatched, now, lengthLeft)
+    const { converted = batch.commands[at]!, problem, reply, growth, edit } = run.result
+    results.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: run.patches })
+    for (const line of run.lines) {
       lines.push(line)
-      room -= line.length
+      lengthLeft -= line.length
     }
-    if (ran.state !== null) tip = { ...tip, stateId: id, state: ran.state, stateBytes: tip.stateBytes + growth }
+    if (run.state !== null) speculative = { ...speculative, stateId: id, state: run.state, stateBytes: speculative.stateBytes + growth }
     yield
   }
   const body: Uint8Array[] = []
-  for (const piece of joined(lines)) {
+  for (const piece of joinIntoChunks(lines)) {
     body.push(encodeUtf8(piece))
     if (body.length > 1) yield
   }
-  const entries = entriesOfChanges({ id, base: base.stateId }, body, leader.maxCommandBytes)
-  return { request, id, entries, made: { batch, endings, state: tip.state }, tip }
+  const chunks = encodeChanges({ id, base: base.stateId }, body, leader.maxCommandBytes)
+  return { request, id, chunks, reduced: { batch, results, state: speculative.state }, after: speculative }
 }
 
 /** One run of a reducer. */
-interface Ran extends Pick<Ending, 'patches'> {
-  readonly end: End
+interface ReducerRun extends Pick<AppliedResult, 'patches'> {
+  readonly result: LoggedResult
   readonly lines: ReadonlyArray<string>
   /** Null if it has changed nothing. */
   readonly state: State | null
 }
 
-const failed = (problem: string, converted?: LoggedCommand): Ran => {
-  const end: End = { converted, problem, growth: 0, edit: null }
-  return { end, lines: [...linesOfEnd(end)], patches: noPatches, state: null }
+const failedRun = (problem: string, converted?: LoggedCommand): ReducerRun => {
+  const result: LoggedResult = { converted, problem, growth: 0, edit: null }
+  return { result, lines: [...encodeResult(result)], patches: noPatches, state: null }
 }
 
-/** Never throws, whatever the reducer does. `room` is the length that the lines of its end may have. */
-const ranOn = (leader: Leader, tip: Tip, given: LoggedCommand, now: number, room: number): Ran => {
-  const command = inVersion(leader, given, tip)
-  if (command === null) return failed(outdated)
-  const converted = command === given ? undefined : command
+/** Never throws, whatever the reducer does. The command fails if its encoded changes exceed `lengthLeft`. */
+const runReducer = (
+  leader: LeaderContext,
+  speculative: SpeculativeState,
+  dispatched: LoggedCommand,
+  now: number,
+  lengthLeft: number,
+): ReducerRun => {
+  const command = convertCommand(leader, dispatched, speculative)
+  if (command === null) return failedRun(outdatedProblem)
+  const converted = command === dispatched ? undefined : command
   const name = sliceOf(command.type)
-  const isInForce = (leader.reducing.reducerOf(command.type)?.since ?? Infinity) <= tip.version && Object.hasOwn(tip.state, name)
-  if (!isInForce) return failed(lacksReducer(leader.id, command.type), converted)
-  const reduced = leader.reduce(tip.state, command, tip.version, tip, now)
+  const isInForce =
+    (leader.rootReducer.reducerOf(command.type)?.since ?? Infinity) <= speculative.version && Object.hasOwn(speculative.state, name)
+  if (!isInForce) return failedRun(missingReducerProblem(leader.id, command.type), converted)
+  const reduced = leader.reduce(speculative.state, command, speculative.version, speculative, now)
   try {
-    const [edit, patches] = editOf(tip.state, reduced, name)
-    const end: End = { converted, problem: reduced.problem, reply: reduced.reply, growth: edit === null ? 0 : reduced.growth!, edit }
-    const lines = [...linesOfEnd(end)]
-    const fits = edit === null || lines.reduce((length, line) => length + line.length, 0) <= room
-    if (!fits) return failed(changesTooLarge, converted)
-    return { end, lines, patches, state: edit === null ? null : reduced.state }
+    const [edit, patches] = computeEdit(speculative.state, reduced, name)
+    const result: LoggedResult = {
+      converted,
+      problem: reduced.problem,
+      reply: reduced.reply,
+      growth: edit === null ? 0 : reduced.growth!,
+      edit,
+    }
+    const lines = [...encodeResult(result)]
+    const fits = edit === null || lines.reduce((length, line) => length + line.length, 0) <= lengthLeft
+    if (!fits) return failedRun(changesTooLarge, converted)
+    return { result, lines, patches, state: edit === null ? null : reduced.state }
   } catch {
-    return failed(changesTooLarge, converted) // A value is too long for a string.
+    return failedRun(changesTooLarge, converted) // A value is too long for a string.
   }
 }

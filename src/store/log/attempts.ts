@@ -1,79 +1,87 @@
 import * as t from 'io-ts'
 
 /*
- * A reducer blocks its leader, and may block it for longer than an election timeout, or end its process. So a batch
- * that has outlived a leader is noted in the log before it is reduced again, and the others wait longer for that
- * leader. If that does not help twice, each command gets a note of its own. One that outlives two of those is not run
- * again.
+ * Protection from poison commands, whose reducer blocks the leader beyond an election timeout, or crashes it. Without
+ * it, the retries of one such command would bring down one leader after another.
+ *
+ *  1. Before a leader reduces a batch that is retried or known to be slow, it commits an attempt marker. Followers
+ *     then wait longer before they start an election.
+ *  2. After two terms without a result, each command of the batch gets its own marker, which finds the culprit.
+ *  3. A command that was running at the end of two such terms is poison. It fails without being run.
  */
 
-/** Counts only in its term. `at` names the command that is reduced next. Without it, these batches are. */
-export const NoteEntry = t.intersection([
+/** Announces that these batches are reduced next, or with `at` one command. It is ignored in another term. */
+export const MarkerEntry = t.intersection([
   t.type({ _tag: t.literal('Note'), term: t.number, batches: t.readonlyArray(t.type({ session: t.number, serial: t.number })) }),
   t.partial({ at: t.number }),
 ])
-export type NoteEntry = t.TypeOf<typeof NoteEntry>
+export type MarkerEntry = t.TypeOf<typeof MarkerEntry>
 
-/** A batch that was noted, and has no entry yet. A session has at most one. */
-export const Note = t.type({
+/** The attempts at a batch that has no result yet. A session has at most one. Snapshots store these fields. */
+export const AttemptMarker = t.type({
   session: t.number,
   serial: t.number,
-  /** The last term in which it was noted, and the number of such terms. */
+  /** The term of the last attempt. `terms` counts the terms that had one. */
   term: t.number,
   terms: t.number,
+  /** The position of the command that was marked last. Null if the batch was marked as a whole. */
   at: t.union([t.number, t.null]),
-  /** The commands whose own note was the last one of a term, once for each such term. */
+  /** The position of the command that was running when a leader was lost, for each such term. */
   suspects: t.readonlyArray(t.number),
 })
-export type Note = t.TypeOf<typeof Note>
+export type AttemptMarker = t.TypeOf<typeof AttemptMarker>
 
-type BatchName = Pick<Note, 'session' | 'serial'>
+type BatchName = Pick<AttemptMarker, 'session' | 'serial'>
 
-/** The terms in which a batch is noted as a whole, and those that one command may outlive. */
-const wholeTerms = 2
-const maxOutlived = 2
+/** The number of terms in which a batch is marked as a whole. */
+const maxBatchAttempts = 2
+/** The number of lost leaders after which a command is poison. */
+const maxCommandAttempts = 2
 
 /** Enough for each command of a batch. */
 const maxSuspects = 4_096
 
-/** The wait for a leader after the first note. It doubles with each term, three times. */
-const firstPatienceMs = 10_000
+/** The wait for a leader after the first marker. It doubles with each term, three times. */
+const firstGraceMs = 10_000
 
-export const noteOf = (notes: ReadonlyArray<Note>, batch: BatchName): Note | undefined =>
-  notes.find(({ session, serial }) => session === batch.session && serial === batch.serial)
+export const findMarker = (markers: ReadonlyArray<AttemptMarker>, batch: BatchName): AttemptMarker | undefined =>
+  markers.find(({ session, serial }) => session === batch.session && serial === batch.serial)
 
-/** The most bytes that a note takes for one batch, and those that it takes beside its batches. */
+/** An upper bound for the bytes of one batch in a marker entry, and also for the rest of that entry. */
 const bytesPerBatch = 64
 
-/** The notes for these batches, each of at most `maxBytes`. */
-export const notesOf = (term: number, batches: NoteEntry['batches'], maxBytes: number): ReadonlyArray<NoteEntry> => {
-  const most = Math.max(1, Math.floor(maxBytes / bytesPerBatch) - 1)
-  const length = Math.ceil(batches.length / most)
-  return Array.from({ length }, (_, i) => ({ _tag: 'Note', term, batches: batches.slice(i * most, (i + 1) * most) }))
+/** The marker entries for these batches, each of at most `maxBytes`. */
+export const makeMarkerEntries = (term: number, batches: MarkerEntry['batches'], maxBytes: number): ReadonlyArray<MarkerEntry> => {
+  const perEntry = Math.max(1, Math.floor(maxBytes / bytesPerBatch) - 1)
+  const length = Math.ceil(batches.length / perEntry)
+  return Array.from({ length }, (_, i) => ({ _tag: 'Note', term, batches: batches.slice(i * perEntry, (i + 1) * perEntry) }))
 }
 
-export const applyNote = (notes: ReadonlyArray<Note>, { term, batches, at }: NoteEntry): ReadonlyArray<Note> => [
-  ...notes.filter((note) => !batches.some(({ session }) => session === note.session)),
-  ...batches.map(({ session, serial }): Note => {
-    const last = noteOf(notes, { session, serial }) ?? { term: 0, terms: 0, at: null, suspects: [] }
+export const applyMarker = (markers: ReadonlyArray<AttemptMarker>, { term, batches, at }: MarkerEntry): ReadonlyArray<AttemptMarker> => [
+  ...markers.filter((marker) => !batches.some(({ session }) => session === marker.session)),
+  ...batches.map(({ session, serial }): AttemptMarker => {
+    const last = findMarker(markers, { session, serial }) ?? { term: 0, terms: 0, at: null, suspects: [] }
     const isNewTerm = last.term !== term
     const suspects = isNewTerm && last.at !== null ? [...last.suspects, last.at].slice(-maxSuspects) : last.suspects
     return { session, serial, term, terms: last.terms + Number(isNewTerm), at: at ?? null, suspects }
   }),
 ]
 
-/** True if the leader of `term` must note each command of the batch. */
-export const needsEachNoted = (note: Note | undefined, term: number): boolean =>
-  note !== undefined && note.terms - Number(note.term === term) >= wholeTerms
+/** True if the leader of `term` must mark each command of the batch. */
+export const mustMarkEachCommand = (marker: AttemptMarker | undefined, term: number): boolean =>
+  marker !== undefined && marker.terms - Number(marker.term === term) >= maxBatchAttempts
 
 /** True if the command at this position must not run again. */
-export const isGuilty = (note: Note | undefined, at: number): boolean =>
-  note !== undefined && note.suspects.filter((suspect) => suspect === at).length >= maxOutlived
+export const isPoison = (marker: AttemptMarker | undefined, at: number): boolean =>
+  marker !== undefined && marker.suspects.filter((suspect) => suspect === at).length >= maxCommandAttempts
 
 /** The problem of such a command. */
-export const endsItsLeader =
+export const poisonProblem =
   'Several leaders were lost while they ran this reducer, so it is not run again. It may never return, take more than a minute, or fill the heap.'
 
-/** How long the others wait for the leader of `term` after these notes. 0 if it has no noted batch to reduce. */
-export const patienceMsOf = (notes: ReadonlyArray<Note>, term: number): number =>
-  notes.reduce((longest, note) => (note.term === term ? Math.max(longest, firstPatienceMs << Math.min(note.terms - 1, 3)) : longest), 0)
+/** How long followers put off an election for the leader of `term`. 0 if it has no marked batch to reduce. */
+export const electionGraceMs = (markers: ReadonlyArray<AttemptMarker>, term: number): number =>
+  markers.reduce(
+    (longest, marker) => (marker.term === term ? Math.max(longest, firstGraceMs << Math.min(marker.terms - 1, 3)) : longest),
+    0,
+  )

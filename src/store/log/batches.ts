@@ -1,21 +1,21 @@
 import { serial, sessionId } from '../../service/ids.js'
 import { defaultClientLimits } from '../../service/limits.js'
 import { admit, remember } from '../../service/sessions.js'
-import { textOf } from '../values/json.js'
+import { toJson } from '../values/json.js'
 import type { BatchKey, LoggedReduce } from './entry.js'
 import { supports } from '../format/formats.js'
-import type { BatchAnswer, BatchResult, Ending, ReplicaChange, ReplicaDraft, ReplicaState, Rules } from './replica.js'
+import type { AppliedResult, BatchAnswer, BatchResult, MachineConfig, ReplicaChange, ReplicaDraft, ReplicaState } from './replica.js'
 
-/* A batch and its session (§8). Sessions decide when an entry is applied, in every format. */
+/* Exactly-once execution (§8): a session remembers the result of its last batch, and gives it to each duplicate. */
 
 const callerOf = (batch: BatchKey) =>
   ({ _tag: 'Session', session: sessionId(batch.session), serial: serial(batch.serial), firstUnanswered: serial(batch.serial) }) as const
 
-/** The result of a batch that must not be applied, because it was, or because its session refuses it. Else null. */
-export const admitBatch = ({ clients }: ReplicaDraft, index: number, batch: BatchKey): BatchResult | null =>
+/** The remembered result of a duplicate, or the refusal of its session. Null: the batch is new, and must be applied. */
+export const deduplicateBatch = ({ clients }: ReplicaDraft, index: number, batch: BatchKey): BatchResult | null =>
   admit(clients, defaultClientLimits, index, callerOf(batch), batch.hash)
 
-/** True if `admitBatch` will have a result, whatever comes before it in the log. */
+/** True if `deduplicateBatch` will have a result, whatever comes before it in the log. */
 export const isDecided = ({ clients, appliedIndex }: ReplicaState, batch: BatchKey): boolean => {
   const caller = callerOf(batch)
   const session = clients.sessions.get(caller.session)
@@ -24,36 +24,36 @@ export const isDecided = ({ clients, appliedIndex }: ReplicaState, batch: BatchK
   return batch.serial < session.value || clients.answers.get(caller) !== undefined
 }
 
-/** Notes the command at a position of its batch for readers. */
+/** Updates the size of the state after the command at position `at`, and records its change for readers. */
 export const recordCommand = (
-  { heap, reducing }: Rules,
+  { heap, rootReducer }: MachineConfig,
   draft: ReplicaDraft,
-  place: Pick<ReplicaChange, 'index' | 'term' | 'checksum'>,
+  position: Pick<ReplicaChange, 'index' | 'term' | 'checksum'>,
   { session, serial: first, commands }: LoggedReduce,
   at: number,
-  { command, problem, patches, growth, isEdit }: Ending,
+  { command, problem, patches, growth, isEdit }: AppliedResult,
 ): void => {
-  const { index, term, checksum } = place
+  const { index, term, checksum } = position
   const part = at === commands.length - 1 ? Infinity : at
   draft.isChecked &&= !isEdit
   draft.stateBytes += growth
-  heap?.checkRoom(reducing.tables, draft)
+  heap?.checkRoom(rootReducer.tables, draft)
   draft.changes.push({ index, part, term, checksum, command, session, serial: first + at, patches, problem })
 }
 
-/** The answer to a batch, which its session keeps for a retry. */
-export const rememberBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, endings: ReadonlyArray<Ending>): BatchAnswer => {
-  const result: BatchAnswer = { _tag: 'Reduced', index, problems: endings.map(({ problem }) => problem), ...repliesIn(endings, draft) }
+/** Stores the answer to a batch in its session, and returns it. */
+export const rememberBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, results: ReadonlyArray<AppliedResult>): BatchAnswer => {
+  const result: BatchAnswer = { _tag: 'Reduced', index, problems: results.map(({ problem }) => problem), ...collectReplies(results, draft) }
   remember(draft.clients, defaultClientLimits, index, callerOf(batch), { hash: batch.hash, result })
   return result
 }
 
 /**
- * Older releases keep no replies. So these count only in a format that all servers know, or they would end other
- * sessions.
+ * Replies count for the memory limit of the sessions only from the format that introduced them. Otherwise old and new
+ * releases would evict different sessions.
  */
-const repliesIn = (endings: ReadonlyArray<Ending>, draft: ReplicaDraft): Partial<BatchAnswer> => {
-  if (endings.every(({ reply }) => reply === undefined)) return {}
-  const replies = endings.map(({ reply = null }) => reply)
-  return { replies, replyBytes: supports(draft, 'replies') ? textOf(replies).length : 0 }
+const collectReplies = (results: ReadonlyArray<AppliedResult>, draft: ReplicaDraft): Partial<BatchAnswer> => {
+  if (results.every(({ reply }) => reply === undefined)) return {}
+  const replies = results.map(({ reply = null }) => reply)
+  return { replies, replyBytes: supports(draft, 'replies') ? toJson(replies).length : 0 }
 }

@@ -5,11 +5,11 @@ import { JobEntry } from './jobs.js'
 import { RolloutCommand } from '../versions/rollout.js'
 import { crc32 } from '../../crc32.js'
 import { decodeUtf8, encodeUtf8 } from '../../platform.js'
-import { stateTextOf, textOf, valueOf } from '../values/json.js'
-import { NoteEntry } from './attempts.js'
-import { joinedBytes, lineFeed } from '../rows/byteLines.js'
-import { LoggedCommand, loggedCommand } from '../format/command.js'
-import { Conversions, LoggedIndexes, Versioned } from '../format/versioned.js'
+import { fromJson, stateToJson, toJson } from '../values/json.js'
+import { MarkerEntry } from './attempts.js'
+import { concatBytes, lineFeed } from '../rows/byteLines.js'
+import { LoggedCommand, normalizeCommand } from '../format/command.js'
+import { Conversions, LoggedIndexes, VersionSpec } from '../format/versioned.js'
 
 /*
  * The entries of a store's log, and their encoding (docs/inside/formats.md). No other module turns an entry into bytes.
@@ -18,7 +18,7 @@ import { Conversions, LoggedIndexes, Versioned } from '../format/versioned.js'
 
 const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
 
-/** Opens a session. Its name is the index of this entry. */
+/** Opens a session. Its id is the index of this entry. */
 export const Register = t.type({ _tag: t.literal('Register') })
 
 /** Commands of a session, with the serials from `serial` on. They are reduced together, and once. */
@@ -43,7 +43,7 @@ export const Voters = t.readonlyArray(t.readonlyArray(t.string))
 export const replicaName = { id: t.string, incarnation: t.union([t.string, t.null]) }
 export const Hash = t.union([t.number, t.null])
 
-const Hashing = t.union([
+const LoggedHashCommand = t.union([
   t.type({ _tag: t.literal('CheckHashes'), voters: Voters, members: t.readonlyArray(t.type(replicaName)) }),
   t.type({ _tag: t.literal('ReportHash'), index: t.number, server: t.string, hash: Hash }),
 ])
@@ -64,7 +64,7 @@ export const rolloutEntry = (rollout: RolloutCommand): StoreEntry => ({ _tag: 'E
  * of any release. Older releases end the sessions, and keep the key.
  */
 export const encodeRecoveryEntry = (pagesKey: string): Uint8Array =>
-  bytesOfEntry({
+  encodeEntry({
     _tag: 'Expire',
     unusedSince: Number.MAX_SAFE_INTEGER,
     limit: Number.MAX_SAFE_INTEGER,
@@ -82,9 +82,9 @@ const BatchRequest = t.intersection([LoggedReduce, BatchKey, t.partial({ isRetry
 export type BatchRequest = t.TypeOf<typeof BatchRequest>
 
 /**
- * The changes that the leader has made of a batch. This is the entry's first line, and its body follows (body.ts). It
- * was made on the state `base`, and names the next one `id`. A body that is too large for one entry begins in `Part`s.
- * `part` counts those that came before.
+ * The changes that the leader has made of a batch. This is the entry's first line, and its body follows
+ * (changes/body.ts). It was made on the state `base`, and names the next one `id`. A body that is too large for one
+ * entry begins in `Part`s. `part` counts those that came before.
  */
 const ChangesHead = t.type({ _tag: t.keyof({ Changes: null, Part: null }), id: t.string, base: t.string, part: t.number })
 export type ChangesEntry = t.TypeOf<typeof ChangesHead> & { readonly body: Uint8Array }
@@ -98,12 +98,12 @@ export const StoreEntry = t.union([
   /** Ends sessions that were not used since an index, or is a `hashEntry`, a `rolloutEntry` or that of a recovery. */
   t.intersection([
     t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }),
-    t.partial({ hashCheck: Hashing, rollout: RolloutCommand, pagesKey: t.string }),
+    t.partial({ hashCheck: LoggedHashCommand, rollout: RolloutCommand, pagesKey: t.string }),
   ]),
   /** Begins the state: later servers may have other initial values. The first one counts. */
-  t.intersection([t.type({ _tag: t.literal('Begin') }), Versioned]),
+  t.intersection([t.type({ _tag: t.literal('Begin') }), VersionSpec]),
   /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
-  t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned, t.partial({ since: t.number, hash: t.number })]),
+  t.intersection([t.type({ _tag: t.literal('Raise') }), VersionSpec, t.partial({ since: t.number, hash: t.number })]),
   /**
    * Raises the format. The first limit of size is this one, or twice the size of the state if that is more. `paths` are
    * those of `initial` with which the state began.
@@ -114,10 +114,10 @@ export const StoreEntry = t.union([
     t.partial({ paths: Paths }),
   ]),
   /** Adds the parts of a leader's `initial` that are new to the log. It counts only under `version`. */
-  t.intersection([t.type({ _tag: t.literal('Extend'), paths: Paths }), Versioned]),
+  t.intersection([t.type({ _tag: t.literal('Extend'), paths: Paths }), VersionSpec]),
   /** A batch that its session has decided already. */
   t.type({ _tag: t.literal('Retry'), ...BatchKey.props }),
-  NoteEntry,
+  MarkerEntry,
   /** Sets the limit of size. */
   t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),
   /** Names the indexes of a leader whose code has other ones, and no other version. */
@@ -137,52 +137,54 @@ export const reduceEntry = ({ session, serial, commands, hash }: Omit<LoggedRedu
   _tag: commands.some(({ user }) => user !== undefined) ? 'ReduceWithUsers' : 'Reduce',
   session,
   serial,
-  commands: commands.map(loggedCommand),
+  commands: commands.map(normalizeCommand),
   ...(hash !== undefined && { hash }),
 })
 
 /** Tells a retry from another batch under the same serial. Each try has its own `now`, so that is left out. */
-export const hashOfBatch = (batch: LoggedReduce): number => batch.hash ?? crc32(bytesOfEntry({ ...reduceEntry(batch), _tag: batch._tag }))
+export const hashOfBatch = (batch: LoggedReduce): number => batch.hash ?? crc32(encodeEntry({ ...reduceEntry(batch), _tag: batch._tag }))
 
-export const bytesOfEntry = (entry: StoreEntry): Uint8Array => encodeUtf8('tables' in entry ? stateTextOf(entry) : textOf(entry))
+export const encodeEntry = (entry: StoreEntry): Uint8Array => encodeUtf8('tables' in entry ? stateToJson(entry) : toJson(entry))
 
-/** The entries of a body, each of at most `maxBytes`. The last one counts. */
-export const entriesOfChanges = (
+/**
+ * Splits a body into entries of at most `maxBytes`: any number of `Part`s, and then the `Changes` that applies them.
+ */
+export const encodeChanges = (
   names: Pick<ChangesEntry, 'id' | 'base'>,
   body: ReadonlyArray<Uint8Array>,
   maxBytes: number,
 ): ReadonlyArray<Uint8Array> => {
   const entries: Uint8Array[] = []
-  const headOf = (_tag: ChangesEntry['_tag']): Uint8Array => encodeUtf8(`${textOf({ _tag, ...names, part: entries.length })}\n`)
-  for (let rest = joinedBytes(body); ;) {
+  const headOf = (_tag: ChangesEntry['_tag']): Uint8Array => encodeUtf8(`${toJson({ _tag, ...names, part: entries.length })}\n`)
+  for (let rest = concatBytes(body); ;) {
     const head = headOf('Changes')
-    if (head.length + rest.length <= Math.max(maxBytes, head.length + 1)) return [...entries, joinedBytes([head, rest])]
+    if (head.length + rest.length <= Math.max(maxBytes, head.length + 1)) return [...entries, concatBytes([head, rest])]
     const length = Math.max(1, maxBytes - head.length)
-    entries.push(joinedBytes([headOf('Part'), rest.subarray(0, length)]))
+    entries.push(concatBytes([headOf('Part'), rest.subarray(0, length)]))
     rest = rest.subarray(length)
   }
 }
 
 /** Null for an entry that this release does not know. */
-export const entryIn = (bytes: Uint8Array): StoreEntry | ChangesEntry | null => {
+export const decodeEntry = (bytes: Uint8Array): StoreEntry | ChangesEntry | null => {
   const end = bytes.indexOf(lineFeed) + 1
-  const value = parsed(decodeUtf8(end === 0 ? bytes : bytes.subarray(0, end)))
+  const value = tryParse(decodeUtf8(end === 0 ? bytes : bytes.subarray(0, end)))
   if (end === 0) return StoreEntry.is(value) ? value : null
   return ChangesHead.is(value) ? { ...value, body: bytes.subarray(end) } : null
 }
 
-export const textOfRequest = (batch: BatchRequest): string =>
-  textOf({ ...reduceEntry(batch), ...(batch.isRetry === true && { isRetry: true }) })
+export const encodeRequest = (batch: BatchRequest): string =>
+  toJson({ ...reduceEntry(batch), ...(batch.isRetry === true && { isRetry: true }) })
 
-/** Null if the text is no batch. */
-export const requestIn = (text: string): BatchRequest | null => {
-  const value = parsed(text)
+/** Null if the text is not a batch. */
+export const decodeRequest = (text: string): BatchRequest | null => {
+  const value = tryParse(text)
   return BatchRequest.is(value) ? value : null
 }
 
-const parsed = (text: string): unknown => {
+const tryParse = (text: string): unknown => {
   try {
-    return valueOf(text)
+    return fromJson(text)
   } catch {
     return null
   }

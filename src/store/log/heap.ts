@@ -2,12 +2,14 @@ import type { TimeSliced } from '../../service/timeSlices.js'
 import type { LoggedIndexes } from '../format/versioned.js'
 import { inMiB } from '../format/size.js'
 import { CannotApply } from '../format/cannotApply.js'
-import { measuring } from '../values/measure.js'
+import { measureSliced } from '../values/measure.js'
 import type { Contents } from '../rows/contents.js'
 import type { Lines } from '../rows/lines.js'
-import { areCounted, withCounted } from '../table/counted.js'
-import { inside, isTable } from '../values/tableInternals.js'
+import { areCounted, withCountedIndexes } from '../table/counted.js'
+import { internals, isTable } from '../values/tableInternals.js'
 import { partAt, type PlacedTable, type State } from '../values/state.js'
+
+/* Stops a server with a clear error before new indexes would make it run out of memory. */
 
 /** The memory that the engine gives to objects. Only `openStore` knows it, so no web page loads this file. */
 export interface Heap {
@@ -16,10 +18,10 @@ export interface Heap {
   /** The warning for a larger state. */
   readonly warningAt: (stateBytes: number) => string
   /**
-   * Before the indexes of a snapshot are built. No limit has seen those that the log does not name yet, and those that
-   * took the state beyond `limit` when it named them. Throws `CannotApply` if they could fill the heap.
+   * Throws `CannotApply` if building these indexes for a restored state could fill the heap. `maxStateBytes` does not
+   * prevent that: the log may not count them yet, or they may have taken the state beyond `limit`.
    */
-  readonly checkingRoom: (indexes: LoggedIndexes, state: State, limit: number | null) => TimeSliced<void>
+  readonly checkRoomForSnapshot: (indexes: LoggedIndexes, state: State, limit: number | null) => TimeSliced<void>
   /** The same after a command, which has added entries to the indexes of these tables. */
   readonly checkRoom: (tables: ReadonlyArray<PlacedTable>, replica: { readonly state: State; readonly stateBytes: number }) => void
 }
@@ -35,22 +37,22 @@ export const heapOf = (heapBytes: number): Heap => ({
   warningAt: (stateBytes) =>
     `The state has ${inMiB(stateBytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
     `Give it ${heapPerByte} times maxStateBytes, with Node's --max-old-space-size.`,
-  *checkingRoom(indexes, state, limit) {
+  *checkRoomForSnapshot(indexes, state, limit) {
     if (heapBytes === Infinity) return
-    const before = yield* measuring(state)
+    const before = yield* measureSliced(state)
     const isSeenByLimit = areCounted(indexes, state) && before.bytes <= (limit ?? Infinity)
     if (isSeenByLimit) return
-    const { bytes } = yield* measuring(yield* withCounted(indexes, state))
+    const { bytes } = yield* measureSliced(yield* withCountedIndexes(indexes, state))
     if (fits(bytes, heapBytes)) return
     const isBeyondLimit = before.bytes > (limit ?? Infinity)
-    const seen = isBeyondLimit ? yield* measuring(yield* withCounted([], state)) : before
+    const seen = isBeyondLimit ? yield* measureSliced(yield* withCountedIndexes([], state)) : before
     if (bytes > seen.bytes) throw noRoom(bytes, heapBytes)
   },
   checkRoom(tables, { state, stateBytes }) {
     let unseen = 0
     for (const { path } of tables) {
       const table = partAt(state, path)
-      if (isTable(table)) unseen += uncountedLengthOf(table[inside].contents)
+      if (isTable(table)) unseen += uncountedLengthOf(table[internals].contents)
     }
     if (unseen > 0 && !fits(stateBytes + unseen, heapBytes)) throw noRoom(stateBytes + unseen, heapBytes)
   },

@@ -6,8 +6,8 @@ import * as t from 'io-ts'
 export const maxSchedules = 1_000
 
 /** The last tick of a schedule that was claimed. `by` names the claim, so that its retry succeeds too. */
-export const Claimed = t.type({ name: t.string, at: t.number, by: t.string, hasEnded: t.boolean })
-export type Claimed = t.TypeOf<typeof Claimed>
+export const TickClaim = t.type({ name: t.string, at: t.number, by: t.string, hasEnded: t.boolean })
+export type TickClaim = t.TypeOf<typeof TickClaim>
 
 /** The most notes of runs that a store keeps; it forgets the oldest. It is part of the log's format. */
 export const maxRunNotes = 1_000
@@ -16,11 +16,11 @@ export const maxRunNotes = 1_000
 export const RunNote = t.type({ row: t.string, count: t.number, pausedUntil: t.union([t.number, t.null]) })
 export type RunNote = t.TypeOf<typeof RunNote>
 
-/** Beyond so many jobs in one term, each counts as held. */
+/** Beyond this many jobs in one term, each counts as held. */
 const maxHeld = 1_000
 
 export const Jobs = t.intersection([
-  t.type({ token: t.number, ticks: t.readonlyArray(Claimed) }),
+  t.type({ token: t.number, ticks: t.readonlyArray(TickClaim) }),
   /** The snapshots of older releases lack these. `held` names the jobs of the last term that had any. */
   t.partial({
     runs: t.readonlyArray(t.type({ name: t.string, note: RunNote })),
@@ -35,7 +35,7 @@ export const noJobs: Jobs = { token: 0, ticks: [] }
 export const JobEntry = t.union([
   /** `wallMs` keeps tokens rising when a backup or a recovery has lost the last ones. */
   t.type({ _tag: t.literal('Hold'), term: t.number, name: t.string, wallMs: t.number }),
-  t.type({ _tag: t.literal('ClaimTick'), term: t.union([t.number, t.null]), tick: Claimed }),
+  t.type({ _tag: t.literal('ClaimTick'), term: t.union([t.number, t.null]), tick: TickClaim }),
   t.type({ _tag: t.literal('EndTick'), name: t.string, at: t.number }),
   t.type({ _tag: t.literal('NoteRun'), term: t.number, name: t.string, note: RunNote }),
 ])
@@ -47,16 +47,16 @@ export interface JobResult {
   readonly verdict: 'Granted' | 'Late' | 'Full'
   readonly token: number
   /** The last claim of that schedule, after this entry. */
-  readonly last: Claimed | null
+  readonly last: TickClaim | null
 }
 
 /** The jobs after an entry of the term `term`. */
 export const applyJob = (jobs: Jobs, entry: JobEntry, term: number): readonly [Jobs, JobResult] => {
   const name = entry._tag === 'ClaimTick' ? entry.tick.name : entry.name
-  const lastIn = ({ ticks }: Jobs): Claimed | null => ticks.find((tick) => tick.name === name) ?? null
+  const lastIn = ({ ticks }: Jobs): TickClaim | null => ticks.find((tick) => tick.name === name) ?? null
   const result = (verdict: JobResult['verdict'], next = jobs) =>
     [next, { _tag: 'Job', verdict, token: next.token, last: lastIn(next) }] as const
-  const withTick = (tick: Claimed): Jobs => ({ ...jobs, ticks: [...jobs.ticks.filter((other) => other.name !== name), tick] })
+  const withTick = (tick: TickClaim): Jobs => ({ ...jobs, ticks: [...jobs.ticks.filter((other) => other.name !== name), tick] })
   const last = lastIn(jobs)
   if (entry._tag === 'EndTick') return last?.at === entry.at ? result('Granted', withTick({ ...last, hasEnded: true })) : result('Late')
   if (entry.term !== null && entry.term !== term) return result('Late')

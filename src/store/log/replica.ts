@@ -6,31 +6,31 @@ import type { BatchKey, BatchRequest } from './entry.js'
 import type { LoggedCommand, Reply } from '../format/command.js'
 import { type JobResult, type Jobs, noJobs } from './jobs.js'
 import { noRollout, type Rollout } from '../versions/rollout.js'
-import type { Code, migrating } from '../versions/migration.js'
-import type { Reducing, Terms } from '../reduce/rootReducer.js'
+import type { AppCode, migrateState } from '../versions/migration.js'
+import type { LogRules, RootReducer } from '../reduce/rootReducer.js'
 import type { State } from '../values/state.js'
-import type { Anachronism } from './former/codeSkew.js'
+import type { CodeSkew } from './former/codeSkew.js'
 import type { CodeInLogs } from '../versions/formerCode.js'
 import type { Heap } from './heap.js'
 import { firstLogFormat } from '../format/formats.js'
-import type { Note } from './attempts.js'
+import type { AttemptMarker } from './attempts.js'
 import { noPaths, type Paths } from '../values/initialPaths.js'
-import type { Patches } from '../changes/patches.js'
+import type { LazyPatches } from '../changes/patches.js'
 
 /** A committed entry. */
-export interface Committed {
+export interface CommittedEntry {
   readonly index: number
   readonly term: number
   readonly command: Uint8Array
 }
 
 /** The change that a command made to the state. `StoreChange` is the same for programs, and explains the fields. */
-export interface ReplicaChange extends Pick<Ending, 'patches' | 'problem'> {
+export interface ReplicaChange extends Pick<AppliedResult, 'patches' | 'problem'> {
   readonly index: number
   /** The place of the command in its batch. Infinity for the last one. */
   readonly part: number
   readonly term: number | null
-  /** That of the entry. Null where the whole state was replaced. */
+  /** The checksum of the entry. Null where the whole state was replaced. */
   readonly checksum: number | null
   readonly command: LoggedCommand | null
   readonly session: number | null
@@ -63,8 +63,11 @@ export type StoreResult =
   /** The state is being migrated, so this try of a batch was not reduced. */
   | { readonly _tag: 'Paused' }
 
-/** The replicated state after the command at `appliedIndex`. It is the same on every server. */
-export interface ReplicaState extends Omit<Terms, 'paths'> {
+/**
+ * The state machine's state after the entry at `appliedIndex`. It is the same on every server, except for the fields
+ * that speak of this server.
+ */
+export interface ReplicaState extends Omit<LogRules, 'paths'> {
   readonly appliedIndex: number
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
@@ -72,11 +75,11 @@ export interface ReplicaState extends Omit<Terms, 'paths'> {
   /** The keys of the `commandMigrations` that are in force. */
   readonly conversions: ReadonlyArray<number>
   readonly state: State
-  /** Names the last entry that changed anything on which the end of a reducer depends. No name is used twice. */
+  /** Changes with everything that a reducer's result depends on, and never repeats. It guards each `Changes` entry. */
   readonly stateId: string
   /** The parts of a large change that have come so far. No reader sees them. */
-  readonly parts: { readonly id: string; readonly term: number; readonly bodies: ReadonlyArray<Uint8Array> } | null
-  readonly notes: ReadonlyArray<Note>
+  readonly pendingParts: { readonly id: string; readonly term: number; readonly bodies: ReadonlyArray<Uint8Array> } | null
+  readonly attemptMarkers: ReadonlyArray<AttemptMarker>
   readonly paths: Paths
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
@@ -96,9 +99,9 @@ export interface ReplicaState extends Omit<Terms, 'paths'> {
   /** The code that the logs of members need, and who has got past it. Null if none has needed any since format 4. */
   readonly codeInLogs: CodeInLogs | null
   /** The first change since that snapshot that did not fit the state of this server. */
-  readonly misfit: { readonly index: number; readonly type: string } | null
+  readonly mismatch: { readonly index: number; readonly type: string } | null
   /** Set if the code of this server seems to be newer than a command of a former format that it has reduced. */
-  readonly anachronism: Anachronism | null
+  readonly codeSkew: CodeSkew | null
   /** The changes since the previous replica. */
   readonly changes: ReadonlyArray<ReplicaChange>
 }
@@ -109,7 +112,7 @@ const sizeOfAnswer = ({ problems, replyBytes = 0 }: BatchAnswer): number => 64 +
 export const emptyClients = (): Clients<BatchAnswer> => noClients(sizeOfAnswer, emptyList)
 
 /** The replica before the first entry. */
-export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): ReplicaState => ({
+export const emptyReplica = ({ initial: state }: Pick<RootReducer, 'initial'>): ReplicaState => ({
   appliedIndex: 0,
   version: 0,
   rollout: noRollout,
@@ -119,8 +122,8 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   maxStateBytes: null,
   state,
   stateId: '',
-  parts: null,
-  notes: [],
+  pendingParts: null,
+  attemptMarkers: [],
   paths: noPaths,
   clients: emptyClients(),
   pagesKey: null,
@@ -130,37 +133,40 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   isChecked: false,
   codeIndex: 0,
   codeInLogs: null,
-  misfit: null,
-  anachronism: null,
+  mismatch: null,
+  codeSkew: null,
   changes: [],
 })
 
-export interface Rules extends Code {
+/** The application's code, and the hooks of this server's state machine. */
+export interface MachineConfig extends AppCode {
   /** The heap of this process, if it is known. */
   readonly heap?: Heap | undefined
-  /** Runs a reducer in the place of `reducing`, so that it can be timed. */
-  readonly reduce?: Reducing['reduce']
-  /** Migrates in the place of `migrating`, with the same result. */
-  readonly migrate?: typeof migrating
-  /** The work behind an entry that this server has made as the leader, and need not do again. */
-  readonly madeHere?: (id: string) => Made | undefined
+  /** Runs a reducer in the place of `rootReducer`, so that it can be timed. */
+  readonly reduce?: RootReducer['reduce']
+  /** Migrates in the place of `migrateState`, with the same result. */
+  readonly migrate?: typeof migrateState
+  /** Finds the result of an entry that this server has made as the leader, so that it need not decode the entry. */
+  readonly reducedHere?: (id: string) => ReducedBatch | undefined
 }
 
-/** A command that has ended, as dispatchers and readers get it. */
-export interface Ending {
+/** The result of one command, as dispatchers and readers get it. */
+export interface AppliedResult {
   readonly command: LoggedCommand
+  /** Why it changed nothing. Null if it succeeded. */
   readonly problem: string | null
   readonly reply: Reply | undefined
-  readonly patches: Patches
+  readonly patches: LazyPatches
+  /** By how many bytes the state has grown. */
   readonly growth: number
   /** True if it has changed the state. */
   readonly isEdit: boolean
 }
 
 /** A batch as the leader has reduced it, and the state after it. */
-export interface Made {
+export interface ReducedBatch {
   readonly batch: BatchRequest
-  readonly endings: ReadonlyArray<Ending>
+  readonly results: ReadonlyArray<AppliedResult>
   readonly state: State
 }
 
@@ -169,8 +175,8 @@ export type ReplicaDraft = { -readonly [Field in Exclude<keyof ReplicaState, 'ch
   readonly changes: ReplicaChange[]
 }
 
-/** The change by which the whole state became another. */
-export const replaced = (index: number, term: number | null, state: State): ReplicaChange => ({
+/** The change that readers get when the whole state is replaced, as by a migration or a snapshot. */
+export const wholeStateChange = (index: number, term: number | null, state: State): ReplicaChange => ({
   index,
   part: Infinity,
   term,
@@ -182,6 +188,6 @@ export const replaced = (index: number, term: number | null, state: State): Repl
   problem: null,
 })
 
-/** True if this batch was reduced, and its session still knows. */
-export const isReduced = ({ clients }: ReplicaState, session: SessionId, first: number): boolean =>
+/** True if the batch that begins with the serial `first` is applied, and its session still remembers it. */
+export const hasAppliedBatch = ({ clients }: ReplicaState, session: SessionId, first: number): boolean =>
   clients.answers.get({ session, serial: serial(first) }) !== undefined

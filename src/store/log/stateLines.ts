@@ -1,14 +1,14 @@
 import * as t from 'io-ts'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { maxDepth } from '../values/plain.js'
-import { filling, jsonOfLine } from '../rows/contents.js'
-import { pacer, textsIn } from '../rows/lines.js'
+import { buildContents, jsonOfLine } from '../rows/contents.js'
+import { createPacer, textsIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
-import { measureOf, measuring } from '../values/measure.js'
+import { measureOf, measureSliced } from '../values/measure.js'
 import type { State } from '../values/state.js'
-import { type AnyTable, inside, isTable } from '../values/tableInternals.js'
+import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import { tableOf } from '../table/table.js'
-import { stateTextOf, valueOf } from '../values/json.js'
+import { fromJson, stateToJson } from '../values/json.js'
 import { lineFeed, linesOfBytes } from '../rows/byteLines.js'
 
 /*
@@ -27,8 +27,8 @@ const maxInlineBytes = 1 << 16
 const tableMark = 'table '
 
 /** The lines of a state, some at a time. Null stands for work that gave no line. */
-export function* linesOfState(state: State): Generator<string | null, void> {
-  for (const _ of measuring(state)) yield null
+export function* serializeState(state: State): Generator<string | null, void> {
+  for (const _ of measureSliced(state)) yield null
   const open = [partsIn(state)]
   while (open.length > 0) {
     const { done, value: next } = open.at(-1)!.next()
@@ -40,10 +40,10 @@ export function* linesOfState(state: State): Generator<string | null, void> {
     const [head, part] = next
     const { bytes, height, hasTable } = measureOf(part)
     if (isTable(part)) {
-      yield `${head}${tableMark}${JSON.stringify(part[inside].contents.counted)}\n`
-      yield* textsIn(part[inside].contents.rows)
+      yield `${head}${tableMark}${JSON.stringify(part[internals].contents.counted)}\n`
+      yield* textsIn(part[internals].contents.rows)
       yield '\n'
-    } else if (height === 0 || (bytes <= maxInlineBytes && height <= maxDepth && !hasTable)) yield `${head}${stateTextOf(part)}\n`
+    } else if (height === 0 || (bytes <= maxInlineBytes && height <= maxDepth && !hasTable)) yield `${head}${stateToJson(part)}\n`
     else {
       yield `${head}${containerKindOf(part)}\n`
       open.push(partsIn(part as State))
@@ -70,12 +70,12 @@ const emptyOf = new Map<string, () => Parent>([
 ])
 
 /** The state in these lines. Its tables have no indexes. Throws if the lines are damaged. */
-export function* readingState(data: Uint8Array): TimeSliced<State> {
+export function* parseState(data: Uint8Array): TimeSliced<State> {
   if (data.at(-1) !== lineFeed) throw new Error('It ends too early.')
   const lines = linesOfBytes([data])
   const state = {}
   const open: Parent[] = [state]
-  const isPauseDue = pacer()
+  const isPauseDue = createPacer()
   while (open.length > 0) {
     const line = nextOf(lines)
     const parent = open.at(-1)!
@@ -84,7 +84,7 @@ export function* readingState(data: Uint8Array): TimeSliced<State> {
       const key = keyOfHead(headOfLine(line))
       const json = jsonOfLine(line)
       const empty = emptyOf.get(json)?.()
-      const part = empty ?? (json.startsWith(tableMark) ? yield* readingTable(json.slice(tableMark.length), lines) : valueOf(json))
+      const part = empty ?? (json.startsWith(tableMark) ? yield* parseTable(json.slice(tableMark.length), lines) : fromJson(json))
       if (Array.isArray(parent)) parent.push(part)
       else parent[key] = part
       if (empty !== undefined) open.push(empty)
@@ -97,10 +97,10 @@ export function* readingState(data: Uint8Array): TimeSliced<State> {
 
 const Counted = t.type({ indexes: t.array(t.array(t.string)), bytes: t.number })
 
-function* readingTable(json: string, lines: Iterator<string, void>): TimeSliced<AnyTable> {
+function* parseTable(json: string, lines: Iterator<string, void>): TimeSliced<AnyTable> {
   const counted: unknown = JSON.parse(json)
   if (!Counted.is(counted)) throw new Error('A table does not name its indexes.')
-  return tableOf({ ...(yield* filling(rowsIn(lines))), counted })
+  return tableOf({ ...(yield* buildContents(rowsIn(lines))), counted })
 }
 
 function* rowsIn(lines: Iterator<string, void>): Generator<string, void> {

@@ -4,7 +4,7 @@ import type { StoreEntry } from '../log/entry.js'
 import type { Answer, BatchName, Changes, Snapshot, Welcome } from './messages.js'
 
 /*
- * A page's end of its connections, one after the other. Guarantees:
+ * The client side of the protocol between a page (a browser tab, or another process) and its servers. Guarantees:
  *
  *  1. a command is acknowledged only when the state has it;
  *  2. within one history, no later state lacks it, unless a majority confirms that the log has lost it;
@@ -44,17 +44,17 @@ type Phase =
 export type WholeSnapshot = Snapshot & { readonly text: string }
 
 /** What the page has when it connects. */
-interface Known extends Pick<ClientState, 'history' | 'appliedIndex'> {
+interface PageProgress extends Pick<ClientState, 'history' | 'appliedIndex'> {
   readonly phase: string
   readonly user: string | null
 }
 
-export type ServerSaid = Welcome | WholeSnapshot | Changes | Answer | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
+export type IncomingMessage = Welcome | WholeSnapshot | Changes | Answer | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
 
 export type ClientEvent =
-  | ServerSaid
+  | IncomingMessage
   | { readonly _tag: 'TimedOut' }
-  | { readonly _tag: 'Connecting'; readonly page: Known }
+  | { readonly _tag: 'Connecting'; readonly page: PageProgress }
   /** The socket is open. */
   | { readonly _tag: 'Opened'; readonly token: string | null }
   /** The outbox asks for a batch to be reduced, or without one for a session. */
@@ -62,7 +62,7 @@ export type ClientEvent =
   /** The request may go over this connection: the page follows its server, and has stored the serials. */
   | { readonly _tag: 'Sendable'; readonly entry: StoreEntry }
 
-/** The page says hello, and shows these. */
+/** The credentials for the page's `Hello`. */
 export interface Greet {
   readonly _tag: 'Greet'
   readonly token: string | null
@@ -84,12 +84,12 @@ export type ClientEffect =
 
 type Next = Transition<ClientState, ClientEffect>
 
-/** A server that is silent for so many heartbeats is lost. */
-const heartbeats = 3
+/** A server that is silent for this many heartbeats is lost. */
+const maxMissedHeartbeats = 3
 
 const behind = 'The server lacks a write of this page.'
 
-export const unconnected: ClientState = {
+export const initialClientState: ClientState = {
   phase: { _tag: 'Closed' },
   history: null,
   appliedIndex: 0,
@@ -125,11 +125,11 @@ export const stepClient = (state: ClientState, event: ClientEvent): Next => {
       ]
     }
     default:
-      return hear(state, event)
+      return receive(state, event)
   }
 }
 
-const hear = (state: ClientState, event: ServerSaid | { readonly _tag: 'TimedOut' }): Next => {
+const receive = (state: ClientState, event: IncomingMessage | { readonly _tag: 'TimedOut' }): Next => {
   const { phase } = state
   if (phase._tag === 'Closed') return [state, []]
   if (event._tag === 'TimedOut') return leave(state, phase._tag === 'Confirming' ? behind : 'The server is silent.')
@@ -178,7 +178,7 @@ const hear = (state: ClientState, event: ServerSaid | { readonly _tag: 'TimedOut
 const assumedBatch = ({ appliedIndex }: Snapshot, sent: BatchId | null): BatchName | null =>
   sent !== null && appliedIndex > Math.max(sent.session, sent.after) ? { session: sent.session, serial: sent.first } : null
 
-/** Hands over the answer that waits, if the state has its batch. */
+/** Read-your-writes: releases the waiting answer once the page's state includes its batch. */
 const confirm = (state: ClientState, effects: ReadonlyArray<ClientEffect>): Next => {
   if (state.phase._tag !== 'Confirming') return [state, effects]
   const { welcome, answer } = state.phase
@@ -196,4 +196,4 @@ const follow = (state: ClientState, welcome: Welcome, effects: ReadonlyArray<Cli
 
 const leave = (state: ClientState, reason: string): Next => [{ ...state, phase: { _tag: 'Closed' } }, [{ _tag: 'Leave', reason }]]
 
-const armTimer = ({ heartbeatMs }: Welcome): ClientEffect => ({ _tag: 'ArmTimer', ms: heartbeats * heartbeatMs })
+const armTimer = ({ heartbeatMs }: Welcome): ClientEffect => ({ _tag: 'ArmTimer', ms: maxMissedHeartbeats * heartbeatMs })

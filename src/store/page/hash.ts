@@ -1,23 +1,23 @@
 import { shared, type TimeSliced } from '../../service/timeSlices.js'
-import { joined, piecesOf } from '../values/json.js'
+import { joinIntoChunks, jsonPieces } from '../values/json.js'
 
 const hashes = new WeakMap<object, () => TimeSliced<string>>()
 
 /**
- * The hash of a part of a page's state: 64 bits of its JSON. A page shows it in place of a position, because rights and
- * code change too. It is computed once for each value.
+ * A 64-bit hash of the JSON of a slice or a query result, memoized. A page sends it on reconnecting, like an ETag. A
+ * log position would not do, because permissions and code change too.
  */
-export const hashing = (part: unknown): TimeSliced<string> => {
-  if (typeof part !== 'object' || part === null) return hashingAnew(part)
-  if (!hashes.has(part)) hashes.set(part, shared(hashingAnew(part)))
+export const hashPart = (part: unknown): TimeSliced<string> => {
+  if (typeof part !== 'object' || part === null) return computeHash(part)
+  if (!hashes.has(part)) hashes.set(part, shared(computeHash(part)))
   return hashes.get(part)!()
 }
 
-function* hashingAnew(part: unknown): TimeSliced<string> {
+function* computeHash(part: unknown): TimeSliced<string> {
   let a = 0x811c9dc5
   let b = 0x41c6ce57
   let count = 0
-  for (const text of joined(piecesOf(part, 4))) {
+  for (const text of joinIntoChunks(jsonPieces(part, 4))) {
     if (count++ > 0) yield
     for (let i = 0; i < text.length; i++) {
       const code = text.charCodeAt(i)

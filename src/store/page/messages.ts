@@ -3,7 +3,7 @@ import { Reduce, Register } from '../log/entry.js'
 import type { Reply } from '../format/command.js'
 
 /*
- * The messages between a page and its server, as JSON with the bytes of `textOf`:
+ * The messages between a page and its server, as JSON with the bytes of `toJson`:
  *
  *   page     Hello          Ask Ask Ready           Propose                  Ask
  *   server         Welcome                Snapshot          Changes  Answer      Changes
@@ -27,7 +27,7 @@ const Holds = t.type({ user: t.nullable(t.string), hashes: t.record })
 const QueryLimits = t.type({ maxQueries: t.number, maxKeyLength: t.number })
 export type QueryLimits = t.TypeOf<typeof QueryLimits>
 
-/** A page may ask for so many rights beside its results. */
+/** How many cached results a page may have authorized (`Right`), in addition to those that it subscribes to. */
 export const maxStoredResults = 50
 
 export const PageMessage = t.union([
@@ -162,7 +162,7 @@ export const outvoted = 'The state of this server differs from that of the major
 
 /**
  * An outvoted server sends this before it closes, wherever its messages stand. A page of an older release does not know
- * the code, but asks the next server for a whole state after a text that it cannot read. It is no JSON, so it cannot
+ * the code, but asks the next server for a whole state after a text that it cannot read. It is not JSON, so it cannot
  * pass for the last part of a state.
  */
 export const outvotedText = 'Outvoted'

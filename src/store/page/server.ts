@@ -11,7 +11,7 @@ import {
 } from './messages.js'
 
 /*
- * A server's end of the connection to one page. `U` is the page's user, or null if it has none. The page hears nothing
+ * The server side of the protocol with one page. `U` is the page's user, or null if it has none. The page hears nothing
  * before its token is granted and the server has all that the page has. It has one proposal in flight at most.
  *
  *   Opened → Authenticating → CatchingUp → Serving ⇄ Proposing      and from each of them to Closed
@@ -31,7 +31,7 @@ type Phase<U> =
   | { readonly _tag: 'Closed' }
 
 /** Why a server closes a connection, with the code and the sentence that the page gets. */
-const closings = {
+const closeReasons = {
   badMessage: [closeCodes.badMessage, 'The server cannot read what this page sent: load the page again.'],
   badBatch: [closeCodes.badMessage, 'The batch is too long.'],
   otherVersion: [closeCodes.pageRefused, 'The store has another version: load the page again.'],
@@ -42,11 +42,11 @@ const closings = {
   behind: [closeCodes.noMajority, 'This server is behind the page: ask another one.'],
   bug: [closeCodes.internalError, 'The server failed at this page, and its log says why.'],
 } as const
-export type Closing = keyof typeof closings
+export type CloseReason = keyof typeof closeReasons
 
 export interface Failed {
   readonly _tag: 'Failed'
-  readonly why: Closing
+  readonly why: CloseReason
 }
 
 /**
@@ -84,9 +84,9 @@ export type ServerEffect<U> =
   /** Closes without a handshake. */
   | { readonly _tag: 'Terminate' }
 
-export const opened: ServerState<never> = { phase: { _tag: 'Opened' }, isHeard: true }
+export const initialServerState: ServerState<never> = { phase: { _tag: 'Opened' }, isHeard: true }
 
-export const failed = (why: Closing): Failed => ({ _tag: 'Failed', why })
+export const failed = (why: CloseReason): Failed => ({ _tag: 'Failed', why })
 
 export const stepServer = <U extends { readonly id: string } | null>(
   state: ServerState<U>,
@@ -94,7 +94,7 @@ export const stepServer = <U extends { readonly id: string } | null>(
 ): Transition<ServerState<U>, ServerEffect<U>> => {
   const { phase, isHeard } = state
   const to = (next: Phase<U>, ...effects: ReadonlyArray<ServerEffect<U>>) => [{ phase: next, isHeard }, effects] as const
-  const close = (why: Closing) => to({ _tag: 'Closed' }, { _tag: 'Close', code: closings[why][0], reason: closings[why][1] })
+  const close = (why: CloseReason) => to({ _tag: 'Closed' }, { _tag: 'Close', code: closeReasons[why][0], reason: closeReasons[why][1] })
   if (phase._tag === 'Closed') return [state, event._tag === 'HeartbeatDue' ? [{ _tag: 'Terminate' }] : []]
   const isAdmitted = phase._tag === 'Serving' || phase._tag === 'Proposing'
   switch (event._tag) {

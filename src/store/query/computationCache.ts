@@ -1,96 +1,104 @@
 import type { State } from '../values/state.js'
-import { Readers } from './dependencyIndex.js'
-import { type Picks, type Read, Run } from './tracking.js'
+import { DependencyIndex } from './dependencyIndex.js'
+import { type Dependency, type LookupResults, TrackedRun } from './tracking.js'
 
 /**
- * The value of the computation with this key, on the present state. `compute` never throws. With another `revision` it
- * runs anew.
+ * Returns the cached value for `key`, or runs `compute` if that is stale or has another `revision`. `compute` must not
+ * throw.
  */
-export type Compute = <T>(key: string, compute: (run: Run) => T, revision?: number) => T
+export type Compute = <T>(key: string, compute: (run: TrackedRun) => T, revision?: number) => T
 
-interface Computation<Follower> {
+interface Computation<Subscriber> {
   readonly key: string
-  readonly followers: Set<Follower>
+  readonly subscribers: Set<Subscriber>
   value: unknown
-  reads: ReadonlyArray<Read>
-  picks: Picks
+  reads: ReadonlyArray<Dependency>
+  lookups: LookupResults
   /** Null: it never ran, or the state was replaced. */
   revision: number | null
-  /** The last state for which the value was right, if a read has changed since. Else null. */
-  rightFor: State | null
+  /** Null while the value is fresh. Once a dependency has changed: the last state for which the value was valid. */
+  lastValidState: State | null
 }
 
 /**
- * The views, rights and queries that are followed at one server. Guarantees:
+ * Memoizes the runs of `view`, `allow` and `select` at one server, and tracks their dependencies. Guarantees:
  *
  *  1. a computation runs once for all who ask for its key;
- *  2. it runs again only after a change of what it has read, and only when a follower asks for it;
- *  3. it is forgotten with its last follower.
+ *  2. it runs again only after a change of what it has read, and only when a subscriber asks for it;
+ *  3. it is evicted when its last subscriber leaves.
  */
-export class Computations<Follower> {
-  private readonly byKey = new Map<string, Computation<Follower>>()
-  private readonly followed = new Map<Follower, ReadonlySet<Computation<Follower>>>()
-  private readonly readers = new Readers<Computation<Follower>>()
+export class ComputationCache<Subscriber> {
+  private readonly byKey = new Map<string, Computation<Subscriber>>()
+  private readonly bySubscriber = new Map<Subscriber, ReadonlySet<Computation<Subscriber>>>()
+  private readonly dependencies = new DependencyIndex<Computation<Subscriber>>()
 
   constructor(private state: State) {}
 
-  /** Goes on to the next state. Returns the followers of all that may have another value now. */
-  update(state: State, isReplaced: boolean): ReadonlySet<Follower> {
+  /** Moves to the next state, invalidates what has read a changed part, and returns the subscribers to notify. */
+  update(state: State, isReplaced: boolean): ReadonlySet<Subscriber> {
     const before = this.state
     this.state = state
-    const concerned = isReplaced ? [...this.byKey.values()] : [...this.readers.concerned(before, state)]
-    for (const computation of concerned)
+    const affected = isReplaced ? [...this.byKey.values()] : [...this.dependencies.findAffected(before, state)]
+    for (const computation of affected)
       if (isReplaced) computation.revision = null
-      else computation.rightFor ??= before
-    return new Set(concerned.flatMap(({ followers }) => [...followers]))
+      else computation.lastValidState ??= before
+    return new Set(affected.flatMap(({ subscribers }) => [...subscribers]))
   }
 
-  /** From now on the follower follows the computations that `work` asks for, and no others. */
-  follow<T>(follower: Follower, work: (compute: Compute) => T): T {
-    const used = new Set<Computation<Follower>>()
-    const compute: Compute = <V>(key: string, run: (run: Run) => V, revision = 0): V => {
+  /** Runs `work`, and subscribes the subscriber to exactly the computations that it asks for. */
+  track<T>(subscriber: Subscriber, work: (compute: Compute) => T): T {
+    const used = new Set<Computation<Subscriber>>()
+    const compute: Compute = <V>(key: string, run: (run: TrackedRun) => V, revision = 0): V => {
       const computation = this.byKey.get(key) ?? this.open(key)
       used.add(computation)
-      computation.followers.add(follower)
-      if (computation.revision !== revision || computation.rightFor !== null) this.run(computation, run, revision)
+      computation.subscribers.add(subscriber)
+      if (computation.revision !== revision || computation.lastValidState !== null) this.run(computation, run, revision)
       return computation.value as V
     }
     try {
       return work(compute)
     } finally {
-      for (const computation of this.followed.get(follower) ?? []) if (!used.has(computation)) this.release(computation, follower)
-      if (used.size > 0) this.followed.set(follower, used)
-      else this.followed.delete(follower)
+      for (const computation of this.bySubscriber.get(subscriber) ?? []) if (!used.has(computation)) this.release(computation, subscriber)
+      if (used.size > 0) this.bySubscriber.set(subscriber, used)
+      else this.bySubscriber.delete(subscriber)
     }
   }
 
-  leave(follower: Follower): void {
-    this.follow(follower, () => undefined)
+  unsubscribe(subscriber: Subscriber): void {
+    this.track(subscriber, () => undefined)
   }
 
-  private open(key: string): Computation<Follower> {
-    const computation = { key, followers: new Set<Follower>(), value: null, reads: [], picks: new Map(), revision: null, rightFor: null }
+  private open(key: string): Computation<Subscriber> {
+    const computation = {
+      key,
+      subscribers: new Set<Subscriber>(),
+      value: null,
+      reads: [],
+      lookups: new Map(),
+      revision: null,
+      lastValidState: null,
+    }
     this.byKey.set(key, computation)
     return computation
   }
 
-  private run(computation: Computation<Follower>, compute: (run: Run) => unknown, revision: number): void {
-    const { picks, rightFor } = computation
-    const run = new Run(this.state, computation.revision === null ? null : { state: rightFor ?? this.state, picks })
-    Object.assign(computation, { value: compute(run), picks: run.picks, revision, rightFor: null })
+  private run(computation: Computation<Subscriber>, compute: (run: TrackedRun) => unknown, revision: number): void {
+    const { lookups, lastValidState } = computation
+    const run = new TrackedRun(this.state, computation.revision === null ? null : { state: lastValidState ?? this.state, lookups })
+    Object.assign(computation, { value: compute(run), lookups: run.lookups, revision, lastValidState: null })
     this.setReads(computation, run.reads)
   }
 
-  private release(computation: Computation<Follower>, follower: Follower): void {
-    computation.followers.delete(follower)
-    if (computation.followers.size > 0) return
+  private release(computation: Computation<Subscriber>, subscriber: Subscriber): void {
+    computation.subscribers.delete(subscriber)
+    if (computation.subscribers.size > 0) return
     this.setReads(computation, [])
     this.byKey.delete(computation.key)
   }
 
-  private setReads(computation: Computation<Follower>, reads: ReadonlyArray<Read>): void {
-    for (const read of computation.reads) this.readers.delete(read, computation)
-    for (const read of reads) this.readers.add(read, computation)
+  private setReads(computation: Computation<Subscriber>, reads: ReadonlyArray<Dependency>): void {
+    for (const read of computation.reads) this.dependencies.delete(read, computation)
+    for (const read of reads) this.dependencies.add(read, computation)
     computation.reads = reads
   }
 }

@@ -1,95 +1,100 @@
-import { type Parts, shapeOf } from '../values/diff.js'
+import { type AnyRecord, shapeOf } from '../values/diff.js'
 import { gapsBetween } from '../values/gaps.js'
 import type { IndexDefinition } from '../rows/contents.js'
 import { sharedChangesBetween, type TableChanges } from '../table/changes.js'
-import { type AnyTable, inside, isTable } from '../values/tableInternals.js'
+import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import { valuesAt } from '../table/lookup.js'
-import { marks, type Read } from './tracking.js'
+import { type Dependency, marks } from './tracking.js'
 
-/** Who has read which part of the state, as a tree with the shape of the state. */
-export class Readers<Reader> {
-  private readonly readers = new Set<Reader>()
-  private readonly below = new Map<unknown, Readers<Reader>>()
+/**
+ * Finds the computations that a change of the state invalidates. It is a trie of `Dependency` paths, so it has the
+ * shape of the state. Each node holds the dependents whose path ends there.
+ */
+export class DependencyIndex<Dependent> {
+  private readonly dependents = new Set<Dependent>()
+  private readonly children = new Map<unknown, DependencyIndex<Dependent>>()
 
-  add(read: Read, reader: Reader, depth = 0): void {
-    if (depth === read.length) return void this.readers.add(reader)
-    if (!this.below.has(read[depth])) this.below.set(read[depth], new Readers())
-    this.below.get(read[depth])!.add(read, reader, depth + 1)
+  add(read: Dependency, dependent: Dependent, depth = 0): void {
+    if (depth === read.length) return void this.dependents.add(dependent)
+    if (!this.children.has(read[depth])) this.children.set(read[depth], new DependencyIndex())
+    this.children.get(read[depth])!.add(read, dependent, depth + 1)
   }
 
-  delete(read: Read, reader: Reader, depth = 0): void {
-    if (depth === read.length) return void this.readers.delete(reader)
-    const next = this.below.get(read[depth])
-    next?.delete(read, reader, depth + 1)
-    if (next?.readers.size === 0 && next.below.size === 0) this.below.delete(read[depth])
+  delete(read: Dependency, dependent: Dependent, depth = 0): void {
+    if (depth === read.length) return void this.dependents.delete(dependent)
+    const next = this.children.get(read[depth])
+    next?.delete(read, dependent, depth + 1)
+    if (next?.dependents.size === 0 && next.children.size === 0) this.children.delete(read[depth])
   }
 
   /**
-   * The readers of all that differs between two values. It descends only into parts that were read and have changed.
+   * The dependents of all that differs between two values. It descends only into parts that were read and have changed.
    */
-  concerned(before: unknown, after: unknown, found = new Set<Reader>()): Set<Reader> {
+  findAffected(before: unknown, after: unknown, found = new Set<Dependent>()): Set<Dependent> {
     if (before === after) return found
-    if (shapeOf(before) !== shapeOf(after) || shapeOf(after) === 'leaf') return this.all(found)
-    for (const reader of this.readers) found.add(reader)
-    if (isTable(after)) return this.concernedByRows(before as AnyTable, after, found)
-    const former = before as Parts
-    const next = after as Parts
-    for (const [key, part] of this.below) {
-      if (typeof key === 'string') part.concerned(own(former, key), own(next, key), found)
-      else if (key === marks.keys && !hasSameKeys(former, next)) part.all(found)
-      else if (key === marks.lookup) part.finding(changedItems(former, next), found)
+    if (shapeOf(before) !== shapeOf(after) || shapeOf(after) === 'leaf') return this.collectAll(found)
+    for (const dependent of this.dependents) found.add(dependent)
+    if (isTable(after)) return this.findAffectedByRows(before as AnyTable, after, found)
+    const former = before as AnyRecord
+    const next = after as AnyRecord
+    for (const [key, child] of this.children) {
+      if (typeof key === 'string') child.findAffected(own(former, key), own(next, key), found)
+      else if (key === marks.keys && !hasSameKeys(former, next)) child.collectAll(found)
+      else if (key === marks.lookup) child.collectLookups(changedItems(former, next), found)
     }
     return found
   }
 
-  private concernedByRows(before: AnyTable, after: AnyTable, found: Set<Reader>): Set<Reader> {
-    const changes = sharedChangesBetween(before[inside].contents, after[inside].contents)
-    if (changes === null) return this.all(found)
-    for (const { key } of changes.rows) this.below.get(key)?.all(found)
+  private findAffectedByRows(before: AnyTable, after: AnyTable, found: Set<Dependent>): Set<Dependent> {
+    const changes = sharedChangesBetween(before[internals].contents, after[internals].contents)
+    if (changes === null) return this.collectAll(found)
+    for (const { key } of changes.rows) this.children.get(key)?.collectAll(found)
     const rows = changes.rows.flatMap((change) => [change.before, change.after])
-    this.below.get(marks.lookup)?.finding(rows, found)
-    this.below.get(marks.range)?.reaching(changes, found)
+    this.children.get(marks.lookup)?.collectLookups(rows, found)
+    this.children.get(marks.range)?.collectRanges(changes, found)
     return found
   }
 
-  /** The readers of the ranges in which a changed row had or has a line. */
-  private reaching(changes: TableChanges, found: Set<Reader>): void {
-    for (const [index, { below: lengths }] of this.below) {
+  /** The dependents of the ranges in which a changed row had or has a line. */
+  private collectRanges(changes: TableChanges, found: Set<Dependent>): void {
+    for (const [index, { children: lengths }] of this.children) {
       for (const line of changes.linesIn(JSON.parse(index as string) as IndexDefinition | null))
-        for (const [length, { below }] of lengths) below.get(line.slice(0, length as number))?.around(line, found)
+        for (const [length, { children }] of lengths) children.get(line.slice(0, length as number))?.collectRangesWith(line, found)
     }
   }
 
-  private around(line: string, found: Set<Reader>): void {
-    for (const [low, { below }] of this.below as Bounds<Reader>)
-      if (low === null || low <= line) for (const [high, part] of below as Bounds<Reader>) if (high === null || line < high) part.all(found)
+  /** The dependents of the ranges that contain this line. The next two levels are the lower and the upper bound. */
+  private collectRangesWith(line: string, found: Set<Dependent>): void {
+    for (const [low, { children }] of this.children as Bounds<Dependent>)
+      if (low === null || low <= line)
+        for (const [high, child] of children as Bounds<Dependent>) if (high === null || line < high) child.collectAll(found)
   }
 
-  /** The readers of the lookups that find one of these items. */
-  private finding(items: ReadonlyArray<unknown>, found: Set<Reader>): void {
-    for (const [field, { below }] of this.below)
-      for (const value of new Set(items.flatMap((item) => valuesAt(item, field as string)))) below.get(value)?.all(found)
+  /** The dependents of the lookups that find one of these items. */
+  private collectLookups(items: ReadonlyArray<unknown>, found: Set<Dependent>): void {
+    for (const [field, { children }] of this.children)
+      for (const value of new Set(items.flatMap((item) => valuesAt(item, field as string)))) children.get(value)?.collectAll(found)
   }
 
-  private all(found: Set<Reader>): Set<Reader> {
-    for (const reader of this.readers) found.add(reader)
-    for (const part of this.below.values()) part.all(found)
+  private collectAll(found: Set<Dependent>): Set<Dependent> {
+    for (const dependent of this.dependents) found.add(dependent)
+    for (const child of this.children.values()) child.collectAll(found)
     return found
   }
 }
 
-type Bounds<Reader> = Map<string | null, Readers<Reader>>
+type Bounds<Dependent> = Map<string | null, DependencyIndex<Dependent>>
 
-const hasSameKeys = (a: Parts, b: Parts): boolean => {
+const hasSameKeys = (a: AnyRecord, b: AnyRecord): boolean => {
   const former = Object.keys(a)
   const next = Object.keys(b)
   return former.length === next.length && former.every((key, i) => key === next[i])
 }
 
-const own = (parts: Parts, key: string): unknown => (Object.hasOwn(parts, key) ? parts[key] : undefined)
+const own = (parts: AnyRecord, key: string): unknown => (Object.hasOwn(parts, key) ? parts[key] : undefined)
 
 /** The items of a collection that came, went, moved or changed: as they were, and as they are. */
-const changedItems = (before: Parts, after: Parts): ReadonlyArray<unknown> => {
+const changedItems = (before: AnyRecord, after: AnyRecord): ReadonlyArray<unknown> => {
   const inGaps = <T>(former: ReadonlyArray<T>, next: ReadonlyArray<T>): T[] =>
     gapsBetween(former, next).flatMap(({ removed, added }) => [...removed, ...added])
   if (Array.isArray(before) && Array.isArray(after)) return inGaps<unknown>(before, after)

@@ -1,69 +1,69 @@
 import { InvalidOption } from '../../options/invalidOption.js'
 import { encodeUtf8 } from '../../platform.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
-import type { PackedRows, Selected, Source } from './results.js'
-import { pacer } from '../rows/lines.js'
+import type { PackedResult, PackedRows, RowSource } from './results.js'
+import { createPacer } from '../rows/lines.js'
 import { type AnySelection, isSelection, isTable } from '../values/tableInternals.js'
 import { isRecord, partAt, tablesOfSlice } from '../values/state.js'
-import { type SearchWatcher, watchingSearches } from '../table/watchedSearches.js'
-import { flawOf } from '../values/plain.js'
-import { textOf, valueOf } from '../values/json.js'
-import { valueIn } from './evaluate.js'
+import { type SearchWatcher, withSearchWatcher } from '../table/watchedSearches.js'
+import { findFlaw } from '../values/plain.js'
+import { fromJson, toJson } from '../values/json.js'
+import { unwrapValue } from './evaluate.js'
 import type { AnyQuery, QueryContext } from './query.js'
-import { commonLength, marks, type Read, type Run, type Search, type Searching } from './tracking.js'
+import { commonLength, type Dependency, marks, type Search, type SearchInterceptor, type TrackedRun } from './tracking.js'
 
 /*
- * A query's result for a page. It says which searches have found its selections and rows, so that the page can repeat
- * them on its optimistic state. Guarantees:
+ * Packs the result of a query for a page. The result discloses the searches that found its rows, so that the page can
+ * repeat them on its optimistic state. That must leak nothing which the query hides. Guarantees:
  *
- *  1. once the query has read the state or the user, a search is named only if the page knows its bounds: from its
- *     arguments, the id of its user, or the rows that were found. Its `limit` is named only if it has cut the rows;
- *  2. a cursor that the query reads itself is sealed, because it shows values of a row whose fields the query may hide.
+ *  1. once the query has read the state or the user, a search is disclosed only if the page knows its bounds: from its
+ *     arguments, the id of its user, or the rows that were found. Its `limit` is disclosed only if it has cut the rows;
+ *  2. a cursor that the query reads itself is sealed (encrypted), because it contains indexed values of a row.
  */
 
-export interface Cursors {
+export interface CursorCipher {
   readonly seal: (scope: string, cursor: string) => string
   /** Null if it was not sealed in this scope. */
   readonly open: (scope: string, sealed: string) => string | null
 }
 
-export interface Size {
+export interface ResultSize {
   readonly rows: number
   readonly bytes: number
 }
 
-export interface Selecting {
+export interface SelectOptions {
   readonly name: string
   readonly query: AnyQuery
   readonly args: unknown
-  readonly cursors: Cursors
-  readonly maxSize: Size
+  readonly cursors: CursorCipher
+  readonly maxSize: ResultSize
 }
 
 /** Runs `select`, and returns the work that packs its result. That gives null as soon as the result is too large. */
 export const selectForPage = (
-  run: Run,
+  run: TrackedRun,
   context: QueryContext<unknown>,
-  selecting: Selecting,
-): TimeSliced<{ readonly result: Selected; readonly size: Size } | null> => {
-  const { query, args, maxSize } = selecting
-  const searches = new Searches(run, selecting)
-  const select = (): unknown => query.select(run.tracked(searches.searching), args, searches.watched(context))
-  const value = valueIn(run, watchingSearches(searches.watcher, select))
-  return packing(value, searches, maxSize)
+  options: SelectOptions,
+): TimeSliced<{ readonly result: PackedResult; readonly size: ResultSize } | null> => {
+  const { query, args, maxSize } = options
+  const searches = new SearchRecorder(run, options)
+  const select = (): unknown => query.select(run.tracked(searches.intercept), args, searches.watchContext(context))
+  const value = unwrapValue(run, withSearchWatcher(searches.watcher, select))
+  return packResult(value, searches, maxSize)
 }
 
-interface Sealed {
+interface SealedSearch {
   readonly found: unknown
   readonly given: unknown
   /** True if the search came after a sealed cursor. */
   readonly isOpened: boolean
 }
 
-/** The searches of one run. */
-class Searches {
-  /** By what they have found. */
-  readonly named = new Map<unknown, Search>()
+/** Intercepts the searches of one run, seals their cursors, and decides which of them the page may learn. */
+class SearchRecorder {
+  /** The searches that the page may learn, by the row or selection that each has found. */
+  readonly disclosed = new Map<unknown, Search>()
   /** Selections that came after a cursor without a seal, and whose own cursor the query has read. */
   readonly probed = new Set<unknown>()
   /** The values that the page knows. */
@@ -74,28 +74,28 @@ class Searches {
   private checked = 0
 
   constructor(
-    private readonly run: Run,
-    private readonly options: Selecting,
+    private readonly run: TrackedRun,
+    private readonly options: SelectOptions,
   ) {
     this.known = new Set(leavesOf(options.args))
   }
 
   /** For the tables of the state. */
-  readonly searching: Searching = ({ table, method, args }, perform) => {
+  readonly intercept: SearchInterceptor = ({ table, method, args }, perform) => {
     const mayBeSecret = this.hasReadState()
     const { found, given, isOpened } = this.withSeals(table, args, perform)
     if (typeof given !== 'object' || given === null || isOpened) return given
     const bounds = method === 'get' ? { fixed: args, others: [] } : boundsOf(args)
-    if (flawOf(leavesOf(bounds), '') !== null || (mayBeSecret && !this.areKnown(bounds, found))) return given
+    if (findFlaw(leavesOf(bounds), '') !== null || (mayBeSecret && !this.areKnown(bounds, found))) return given
     const shown = mayBeSecret && isSelection(found) && found.next === null ? args.map(withoutLimit) : args
-    this.named.set(given, { table, method, args: (valueOf(textOf(shown)) as Search['args']).filter((arg) => arg !== null) })
+    this.disclosed.set(given, { table, method, args: (fromJson(toJson(shown)) as Search['args']).filter((arg) => arg !== null) })
     return given
   }
 
   /** For the tables that the query has made. The page lacks them, so it cannot repeat such a search. */
   readonly watcher: SearchWatcher = (args, perform) => this.withSeals(null, args, perform).given
 
-  watched(context: QueryContext<unknown>): QueryContext<unknown> {
+  watchContext(context: QueryContext<unknown>): QueryContext<unknown> {
     const readUser = (): unknown => {
       const { user } = context
       this.hasRead = true
@@ -106,23 +106,23 @@ class Searches {
   }
 
   /** Does a search with its `after` opened. The query is `given` a selection that seals its `next`. */
-  private withSeals(table: Search['table'] | null, args: Search['args'], perform: (args: Search['args']) => unknown): Sealed {
+  private withSeals(table: Search['table'] | null, args: Search['args'], perform: (args: Search['args']) => unknown): SealedSearch {
     const scope = JSON.stringify([this.options.name, table, typeof args[0] === 'string' ? args[0] : null])
     const options = args.at(-1)
     const after = isRecord(options) && typeof options['after'] === 'string' ? options['after'] : null
     const opened = after === null ? null : this.options.cursors.open(scope, after)
-    const found = watchingSearches(null, () =>
+    const found = withSearchWatcher(null, () =>
       perform(opened === null ? args : [...args.slice(0, -1), { ...(options as object), after: opened }]),
     )
-    const given = isSelection(found) ? this.sealing(found, scope, opened === null && this.known.has(after)) : found
+    const given = isSelection(found) ? this.sealSelection(found, scope, opened === null && this.known.has(after)) : found
     return { found, given, isOpened: opened !== null }
   }
 
-  /** The way to a table shows the query nothing, and neither does a selection that it has not opened. */
+  /** True if the query may have seen a secret. Navigating to a table does not count, nor does an unread selection. */
   private hasReadState(): boolean {
     const reads = this.run.reads.slice(this.checked)
     this.checked += reads.length
-    return (this.hasRead ||= reads.some((read) => !isOnTheWay(read, this.run) && !read.includes(marks.range)))
+    return (this.hasRead ||= reads.some((read) => !isPathToTable(read, this.run) && !read.includes(marks.range)))
   }
 
   private areKnown({ fixed, others }: Bounds, found: unknown): boolean {
@@ -134,7 +134,7 @@ class Searches {
     return unknown.every((value) => shown.includes(value))
   }
 
-  private sealing(selection: AnySelection, scope: string, isAfterPlainCursor: boolean): AnySelection {
+  private sealSelection(selection: AnySelection, scope: string, isAfterPlainCursor: boolean): AnySelection {
     const proxy = new Proxy(selection, {
       get: (_, key) => {
         if (key === unsealed) return selection
@@ -153,7 +153,7 @@ class Searches {
 const unsealed = Symbol('unsealed')
 
 /** True if a read only passes a table or its slice. Whether any other part is an object may be a secret. */
-const isOnTheWay = (read: Read, { state }: Run): boolean => {
+const isPathToTable = (read: Dependency, { state }: TrackedRun): boolean => {
   if (read.at(-1) !== marks.kind || read.length > 3) return false
   const part = read.slice(0, -1).reduce<unknown>((parent, key) => partAt(parent, [String(key)]), state)
   return part === state || tablesOfSlice('', part).length > 0
@@ -185,14 +185,15 @@ const leavesOf = (value: unknown): ReadonlyArray<unknown> => {
   return Array.isArray(value) || isRecord(value) ? Object.values(value).flatMap(leavesOf) : [value]
 }
 
-function* packing(value: unknown, { named, probed }: Searches, max: Size): ReturnType<typeof selectForPage> {
-  const sources: Source[] = []
+/** Replaces the selections in a value by their rows, lists their sources, and enforces the size limits. */
+function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max: ResultSize): ReturnType<typeof selectForPage> {
+  const sources: RowSource[] = []
   const size = { rows: 0, bytes: 0 }
-  const isPauseDue = pacer()
+  const isPauseDue = createPacer()
   const isTooLarge = (): boolean => size.rows > max.rows || size.bytes > max.bytes
 
   function* count(part: unknown): TimeSliced<void> {
-    const { length } = encodeUtf8(textOf(part))
+    const { length } = encodeUtf8(toJson(part))
     size.bytes += length
     if (isPauseDue(length)) yield
   }
@@ -210,9 +211,9 @@ function* packing(value: unknown, { named, probed }: Searches, max: Size): Retur
   }
 
   /** A part without selections stays the same object, so that it is quickly compared. */
-  function* pack(part: unknown, at: Source['at']): TimeSliced<unknown> {
+  function* pack(part: unknown, at: RowSource['at']): TimeSliced<unknown> {
     if (isTable(part)) throw new TypeError('A query cannot return a table: return a selection of it, such as `table.range({ limit: 50 })`.')
-    const search = named.get(part) ?? null
+    const search = disclosed.get(part) ?? null
     probed.delete(part)
     if (search !== null || isSelection(part)) sources.push({ at, search })
     if (isSelection(part)) return yield* packRows((Reflect.get(part, unsealed) as AnySelection | undefined) ?? part)

@@ -43,7 +43,7 @@ export type QueryArgs<Q> = Q extends Query<any, any, infer Input, unknown> ? Inp
 export type QueryValue<Q> = Q extends Query<any, any, any, infer Value> ? Value : never
 
 /** The arguments of a query in a call, and what follows them. Arguments that may be undefined may be left out. */
-export type Asked<Q, Rest extends ReadonlyArray<unknown> = []> =
+export type QueryCallArgs<Q, Rest extends ReadonlyArray<unknown> = []> =
   undefined extends QueryArgs<Q> ? [args?: QueryArgs<Q>, ...rest: Partial<Rest>] : [args: QueryArgs<Q>, ...rest: Partial<Rest>]
 
 export const checkQuery: Check = (name, value) => {

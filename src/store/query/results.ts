@@ -1,6 +1,6 @@
 import type { Search } from './tracking.js'
 import { isRecord, type State } from '../values/state.js'
-import { textOf, valueOf } from '../values/json.js'
+import { fromJson, toJson } from '../values/json.js'
 
 /*
  * The results of queries, as parts of a page's state. The name of such a part is the key of its query:
@@ -39,25 +39,25 @@ export const loadingResult: QueryResult<never> = Object.freeze({ _tag: 'Loading'
 
 const maxMessageLength = 1_000
 
-export const refused = (reason: QueryRefused['reason'], message: string): QueryRefused => ({
+export const refuseQuery = (reason: QueryRefused['reason'], message: string): QueryRefused => ({
   _tag: 'Refused',
   reason,
   message: message.slice(0, maxMessageLength),
 })
 
 /** A result as a server sends it. */
-export type Result = Selected | QueryRefused
+export type WireResult = PackedResult | QueryRefused
 
-export interface Selected {
+export interface PackedResult {
   /** It has `PackedRows` in the place of each selection. */
   readonly value?: unknown
-  readonly sources: ReadonlyArray<Source>
+  readonly sources: ReadonlyArray<RowSource>
 }
 
-export const isSelected = (result: Result): result is Selected => 'sources' in result
+export const hasValue = (result: WireResult): result is PackedResult => 'sources' in result
 
 /** A place in a value that has a selection, or a row that `get` has found. */
-export interface Source {
+export interface RowSource {
   readonly at: ReadonlyArray<string | number>
   /** Null: a selection that the page cannot repeat. */
   readonly search: Search | null
@@ -70,7 +70,7 @@ export interface PackedRows {
 }
 
 /** The same for equal arguments, whatever the order of their fields. */
-export const queryKey = (name: string, args: unknown): string => `/${textOf(args === undefined ? [name] : [name, inOrder(args)])}`
+export const queryKey = (name: string, args: unknown): string => `/${toJson(args === undefined ? [name] : [name, canonicalize(args)])}`
 
 /** No slice has a slash in its name. */
 export const isQueryKey = (name: string): boolean => name.startsWith('/')
@@ -78,20 +78,20 @@ export const isQueryKey = (name: string): boolean => name.startsWith('/')
 /** A page's state without the results. */
 export const slicesIn = (parts: State): State => Object.fromEntries(Object.entries(parts).filter(([name]) => !isQueryKey(name)))
 
-/** Null if the text is no key. */
-export const askedIn = (key: string): { readonly name: string; readonly args: unknown } | null => {
+/** Null if the text is not a key. */
+export const parseQueryKey = (key: string): { readonly name: string; readonly args: unknown } | null => {
   try {
-    const [name, args] = valueOf(key.slice(1)) as ReadonlyArray<unknown>
+    const [name, args] = fromJson(key.slice(1)) as ReadonlyArray<unknown>
     return isQueryKey(key) && typeof name === 'string' ? { name, args } : null
   } catch {
     return null // Not JSON, or no list.
   }
 }
 
-/** The value with the fields of its objects sorted, and without those that are undefined. */
-export const inOrder = (value: unknown): unknown => {
-  if (Array.isArray(value)) return value.map(inOrder)
+/** Sorts the fields of all objects, and drops those that are undefined. So equal values get the same JSON. */
+export const canonicalize = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(canonicalize)
   if (!isRecord(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) !== null) return value
   const names = Object.keys(value).filter((name) => value[name] !== undefined)
-  return Object.fromEntries(names.sort().map((name) => [name, inOrder(value[name])]))
+  return Object.fromEntries(names.sort().map((name) => [name, canonicalize(value[name])]))
 }

@@ -1,11 +1,13 @@
-import { flawOf } from '../values/plain.js'
-import { type Parts, shapeOf } from '../values/diff.js'
+import { findFlaw } from '../values/plain.js'
+import { type AnyRecord, shapeOf } from '../values/diff.js'
 import { partAt, type PlacedTable, type State } from '../values/state.js'
 import { type AnySelection, type AnyTable, isSelection, isTable, reach } from '../values/tableInternals.js'
-import { type Lookup, picked } from '../table/lookup.js'
+import { type Lookup, lookUpRows } from '../table/lookup.js'
+
+/* Dependency tracking: a view or a query reads the state through proxies, which record the paths that it uses. */
 
 /**
- * A thing that a view or a query has read: the keys that lead to a value, which it depends on as a whole. A mark
+ * One read of a view or a query: the keys that lead to a value, which it depends on as a whole. A mark
  * behind the keys narrows that:
  *
  *  - `kind`: only whether the value is an object or an array;
@@ -16,7 +18,7 @@ import { type Lookup, picked } from '../table/lookup.js'
  *
  * Behind a table, a key is that of a row.
  */
-export type Read = ReadonlyArray<unknown>
+export type Dependency = ReadonlyArray<unknown>
 
 export const marks = { kind: Symbol('kind'), keys: Symbol('keys'), lookup: Symbol('lookup'), range: Symbol('range') } as const
 
@@ -24,21 +26,21 @@ export const marks = { kind: Symbol('kind'), keys: Symbol('keys'), lookup: Symbo
 const maxKeys = 64
 
 /** A part of the state, behind the proxy that a view gets in its place. */
-export interface Tracked {
-  readonly value: Parts
+export interface TrackedValue {
+  readonly value: AnyRecord
   /** Records a read of this part. */
-  readonly record: (...marked: Read) => void
+  readonly record: (...marked: Dependency) => void
   /** For a table: its rows that a lookup finds. */
-  readonly pick?: (lookup: Lookup) => AnyTable
+  readonly lookUp?: (lookup: Lookup) => AnyTable
 }
 
 /** The tables that `where` has made in a run, by the place of their source and by their lookup. */
-export type Picks = ReadonlyMap<string, AnyTable>
+export type LookupResults = ReadonlyMap<string, AnyTable>
 
 /** The last run of a view, and a state for which it is still right. */
 export interface EarlierRun {
   readonly state: State
-  readonly picks: Picks
+  readonly lookups: LookupResults
 }
 
 /** A call of a table's method that finds rows by a key or in an order. */
@@ -48,13 +50,13 @@ export interface Search {
   readonly args: ReadonlyArray<unknown>
 }
 
-/** Stands between a function and its searches. `perform` does one, with these arguments. */
-export type Searching = (search: Search, perform: (args: Search['args']) => unknown) => unknown
+/** Wraps each search of a table. `perform` executes it, with the same or other arguments. */
+export type SearchInterceptor = (search: Search, perform: (args: Search['args']) => unknown) => unknown
 
 /** One run of a function on a state. Its result stays the same until one of `reads` changes. */
-export class Run {
-  readonly reads: Read[] = []
-  readonly picks = new Map<string, AnyTable>()
+export class TrackedRun {
+  readonly reads: Dependency[] = []
+  readonly lookups = new Map<string, AnyTable>()
 
   constructor(
     readonly state: State,
@@ -62,35 +64,35 @@ export class Run {
   ) {}
 
   /** The state, behind proxies that record what is read. */
-  tracked(searching: Searching = ({ args }, perform) => perform(args)): State {
-    return proxyOf(this.state, [], { run: this, searching })
+  tracked(intercept: SearchInterceptor = ({ args }, perform) => perform(args)): State {
+    return proxyOf(this.state, [], { run: this, intercept })
   }
 
   /**
    * A result without proxies, and without keys whose value is undefined. Throws if it cannot be sent to a page. Only a
    * query may have selections.
    */
-  plain(result: unknown, of: 'view' | 'query'): unknown {
-    return plain(result, of, new Set(this.picks.values()))
+  unwrap(result: unknown, of: 'view' | 'query'): unknown {
+    return unwrap(result, of, new Set(this.lookups.values()))
   }
 }
 
-interface Tracking {
-  readonly run: Run
-  readonly searching: Searching
+interface TrackingContext {
+  readonly run: TrackedRun
+  readonly intercept: SearchInterceptor
 }
 
-const proxies = new WeakMap<object, Tracked>()
+const proxies = new WeakMap<object, TrackedValue>()
 
-/** Undefined for a value that is no proxy. */
-export const trackedBy = (value: unknown): Tracked | undefined => proxies.get(value as object)
+/** Undefined for a value that is not a proxy. */
+export const trackedBy = (value: unknown): TrackedValue | undefined => proxies.get(value as object)
 
 /**
  * The items of an array are not tracked: a view that touches the array depends on all of it, and runs at full speed.
  */
-const proxyOf = (value: Parts, path: Read, tracking: Tracking): Parts => {
+const proxyOf = (value: AnyRecord, path: Dependency, tracking: TrackingContext): AnyRecord => {
   if (isTable(value)) return proxyOfTable(value, path as PlacedTable['path'], tracking)
-  const record = (...marked: Read): void => void tracking.run.reads.push([...path, ...marked])
+  const record = (...marked: Dependency): void => void tracking.run.reads.push([...path, ...marked])
   const isArray = Array.isArray(value)
   const parts = new Map<string, unknown>()
   let isWhole = false
@@ -106,11 +108,11 @@ const proxyOf = (value: Parts, path: Read, tracking: Tracking): Parts => {
     if (parts.has(key) || isWhole) return parts.get(key) ?? part
     const isLeaf = shapeOf(part) === 'leaf' || !Object.hasOwn(value, key)
     if (isLeaf) record(key)
-    parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], tracking))
+    parts.set(key, isLeaf ? part : proxyOf(part as AnyRecord, [...path, key], tracking))
     return parts.get(key)
   }
   // The state is frozen, and a proxy of a frozen object may not return other parts. So the target is an empty one.
-  const proxy = new Proxy((isArray ? [] : {}) as Parts, {
+  const proxy = new Proxy((isArray ? [] : {}) as AnyRecord, {
     get: (_, key) => get(key),
     has: (_, key) => get(key) !== undefined,
     getOwnPropertyDescriptor: (_, key) => {
@@ -124,9 +126,9 @@ const proxyOf = (value: Parts, path: Read, tracking: Tracking): Parts => {
       else record(marks.keys)
       return keys
     },
-    defineProperty: isFrozen,
-    deleteProperty: isFrozen,
-    preventExtensions: isFrozen,
+    defineProperty: refuseWrite,
+    deleteProperty: refuseWrite,
+    preventExtensions: refuseWrite,
   })
   record(marks.kind)
   proxies.set(proxy, { value, record })
@@ -136,9 +138,9 @@ const proxyOf = (value: Parts, path: Read, tracking: Tracking): Parts => {
 /**
  * `get`, `has`, `by` and `range` depend on the rows that they could find. Any other read depends on all of the table.
  */
-const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { run, searching }: Tracking): Parts => {
-  const { reads, picks, earlier } = run
-  const record = (...marked: Read): void => void reads.push([...path, ...marked])
+const proxyOfTable = (table: AnyTable & AnyRecord, path: PlacedTable['path'], { run, intercept }: TrackingContext): AnyRecord => {
+  const { reads, lookups, earlier } = run
+  const record = (...marked: Dependency): void => void reads.push([...path, ...marked])
   const perform = (method: string | symbol, args: Search['args']): unknown => {
     // A call that throws depends on all of the table.
     const at = reads.push(path) - 1
@@ -151,26 +153,26 @@ const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { run,
     get: (_, key) => {
       const part: unknown = Reflect.get(table, key)
       if (key === 'get' || key === 'by' || key === 'range')
-        return (...args: Search['args']) => searching({ table: path, method: key, args }, (given) => perform(key, given))
+        return (...args: Search['args']) => intercept({ table: path, method: key, args }, (given) => perform(key, given))
       if (typeof part === 'function' && key !== 'constructor') return (...args: Search['args']) => perform(key, args)
       if (part !== undefined) record()
       return part
     },
   })
-  const pick = (lookup: Lookup): AnyTable => {
+  const lookUp = (lookup: Lookup): AnyTable => {
     const name = JSON.stringify([path, lookup])
     const from = partAt(earlier?.state, path)
-    const rows = earlier?.picks.get(name)
-    picks.set(name, picked(table, lookup, isTable(from) && rows !== undefined ? { from, rows } : undefined))
-    return picks.get(name)!
+    const rows = earlier?.lookups.get(name)
+    lookups.set(name, lookUpRows(table, lookup, isTable(from) && rows !== undefined ? { from, rows } : undefined))
+    return lookups.get(name)!
   }
   record(marks.kind)
-  proxies.set(proxy, { value: table, record, pick })
+  proxies.set(proxy, { value: table, record, lookUp })
   return proxy
 }
 
 /** Each line of a range begins as both of its bounds do. So a changed line is compared with few ranges. */
-const rangeOf = ({ [reach]: { index, low, high } }: AnySelection): Read => {
+const rangeOf = ({ [reach]: { index, low, high } }: AnySelection): Dependency => {
   const prefix = (low ?? '').slice(0, commonLength(low ?? '', high ?? ''))
   const definition = index && { name: index.name, fields: index.fields, withNull: index.withNull }
   return [marks.range, JSON.stringify(definition), prefix.length, prefix, low, high]
@@ -183,43 +185,44 @@ export const commonLength = (a: ArrayLike<unknown>, b: ArrayLike<unknown>): numb
   return length
 }
 
-const isFrozen = (): never => {
+const refuseWrite = (): never => {
   throw new TypeError('A view or a query cannot change the state: return a new object.')
 }
 
-/** Frozen parts that have no proxy and no flaw in them. */
-const sound = new WeakSet<object>()
+/** A cache of frozen objects that contain no proxy, and can be sent as they are. */
+const verified = new WeakSet<object>()
 
 /** What a record gives for the id of a user such as `constructor`, if it has no such key. It counts as undefined. */
 const inherited = new Set(Object.getOwnPropertyNames(Object.prototype).map((key): unknown => Reflect.get({}, key)))
 
-const plain = (value: unknown, of: 'view' | 'query', picks: ReadonlySet<unknown>): unknown => {
+/** Replaces proxies by their values, and records a dependency on each of them as a whole. */
+const unwrap = (value: unknown, of: 'view' | 'query', lookups: ReadonlySet<unknown>): unknown => {
   const tracked = trackedBy(value)
   tracked?.record()
   if (tracked !== undefined) return tracked.value
   if (value === 0) return 0 // Arithmetic gives -0, which JSON lacks.
-  if (picks.has(value) || (of === 'query' && isSelection(value))) return value
+  if (lookups.has(value) || (of === 'query' && isSelection(value))) return value
   // A table of `mapRows` is made now, because its function may read the state.
-  if (sound.has(value as object) || (isTable(value) && value.size >= 0)) return value
+  if (verified.has(value as object) || (isTable(value) && value.size >= 0)) return value
   const kind = shapeOf(value)
-  if (kind === 'leaf' || (kind === 'object' && !isOrdinary(value as Parts))) {
-    const flaw = flawOf(value, '')
+  if (kind === 'leaf' || (kind === 'object' && !isPlainObject(value as AnyRecord))) {
+    const flaw = findFlaw(value, '')
     if (flaw !== null) throw new TypeError(`The ${of} has ${flaw.what}: a page gets only JSON values and Uint8Arrays.`)
     return value
   }
-  const inner = (part: unknown): unknown => plain(part, of, picks)
-  const given = Object.entries(value as Parts)
+  const inner = (part: unknown): unknown => unwrap(part, of, lookups)
+  const given = Object.entries(value as AnyRecord)
   const copy =
     kind === 'array'
       ? Array.from(value as unknown[], inner)
       : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined || inherited.has(part) ? [] : [[key, inner(part)]])))
-  if (!Object.isFrozen(value) || !given.every(([key, part]) => isSound(part) && (copy as Parts)[key] === part)) return copy
-  sound.add(value as object)
+  if (!Object.isFrozen(value) || !given.every(([key, part]) => isVerified(part) && (copy as AnyRecord)[key] === part)) return copy
+  verified.add(value as object)
   return value
 }
 
-const isSound = (part: unknown): boolean => shapeOf(part) === 'leaf' || sound.has(part as object)
+const isVerified = (part: unknown): boolean => shapeOf(part) === 'leaf' || verified.has(part as object)
 
 /** False for an instance of a class. */
-export const isOrdinary = (value: object): boolean =>
+export const isPlainObject = (value: object): boolean =>
   Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null && !Object.hasOwn(value, '__proto__')

@@ -1,6 +1,6 @@
-import { type Parts, shapeOf } from '../values/diff.js'
+import { type AnyRecord, shapeOf } from '../values/diff.js'
 import { isTable } from '../values/tableInternals.js'
-import { picked, valuesAt } from '../table/lookup.js'
+import { lookUpRows, valuesAt } from '../table/lookup.js'
 import type { Table } from '../values/tableTypes.js'
 import { marks, trackedBy } from './tracking.js'
 
@@ -39,13 +39,13 @@ export function where<Row, Indexes>(
 ): Table<Row, Indexes>
 export function where(collection: object, field: OneOrSome<string>, value: OneOrSome<LookupValue>): object {
   const tracked = trackedBy(collection)
-  const items = tracked?.value ?? (collection as Parts)
+  const items = tracked?.value ?? (collection as AnyRecord)
   const fields = [field].flat()
   const values = [value].flat()
   if (shapeOf(items) === 'leaf' || !fields.every((name) => typeof name === 'string') || !values.every(isLookupValue))
     throw new TypeError('`where` takes a list, a map or a table, the name of a field, and a string, a number, a boolean or null.')
   for (const name of fields) for (const one of values) tracked?.record(marks.lookup, name, one)
-  if (isTable(items)) return tracked?.pick?.({ fields, values }) ?? picked(items, { fields, values })
+  if (isTable(items)) return tracked?.lookUp?.({ fields, values }) ?? lookUpRows(items, { fields, values })
   const index = indexOf(items)
   const found = new Set(fields.flatMap((name) => values.flatMap((one) => index.positions(name, one))))
   const positions = [...found].sort((a, b) => a - b)
@@ -61,7 +61,7 @@ class Index {
   readonly items: ReadonlyArray<unknown>
   private readonly fields = new Map<string, Map<unknown, number[]>>()
 
-  constructor(collection: Parts) {
+  constructor(collection: AnyRecord) {
     this.keys = Array.isArray(collection) ? [] : Object.keys(collection)
     this.items = Array.isArray(collection) ? collection : this.keys.map((key) => collection[key])
   }
@@ -83,7 +83,7 @@ class Index {
 /** A frozen collection never changes, so all views share its index. */
 const indexes = new WeakMap<object, Index>()
 
-const indexOf = (collection: Parts): Index => {
+const indexOf = (collection: AnyRecord): Index => {
   const index = indexes.get(collection) ?? new Index(collection)
   if (Object.isFrozen(collection)) indexes.set(collection, index)
   return index

@@ -1,9 +1,9 @@
 import type { Conversions } from '../format/versioned.js'
 import type { LoggedCommand, StoreCommand } from '../format/command.js'
-import { flawOf } from '../values/plain.js'
+import { findFlaw } from '../values/plain.js'
 import { CannotApply } from '../format/cannotApply.js'
-import { frozen, type Reducing } from './rootReducer.js'
-import { unawaited } from '../values/ignoreRejection.js'
+import { frozenCopy, type RootReducer } from './rootReducer.js'
+import { ignoreRejection } from '../values/ignoreRejection.js'
 import { supports } from '../format/formats.js'
 
 /**
@@ -16,25 +16,26 @@ import { supports } from '../format/formats.js'
  */
 export type CommandMigration = (command: StoreCommand) => StoreCommand | null
 
-export interface Converting {
-  readonly reducing: Reducing
+/** The application's code for commands: its reducers, and the conversions from older versions. */
+export interface CommandCode {
+  readonly rootReducer: RootReducer
   readonly commandMigrations?: Readonly<Record<number, CommandMigration>>
 }
 
 /** The part of an entry that brings the conversions of this code into force. */
-export const conversionsOf = ({ commandMigrations = {} }: Converting): Conversions => {
+export const conversionsOf = ({ commandMigrations = {} }: CommandCode): Conversions => {
   const conversions = Object.keys(commandMigrations).map(Number)
   return conversions.length === 0 ? {} : { conversions }
 }
 
-interface InForce {
+interface ActiveVersion {
   readonly version: number
   readonly conversions: ReadonlyArray<number>
   readonly logFormat: number
 }
 
 /** The versions through which a command is converted. Null if they do not lead to the active one. */
-const stepsFrom = (version: number, inForce: InForce, own: Converting['commandMigrations'] = {}): ReadonlyArray<number> | null => {
+const stepsFrom = (version: number, inForce: ActiveVersion, own: CommandCode['commandMigrations'] = {}): ReadonlyArray<number> | null => {
   const { version: active } = inForce
   // While every replica reduced, all had to convert alike.
   const conversions = supports(inForce, 'changes') ? Object.keys(own).map(Number) : inForce.conversions
@@ -46,10 +47,10 @@ const stepsFrom = (version: number, inForce: InForce, own: Converting['commandMi
  * The command for the active version. Null if it was made for another one, and the program does not convert it. Throws
  * `CannotApply` if this code lacks a conversion that is in force.
  */
-export const inVersion = (
-  { reducing, commandMigrations = {} }: Converting,
+export const convertCommand = (
+  { rootReducer, commandMigrations = {} }: CommandCode,
   logged: LoggedCommand,
-  inForce: InForce,
+  inForce: ActiveVersion,
 ): LoggedCommand | null => {
   const { version: active } = inForce
   if (logged.version === undefined || logged.version === active) return logged
@@ -63,18 +64,18 @@ export const inVersion = (
     )
   try {
     let command: StoreCommand | null = given
-    for (const to of steps) command &&= unawaited(commandMigrations[to]!(command)) ?? null
-    if (command === null || (reducing.reducerOf(command.type)?.since ?? Infinity) > active) return null
+    for (const to of steps) command &&= ignoreRejection(commandMigrations[to]!(command)) ?? null
+    if (command === null || (rootReducer.reducerOf(command.type)?.since ?? Infinity) > active) return null
     const { type, payload } = command
-    if (payload !== undefined && flawOf(payload, 'payload', supports(inForce, 'jsonValues')) !== null) return null
-    return frozen({ type, ...(payload !== undefined && { payload }), ...(user !== undefined && { user }), version: active })
+    if (payload !== undefined && findFlaw(payload, 'payload', supports(inForce, 'jsonValues')) !== null) return null
+    return frozenCopy({ type, ...(payload !== undefined && { payload }), ...(user !== undefined && { user }), version: active })
   } catch {
-    return null // It throws the same at every server.
+    return null // A conversion that throws refuses the command.
   }
 }
 
 /** True if a command of this version is too old for the log, or for this code. */
-export const isOutdated = ({ commandMigrations = {} }: Converting, version: number | undefined, inForce: InForce): boolean =>
+export const isOutdated = ({ commandMigrations = {} }: CommandCode, version: number | undefined, inForce: ActiveVersion): boolean =>
   version !== undefined &&
   version < inForce.version &&
   (stepsFrom(version, inForce, commandMigrations)?.some((to) => !(to in commandMigrations)) ?? true)

@@ -9,60 +9,60 @@ import { isRecord } from '../values/state.js'
  * outside of the log. So it gets a copy of the bytes that it reads, and the draft gets that copy if it was changed.
  */
 
-type Fields = Record<PropertyKey, unknown>
+type MutableRecord = Record<PropertyKey, unknown>
 
 /** Runs a recipe on a draft that may have bytes, or on a slice that is bytes. Returns what the recipe returns. */
 export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown): unknown => {
   /** What the reducer gets for a draft or for bytes, and the way back. */
-  const shown = new Map<unknown, unknown>()
-  const hidden = new Map<unknown, unknown>()
+  const wrappers = new Map<unknown, unknown>()
+  const originals = new Map<unknown, unknown>()
   /** The places at which the reducer has read or written bytes of the state. */
-  const places: Array<readonly [parent: Fields, key: PropertyKey]> = []
+  const places: Array<readonly [parent: MutableRecord, key: PropertyKey]> = []
   let isRunning = true
   let backups = null as Backups | null
   const isOfState = (value: unknown): value is Uint8Array => isBytes(value) && isKnown(value)
-  const handler: ProxyHandler<Fields> = {
+  const handler: ProxyHandler<MutableRecord> = {
     get: (parent, key) => {
       // Immer's `current` and `original` come this way, and give the reducer the bytes of the state itself.
       if (key === draftKey && isRunning) backups ??= backupsOf(original(draft))
       const value = parent[key]
       if (isOfState(value)) places.push([parent, key])
-      return show(value)
+      return wrap(value)
     },
     set: (parent, key, given: unknown) => {
-      const value = hidden.get(given) ?? given
+      const value = originals.get(given) ?? given
       if (isOfState(value)) places.push([parent, key])
       return Reflect.set(parent, key, value)
     },
   }
-  const show = (value: unknown): unknown => {
+  const wrap = (value: unknown): unknown => {
     if (!isOfState(value) && !isDraft(value)) return value
-    if (!shown.has(value)) {
-      shown.set(value, isBytes(value) ? copyOfBytes(value) : new Proxy(value as Fields, handler))
-      hidden.set(shown.get(value), value)
+    if (!wrappers.has(value)) {
+      wrappers.set(value, isBytes(value) ? copyOfBytes(value) : new Proxy(value as MutableRecord, handler))
+      originals.set(wrappers.get(value), value)
     }
-    return shown.get(value)
+    return wrappers.get(value)
   }
   /** The copy, if the reducer has changed it. Else the value itself. */
   const latest = (value: unknown): unknown => {
-    const copy = isBytes(value) ? (shown.get(value) as Uint8Array | undefined) : undefined
+    const copy = isBytes(value) ? (wrappers.get(value) as Uint8Array | undefined) : undefined
     return copy === undefined || isSame(copy, value as Uint8Array) ? value : copy
   }
 
   let given: unknown
   let wasWritten: boolean
   try {
-    given = recipe(show(draft))
+    given = recipe(wrap(draft))
   } finally {
     isRunning = false
-    wasWritten = restored(backups ?? new Map())
+    wasWritten = restoreBackups(backups ?? new Map())
   }
   if (wasWritten) throw new Error('The reducer wrote into bytes of `current` or `original`: write into those of the draft.')
-  const returned = hidden.get(given) ?? given
+  const returned = originals.get(given) ?? given
   if (isBytes(draft)) return latest(returned ?? draft)
   // A recipe that returns another slice has left its draft behind.
   const isLeft = returned !== undefined && returned !== draft
-  const results = new Map([...shown.keys()].filter(isBytes).map((bytes) => [bytes as unknown, latest(bytes)]))
+  const results = new Map([...wrappers.keys()].filter(isBytes).map((bytes) => [bytes as unknown, latest(bytes)]))
   for (const [parent, key] of places) {
     const result = results.get(parent[key]) ?? parent[key]
     if (result !== parent[key] && !(isLeft && parent === draft)) parent[key] = result
@@ -86,7 +86,7 @@ const backupsOf = (slice: unknown): Backups => {
 }
 
 /** Puts the copies back. True if any bytes had changed. */
-const restored = (backups: Backups): boolean => {
+const restoreBackups = (backups: Backups): boolean => {
   const changed = [...backups].filter(([bytes, copy]) => !isSame(bytes, copy))
   for (const [bytes, copy] of changed) bytes.set(copy)
   return changed.length > 0

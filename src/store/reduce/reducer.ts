@@ -9,7 +9,7 @@ import type { Answer, Decline } from './reply.js'
 /* eslint-disable @typescript-eslint/no-invalid-void-type -- a recipe that changes its draft returns nothing */
 /* eslint-disable @typescript-eslint/no-explicit-any -- reducers of any draft and payload stand side by side */
 
-/** The context that a reducer gets beside its draft and its payload. It is the same on every server. */
+/** The context that a reducer gets beside its draft and its payload. */
 export interface ReducerContext {
   /** The version of the store that is in force. */
   readonly version: number
@@ -19,7 +19,7 @@ export interface ReducerContext {
    */
   readonly user: string | null
   /**
-   * The time at the server that took the command, in milliseconds since 1970. From one command to the next it can step
+   * The leader's time when it reduced the command, in milliseconds since 1970. From one command to the next it can step
    * back, by the difference of two clocks. An optimistic state estimates it by its own clock. A reducer always
    * gets it: a function that needs it takes a `Required<ReducerContext>`.
    */
@@ -40,7 +40,7 @@ export type Recipe<D, A, R = NoInfer<D> | void> = <Call>(draft: D, payload: A, c
  * arguments of the function that makes the command, and `R` is the result of the recipe.
  */
 export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A], R = NoInfer<D> | void> {
-  /** Decodes the payload at each server. With a `schema` it takes the payload as it is. */
+  /** Decodes the payload before each run. With a `schema` it takes the payload as it is. */
   readonly codec: t.Type<A, unknown>
   /** Makes the payload of the log from that of the command, once. */
   readonly schema?: StandardSchema
@@ -65,7 +65,7 @@ type ArgsOf<Input> = undefined extends Input ? [payload?: Input] : [payload: Inp
 
 /** `reducer` for a slice whose draft has the type `D`. `slice` passes it to its option `reducers`. */
 export interface ReducerFor<D> {
-  /** With an io-ts codec, which decodes the payload at each server. */
+  /** With an io-ts codec, which decodes the payload before each run. */
   <A, Args extends ReadonlyArray<unknown> = [payload: A], R extends Returned<D> = void>(
     codec: t.Type<A, unknown>,
     recipe: Recipe<D, A, R>,
@@ -82,9 +82,10 @@ export interface ReducerFor<D> {
 }
 
 /**
- * A reducer: an immer recipe over the frozen state of its slice. It must give the same on every server, so it reads no
- * clock, no randomness and nothing outside. Each payload is checked with the io-ts codec before it is proposed, and
- * again before it is reduced. Name the type of the draft, or use the `reducer` that `slice` offers, which knows it.
+ * A reducer: an immer recipe over the frozen state of its slice. Only the leader's run counts, but retries and
+ * optimistic states run it too. So keep it pure: read no clock, no randomness and nothing outside. Each payload is
+ * checked with the io-ts codec before it is proposed, and again before it is reduced. Name the type of the draft, or
+ * use the `reducer` that `slice` offers, which knows it.
  *
  * @example
  * const added = reducer(t.string, (draft: string[], text) => {

@@ -1,21 +1,21 @@
 import { enablePatches, freeze, Immer } from 'immer'
 import * as either from '../../either.js'
 import type { LoggedCommand, Reply, StoreCommand } from '../format/command.js'
-import { flawOf, isBytes, leastLengthOf, sentenceOf } from '../values/plain.js'
+import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.js'
 import { withCloneAdvice } from '../values/cloneAdvice.js'
 import { stateIsFull } from '../format/size.js'
-import { measureOf, trust } from '../values/measure.js'
+import { measureIfNew, measureOf } from '../values/measure.js'
 import { withoutPollution } from './pollution.js'
-import { readingAsIn } from '../table/formerReads.js'
-import { replicable } from '../values/replicable.js'
-import { type AnyTable, inside, type UsedRows } from '../values/tableInternals.js'
+import { runUnderFormat } from '../table/formerReads.js'
+import { checkReplicable } from '../values/replicable.js'
+import { type AnyTable, internals, type UsedRows } from '../values/tableInternals.js'
 import { copyOf, isRecord, type PlacedTable, type State, tablesIn, tablesOfSlice, withPartAt } from '../values/state.js'
-import { clonePlain, piecesOf, stateTextOf, textOf, valueOf } from '../values/json.js'
-import { unawaited } from '../values/ignoreRejection.js'
+import { clonePlain, fromJson, jsonPieces, stateToJson, toJson } from '../values/json.js'
+import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
 import { validated } from '../../options/standardSchema.js'
-import { contextOf } from './context.js'
+import { makeReducerContext } from './context.js'
 import type { AnyReducer } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
@@ -23,8 +23,8 @@ import { newestLogFormat, supports } from '../format/formats.js'
 import { withOwnBytes } from './ownBytes.js'
 import { foreignFieldsOf, noPaths, type Paths } from '../values/initialPaths.js'
 
-/** The end of one command. A reducer that throws leaves the state as it was; then `problem` says why. */
-export interface Reduced {
+/** The result of one command. A reducer that throws leaves the state as it was; then `problem` says why. */
+export interface ReduceResult {
   readonly state: State
   readonly problem: string | null
   /** Absent unless the reducer answered or declined. */
@@ -35,23 +35,23 @@ export interface Reduced {
 }
 
 /** The rules of the log under which a command is reduced, and the size of the state before it. */
-export interface Terms {
+export interface LogRules {
   /** The format of the log that is in force: see formats.ts. */
   readonly logFormat: number
   readonly stateBytes: number
   /** Null before format 3. */
   readonly maxStateBytes: number | null
-  /** Those of `initial` that the log knows. */
+  /** The slices and fields of `initial` that the log knows. */
   readonly paths?: Paths
 }
 
-export const newestTerms: Terms = { logFormat: newestLogFormat, stateBytes: 0, maxStateBytes: null }
+export const newestRules: LogRules = { logFormat: newestLogFormat, stateBytes: 0, maxStateBytes: null }
 
 /** The problem of a command that its reducer has declined. */
-export const declined = 'The reducer declined the command.'
+export const declinedProblem = 'The reducer declined the command.'
 
-/** A command that may be dispatched: as a reducer gets it, and as it is sent. */
-export interface Checked {
+/** A command that may be dispatched. `command` is for the optimistic state, and `sent` goes to the server. */
+export interface ValidatedCommand {
   readonly command: StoreCommand
   /** Null: it is too long, so no payload was made. */
   readonly sent: StoreCommand | null
@@ -79,23 +79,23 @@ export class InvalidCommand extends Error {
 }
 
 /**
- * The settings of immer are ours alone: a program may change those of its own copy. `replicable` freezes what it has
- * checked. Immer would freeze first, and visit each hole of a list with a far index.
+ * The settings of immer are ours alone: a program may change those of its own copy. `checkReplicable` freezes what it
+ * has checked. Immer would freeze first, and visit each hole of a list with a far index.
  */
-const checkedFirst = new Immer({ autoFreeze: false })
-const frozenFirst = new Immer({ autoFreeze: true })
+const nonFreezingImmer = new Immer({ autoFreeze: false })
+const freezingImmer = new Immer({ autoFreeze: true })
 
 /** The longest problem that is kept for a client. */
-const maxProblem = 1_000
+const maxProblemLength = 1_000
 
 /** The longest answer or reason, as JSON. Every server keeps it for a retry, so this is part of the log's format. */
-export const maxReply = 1 << 16
+export const maxReplyLength = 1 << 16
 
 /** The name of the slice that a command belongs to. */
 export const sliceOf = (type: string): string => type.slice(0, type.indexOf('/'))
 
-/** The slices of a store as one pure function. */
-export class Reducing {
+/** Combines the slices of a store into one reducer, as Redux's `combineReducers` does. It also validates commands. */
+export class RootReducer {
   readonly initial: State
   /** The tables of the initial state. A table of a later state has the indexes of the one at its place. */
   readonly tables: ReadonlyArray<PlacedTable>
@@ -108,7 +108,7 @@ export class Reducing {
     this.slices = new Map(definitions)
     const given = Object.fromEntries(definitions.map(([name, { initial }]) => [name, initial]))
     this.tables = tablesIn(given)
-    this.initial = this.tables.reduce((state, { path, table }) => withPartAt(state, path, table), frozen<State>(given, stateTextOf))
+    this.initial = this.tables.reduce((state, { path, table }) => withPartAt(state, path, table), frozenCopy<State>(given, stateToJson))
   }
 
   /** The reducer of a command; undefined if this code does not know it. */
@@ -123,60 +123,70 @@ export class Reducing {
    * A command that a program dispatches, checked. It is a copy, so the caller may change its own. Throws
    * `InvalidCommand`. A command of more than `maxBytes` may be refused before it is copied.
    */
-  checked(given: StoreCommand, maxBytes = Infinity): Checked {
+  validate(given: StoreCommand, maxBytes = Infinity): ValidatedCommand {
     if (typeof given === 'function')
       throw new InvalidCommand('a function', 'thunks cannot be replicated: call it yourself, and dispatch its result')
     if (typeof (given as Partial<StoreCommand> | null | undefined)?.type !== 'string')
       throw new InvalidCommand('no command', 'it has no `type`: make it with a function of a slice')
     const { type, payload } = given
-    const known = this.reducerOf(type)
-    if (known === undefined) throw new InvalidCommand(type, 'no slice of this store has such a reducer')
-    const logged = known.schema === undefined ? encoded(known.codec, payload) : validated(known.schema, payload, 'payload')
+    const reducer = this.reducerOf(type)
+    if (reducer === undefined) throw new InvalidCommand(type, 'no slice of this store has such a reducer')
+    const logged = reducer.schema === undefined ? encodePayload(reducer.codec, payload) : validated(reducer.schema, payload, 'payload')
     if (either.isLeft(logged)) throw new InvalidCommand(type, logged.left)
-    const sent = checkedCopy(type, logged.right, maxBytes)
+    const sent = copyCommand(type, logged.right, maxBytes)
     return { sent, command: sent ?? { type } }
   }
 
   /** The same at a page. Its server runs the schema itself, so `sent` has the payload as it was given. */
-  checkedAtPage(given: StoreCommand, maxBytes = Infinity): Checked {
-    const checked = this.checked(given, maxBytes)
+  validateAtPage(given: StoreCommand, maxBytes = Infinity): ValidatedCommand {
+    const checked = this.validate(given, maxBytes)
     const isAsChecked = checked.sent === null || this.reducerOf(given.type)!.schema === undefined
-    return isAsChecked ? checked : { ...checked, sent: checkedCopy(given.type, given.payload, maxBytes) }
+    return isAsChecked ? checked : { ...checked, sent: copyCommand(given.type, given.payload, maxBytes) }
   }
 
-  /** `onVersion` is called when the reducer reads the version. */
+  /**
+   * Runs the reducer of a known command. An exception becomes a `problem`. `onVersion` is called when the reducer reads
+   * the version.
+   */
   readonly reduce = (
     state: State,
     { type, payload, user }: LoggedCommand,
     version: number,
-    terms = newestTerms,
+    rules = newestRules,
     now?: number,
     onVersion?: () => void,
-  ): Reduced => {
+  ): ReduceResult => {
     const { codec, recipe } = this.reducerOf(type)!
     const name = sliceOf(type)
-    const failed = (problem: string): Reduced => ({ state, problem: problem.slice(0, maxProblem) })
-    let replied: Pick<Reduced, 'reply'> = {}
+    const failed = (problem: string): ReduceResult => ({ state, problem: problem.slice(0, maxProblemLength) })
+    let replied: Pick<ReduceResult, 'reply'> = {}
     try {
       const decoded = codec.decode(payload)
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
-      const reduced = (draft: unknown): unknown => {
-        const context = contextOf(terms, { version, user, now })
+      const runRecipe = (draft: unknown): unknown => {
+        const context = makeReducerContext(rules, { version, user, now })
         if (onVersion !== undefined) Object.defineProperty(context, 'version', { get: () => (onVersion(), version) })
-        const run = (): unknown => unawaited(recipe(draft, decoded.right, context))
-        const returned = withProblem(() => withoutPollution(() => readingAsIn(terms, run), supports(terms, 'strictReducers')), terms)
+        const run = (): unknown => ignoreRejection(recipe(draft, decoded.right, context))
+        const returned = rethrowAsProblem(
+          () => withoutPollution(() => runUnderFormat(rules, run), supports(rules, 'strictReducers')),
+          rules,
+        )
         if (!isReply(returned)) return returned
-        replied = { reply: replyOf(returned, terms) }
-        if (isDecline(returned)) throw new Error(declined) // Immer then discards the draft.
+        replied = { reply: copyReply(returned, rules) }
+        if (isDecline(returned)) throw new Error(declinedProblem) // Immer then discards the draft.
         return returned.state
       }
-      return { ...changed(state, name, keeping(this.foreignFields(terms).get(name), reduced), terms), problem: null, ...replied }
+      return {
+        ...produceSlice(state, name, keepForeignFields(this.foreignFields(rules).get(name), runRecipe), rules),
+        problem: null,
+        ...replied,
+      }
     } catch (error) {
       return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
     }
   }
 
-  private foreignFields({ paths = noPaths }: Terms): ReturnType<typeof foreignFieldsOf> {
+  private foreignFields({ paths = noPaths }: LogRules): ReturnType<typeof foreignFieldsOf> {
     if (this.foreign?.paths !== paths) this.foreign = { paths, fields: foreignFieldsOf(this.initial, paths) }
     return this.foreign.fields
   }
@@ -185,10 +195,10 @@ export class Reducing {
 type SliceRecipe = (draft: unknown) => unknown
 
 /**
- * Other code has brought these fields. They stay if this code returns another slice, so that a deployment can be
- * undone.
+ * Another release of the application has added these fields. They survive a reducer that returns a new slice without
+ * them, so that a deployment can be rolled back.
  */
-const keeping = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe): SliceRecipe => {
+const keepForeignFields = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe): SliceRecipe => {
   if (fields === undefined) return recipe
   return (draft) => {
     const returned = recipe(draft)
@@ -199,22 +209,22 @@ const keeping = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe)
 }
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
-const changed = (state: State, name: string, given: SliceRecipe, terms: Terms): Omit<Reduced, 'problem'> => {
-  const { logFormat, stateBytes } = terms
+const produceSlice = (state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
+  const { logFormat, stateBytes } = rules
   const before = state[name]
-  const limit = terms.maxStateBytes ?? Infinity
+  const limit = rules.maxStateBytes ?? Infinity
   const table = tableIn(before)
   const usedRows: UsedRows = new Map()
-  const immer = supports(terms, 'changes') ? checkedFirst : frozenFirst
-  const hasBytes = !supports(terms, 'changes') || hasBytesIn(before)
-  const recipe: SliceRecipe = hasBytes && supports(terms, 'changes') ? (draft) => withOwnBytes(draft, given) : given
+  const immer = supports(rules, 'changes') ? nonFreezingImmer : freezingImmer
+  const hasBytes = !supports(rules, 'changes') || hasBytesIn(before)
+  const recipe: SliceRecipe = hasBytes && supports(rules, 'changes') ? (draft) => withOwnBytes(draft, given) : given
   const next =
     table === undefined
       ? produceWithoutTables(immer, before, recipe)
-      : table[inside].produce(before, { immer, name, recipe, maxGrowth: limit, room: limit - stateBytes, logFormat, usedRows })
+      : table[internals].produce(before, { immer, name, recipe, maxGrowth: limit, room: limit - stateBytes, logFormat, usedRows })
   if (Object.is(next, before) && before !== undefined) return { state }
-  const checked = replicable(before, next, { name, logFormat })
-  if ('what' in checked) throw new Error(sentenceOf(checked))
+  const checked = checkReplicable(before, next, { name, logFormat })
+  if ('what' in checked) throw new Error(describeFlaw(checked))
   const { value, growth, addsBytes } = checked
   if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
   if (typeof value === 'object' && value !== null) {
@@ -243,29 +253,33 @@ const hasBytesIn = (slice: unknown): boolean =>
   typeof slice === 'object' && slice !== null && !withoutBytes.has(slice) && measureOf(slice).hasBytes
 
 /** A command of a page as the log will hold it. Left: why no server may reduce it. `version` is the one in force. */
-export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, version: number): either.Either<string, StoreCommand> => {
-  const refused = (why: string): either.Either<string, never> => either.left(`${type}: ${why}`.slice(0, maxProblem))
-  const known = reducing.reducerOf(type)
-  if (known === undefined) return refused('no slice of this store has such a reducer')
-  if (known.since > version) return refused(`it came with version ${known.since}, and version ${version} is in force`)
-  const flaw = flawIn(payload, 'payload')
+export const validatePageCommand = (
+  rootReducer: RootReducer,
+  { type, payload }: StoreCommand,
+  version: number,
+): either.Either<string, StoreCommand> => {
+  const refused = (why: string): either.Either<string, never> => either.left(`${type}: ${why}`.slice(0, maxProblemLength))
+  const reducer = rootReducer.reducerOf(type)
+  if (reducer === undefined) return refused('no slice of this store has such a reducer')
+  if (reducer.since > version) return refused(`it came with version ${reducer.since}, and version ${version} is in force`)
+  const flaw = whyNotReplicable(payload, 'payload')
   if (flaw !== null) return refused(flaw)
   try {
-    if (known.schema !== undefined) return either.right(reducing.checked({ type, payload }).command)
-    const decoded = known.codec.decode(payload)
+    if (reducer.schema !== undefined) return either.right(rootReducer.validate({ type, payload }).command)
+    const decoded = reducer.codec.decode(payload)
     return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(commandOf(type, payload))
   } catch (error) {
-    return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblem)) : refused(String(error))
+    return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblemLength)) : refused(String(error))
   }
 }
 
-/** Reads what a recipe throws while its draft is still there: the message may be a getter over that. */
-const withProblem = <T>(run: () => T, terms: Terms): T => {
+/** Reads the message of an exception before immer revokes the draft, because it may be a getter that uses the draft. */
+const rethrowAsProblem = <T>(run: () => T, rules: LogRules): T => {
   try {
     return run()
   } catch (thrown) {
     // Before the log held changes, each replica made the problem itself, and all must make the same.
-    throw new Error(problemOf(supports(terms, 'changes') ? withCloneAdvice(thrown) : thrown), { cause: thrown })
+    throw new Error(problemOf(supports(rules, 'changes') ? withCloneAdvice(thrown) : thrown), { cause: thrown })
   }
 }
 
@@ -281,40 +295,40 @@ const problemOf = (thrown: unknown): string => {
 
 const commandOf = (type: string, payload: unknown): StoreCommand => (payload === undefined ? { type } : { type, payload })
 
-const encoded = (codec: AnyReducer['codec'], payload: unknown): either.Either<string, unknown> => {
+const encodePayload = (codec: AnyReducer['codec'], payload: unknown): either.Either<string, unknown> => {
   const decoded = codec.decode(payload)
   if (codec.is(payload)) return either.right(codec.encode(payload))
   return either.left(decoded._tag === 'Left' ? explain(decoded.left) : `the payload is not ${codec.name}`)
 }
 
 /** Why a value cannot be replicated; null if it can. It may be `undefined` as a whole, and is then left out. */
-const flawIn = (value: unknown, path: string, asJson = true): string | null => {
-  const flaw = value === undefined ? null : flawOf(value, path, asJson)
-  return flaw === null ? null : sentenceOf(flaw)
+const whyNotReplicable = (value: unknown, path: string, asJson = true): string | null => {
+  const flaw = value === undefined ? null : findFlaw(value, path, asJson)
+  return flaw === null ? null : describeFlaw(flaw)
 }
 
-const checkedCopy = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
-  const flaw = flawIn(payload, 'payload')
+const copyCommand = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
+  const flaw = whyNotReplicable(payload, 'payload')
   if (flaw !== null) throw new InvalidCommand(type, flaw)
-  return leastLengthOf(payload, maxBytes) > maxBytes ? null : clonePlain(commandOf(type, payload))
+  return minJsonLength(payload, maxBytes) > maxBytes ? null : clonePlain(commandOf(type, payload))
 }
 
 /** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */
-const replyOf = (returned: Answer<unknown, unknown> | Decline<unknown>, terms: Terms): Reply => {
+const copyReply = (returned: Answer<unknown, unknown> | Decline<unknown>, rules: LogRules): Reply => {
   const { value } = returned
   const isDeclined = isDecline(returned)
-  const flaw = flawIn(value, isDeclined ? 'the reason' : 'the answer', supports(terms, 'jsonValues'))
+  const flaw = whyNotReplicable(value, isDeclined ? 'the reason' : 'the answer', supports(rules, 'jsonValues'))
   if (flaw !== null) throw new Error(flaw)
-  const text = leastLengthOf(value, maxReply) > maxReply ? null : textOf({ isDeclined, value })
-  if (text === null || text.length > maxReply)
-    throw new Error(`A reply has at most ${maxReply} characters as JSON: keep a larger value in the state.`)
-  return freeze(valueOf(text) as Reply, true)
+  const text = minJsonLength(value, maxReplyLength) > maxReplyLength ? null : toJson({ isDeclined, value })
+  if (text === null || text.length > maxReplyLength)
+    throw new Error(`A reply has at most ${maxReplyLength} characters as JSON: keep a larger value in the state.`)
+  return freeze(fromJson(text) as Reply, true)
 }
 
 /** A frozen copy, as it would come out of the log. A table becomes a record. */
-export const frozen = <T>(value: T, write = textOf): T => {
-  const copy = valueOf([...piecesOf(value, 0, write)].join(''))
-  trust(copy)
+export const frozenCopy = <T>(value: T, write = toJson): T => {
+  const copy = fromJson([...jsonPieces(value, 0, write)].join(''))
+  measureIfNew(copy)
   return copy as T
 }
 

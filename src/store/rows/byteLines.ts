@@ -13,7 +13,7 @@ export function* linesOfBytes(pieces: ReadonlyArray<Uint8Array>): Generator<stri
     let start = 0
     while (start <= last) {
       const end = data.indexOf(lineFeed, Math.min(start + blockBytes, last)) + 1
-      yield* linesOf(decodeUtf8(joinedBytes([...begun, data.subarray(start, end)])))
+      yield* linesOf(decodeUtf8(concatBytes([...begun, data.subarray(start, end)])))
       begun = []
       start = end
     }
@@ -21,7 +21,7 @@ export function* linesOfBytes(pieces: ReadonlyArray<Uint8Array>): Generator<stri
   }
 }
 
-export const joinedBytes = (pieces: ReadonlyArray<Uint8Array>): Uint8Array => {
+export const concatBytes = (pieces: ReadonlyArray<Uint8Array>): Uint8Array => {
   if (pieces.length === 1) return pieces[0]!
   const whole = new Uint8Array(pieces.reduce((length, piece) => length + piece.length, 0))
   pieces.reduce((at, piece) => (whole.set(piece, at), at + piece.length), 0)

@@ -1,9 +1,9 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText } from '../format/size.js'
 import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
-import { building, type Lines, linesIn, noLines, pacer } from './lines.js'
+import { buildTree, createPacer, type Lines, linesIn, noLines } from './lines.js'
 import { headOfLine } from './order.js'
-import { Unsorted } from './sorting.js'
+import { LineSorter } from './sorting.js'
 import { lineAt, withLine } from './deferred.js'
 
 /*
@@ -17,14 +17,14 @@ import { lineAt, withLine } from './deferred.js'
 export interface Contents {
   readonly rows: Lines
   readonly rowBytes: number
-  readonly counted: Counted
+  readonly counted: CountedIndexes
   /** The sum of the hashes of the rows. So it follows each change, and does not depend on the shape of the tree. */
   readonly hash: number
   readonly indexes: ReadonlyArray<Index>
 }
 
 /** The indexes that the log names, and the size of their entries. This server may have other ones. */
-export interface Counted {
+export interface CountedIndexes {
   readonly indexes: ReadonlyArray<Fields>
   readonly bytes: number
 }
@@ -52,34 +52,34 @@ export const headOfEntry = (entry: string): string => entry.slice(entry.lastInde
 
 /** The contents with this JSON as the row of this head, or without that row. The same if nothing changes. */
 export const withRow = (contents: Contents, head: string, json: string | undefined): Contents =>
-  replacingLine(contents, head, lineAt(contents.rows, head), json)
+  replaceLine(contents, head, lineAt(contents.rows, head), json)
 
 /** The same for a caller that has the former line. */
-export const replacingLine = (contents: Contents, head: string, before: string | undefined, json: string | undefined): Contents => {
+export const replaceLine = (contents: Contents, head: string, before: string | undefined, json: string | undefined): Contents => {
   const after = json === undefined ? undefined : `${head}${json}\n`
   if (before === after) return contents
   const { indexes, bytes } = contents.counted
   const isIndexed = indexes.length > 0 || contents.indexes.some(({ entries }) => entries !== null)
-  const former = isIndexed && before !== undefined ? parsed(before) : undefined
+  const former = isIndexed && before !== undefined ? parseRow(before) : undefined
   const next: unknown = isIndexed && json !== undefined ? JSON.parse(json) : undefined
   return {
     rows: withLine(contents.rows, head, after),
     rowBytes: contents.rowBytes - bytesOfLine(before) + bytesOfLine(after),
     counted: { indexes, bytes: bytes - bytesInIndexes(indexes, before, former) + bytesInIndexes(indexes, after, next) },
     hash: (contents.hash - hashOfLine(before) + hashOfLine(after)) >>> 0,
-    indexes: contents.indexes.map((index) => reindexed(index, [before, former], [after, next])),
+    indexes: contents.indexes.map((index) => updateIndex(index, [before, former], [after, next])),
   }
 }
 
 /** By how much `withRow` would make the contents larger. It touches no index. */
 export const growthBy = ({ rows, counted }: Contents, head: string, json: string): number => {
   const bytesOf = (line: string | undefined): number =>
-    line === undefined ? 0 : bytesOfLine(line) + bytesInIndexes(counted.indexes, line, parsed(line))
+    line === undefined ? 0 : bytesOfLine(line) + bytesInIndexes(counted.indexes, line, parseRow(line))
   return bytesOf(`${head}${json}\n`) - bytesOf(lineAt(rows, head))
 }
 
 /** The contents with these sorted rows, and without indexes. Null stands for work that gave no row. */
-export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> {
+export function* buildContents(sorted: Iterable<string | null>): TimeSliced<Contents> {
   let rowBytes = 0
   let hash = 0
   function* summed(): Generator<string | null, void> {
@@ -89,12 +89,12 @@ export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> 
       yield line
     }
   }
-  const rows = yield* building(summed())
+  const rows = yield* buildTree(summed())
   return { ...noContents, rows, rowBytes, hash }
 }
 
 /** The same table without rows. */
-export const emptied = ({ counted, indexes }: Contents): Contents => ({
+export const withoutRows = ({ counted, indexes }: Contents): Contents => ({
   ...noContents,
   counted: { indexes: counted.indexes, bytes: 0 },
   indexes: indexes.map(({ name, fields, withNull }) => ({ name, fields, withNull, entries: noLines })),
@@ -104,12 +104,12 @@ export const counts = ({ counted }: Contents, indexes: ReadonlyArray<Fields>): b
   counted.indexes === indexes || JSON.stringify(counted.indexes) === JSON.stringify(indexes)
 
 /** The contents for whose size these indexes count. None is built for that. */
-export function* counting(contents: Contents, indexes: ReadonlyArray<Fields>): TimeSliced<Contents> {
+export function* countIndexBytes(contents: Contents, indexes: ReadonlyArray<Fields>): TimeSliced<Contents> {
   if (counts(contents, indexes)) return contents
-  const isPauseDue = pacer()
+  const isPauseDue = createPacer()
   let bytes = 0
   for (const line of linesIn(contents.rows)) {
-    bytes += bytesInIndexes(indexes, line, parsed(line))
+    bytes += bytesInIndexes(indexes, line, parseRow(line))
     if (isPauseDue(line.length)) yield
   }
   return { ...contents, counted: { indexes, bytes } }
@@ -132,13 +132,13 @@ export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
   a.fields.every((field, i) => field === b.fields[i])
 
 /** The contents with this index built, by default with all. Each row is parsed once for all of them. */
-export function* indexing(contents: Contents, name?: string): TimeSliced<Contents> {
+export function* buildIndexes(contents: Contents, name?: string): TimeSliced<Contents> {
   const missing = contents.indexes.filter((index) => index.entries === null && (name ?? index.name) === index.name)
   if (missing.length === 0) return contents
-  const works = missing.map((index) => ({ index, unsorted: new Unsorted(), leftOut: 0 }))
-  const isPauseDue = pacer()
+  const works = missing.map((index) => ({ index, unsorted: new LineSorter(), leftOut: 0 }))
+  const isPauseDue = createPacer()
   for (const line of linesIn(contents.rows)) {
-    const row = parsed(line)
+    const row = parseRow(line)
     for (const work of works) {
       const found = entriesOf(work.index, line, row)
       if (found.length === 0 && isLeftOut(work.index, row)) work.leftOut++
@@ -146,7 +146,7 @@ export function* indexing(contents: Contents, name?: string): TimeSliced<Content
     }
   }
   const built = new Map<Index, Index>()
-  for (const { index, unsorted, leftOut } of works) built.set(index, { ...index, entries: yield* unsorted.sorting(), leftOut })
+  for (const { index, unsorted, leftOut } of works) built.set(index, { ...index, entries: yield* unsorted.sort(), leftOut })
   return { ...contents, indexes: contents.indexes.map((index) => built.get(index) ?? index) }
 }
 
@@ -154,17 +154,17 @@ export function* indexing(contents: Contents, name?: string): TimeSliced<Content
  * The contents with those built indexes of `former` that fit them too: the keys are the same, and no row has another
  * value in a field of the index. One comparison of the rows costs less than the sorting.
  */
-export function* keepingIndexes(contents: Contents, former: Contents): TimeSliced<Contents> {
+export function* reuseIndexes(contents: Contents, former: Contents): TimeSliced<Contents> {
   if (contents === former || contents.indexes.length > 0 || contents.rows.size !== former.rows.size) return contents
   const formerLines = linesIn(former.rows)
-  const isPauseDue = pacer()
+  const isPauseDue = createPacer()
   let { indexes } = former
   for (const line of linesIn(contents.rows)) {
     const formerLine = formerLines.next().value!
     if (indexes.length === 0 || !line.startsWith(headOfLine(formerLine))) return contents
     if (line !== formerLine) {
-      const before = parsed(formerLine)
-      const after = parsed(line)
+      const before = parseRow(formerLine)
+      const after = parseRow(line)
       indexes = indexes.filter((index) => isUntouched(index, before, after))
     }
     if (isPauseDue(line.length)) yield
@@ -177,14 +177,14 @@ const isUntouched = ({ fields }: Index, former: unknown, next: unknown): boolean
   fields.every((field) => valueAt(former, field) === valueAt(next, field) && !isDotted(field))
 
 /** The entries that an index has for a row. */
-export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index, line, parsed(line))
+export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index, line, parseRow(line))
 
-const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
+const parseRow = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
 /** Both are undefined where there is no row. */
 type ParsedLine = readonly [line: string | undefined, row: unknown]
 
-const reindexed = (index: Index, [formerLine, former]: ParsedLine, [nextLine, next]: ParsedLine): Index => {
+const updateIndex = (index: Index, [formerLine, former]: ParsedLine, [nextLine, next]: ParsedLine): Index => {
   if (index.entries === null || isUntouched(index, former, next)) return index
   const before = formerLine === undefined ? [] : entriesOf(index, formerLine, former)
   const after = nextLine === undefined ? [] : entriesOf(index, nextLine, next)

@@ -2,11 +2,11 @@ import { type Lines, searchLine, withLines } from './lines.js'
 
 /*
  * Single lines of a tree. Each command makes a state of its own, and most of those states are never searched. So a
- * write is only noted, and many enter the tree together: when something reads more than one line, or when enough wait.
- * Then they share the copies of the branches, and a line that has changed often is written once.
+ * write is only buffered, and many enter the tree together: when something reads more than one line, or when enough
+ * wait. Then they share the copies of the branches, and a line that has changed often is written once.
  */
 
-/** A read of one line looks through so many writes at most. */
+/** A read of one line looks through this many writes at most. */
 const maxWrites = 64
 const maxCharacters = 1 << 16
 
@@ -23,10 +23,10 @@ export const withLine = (tree: Lines, head: string, line = ''): Lines => {
   const count = (last?.count ?? 0) + 1
   const characters = (last?.characters ?? 0) + head.length + line.length
   const next = new Deferred(tree, { head, line, count, characters })
-  return count < maxWrites && characters < maxCharacters ? next : next.written()
+  return count < maxWrites && characters < maxCharacters ? next : next.flush()
 }
 
-interface NotedWrite {
+interface PendingWrite {
   readonly head: string
   readonly line: string
   /** These two include the writes that wait before it. */
@@ -39,10 +39,10 @@ class Deferred implements Lines {
   constructor(
     public before: Lines,
     /** Null once `before` has it. */
-    public write: NotedWrite | null,
+    public write: PendingWrite | null,
   ) {}
 
-  written(): Lines {
+  flush(): Lines {
     if (this.write === null) return this.before
     const lines = new Map([[this.write.head, this.write.line]])
     let older = this.before
@@ -58,18 +58,18 @@ class Deferred implements Lines {
   }
 
   get text(): string {
-    return this.written().text
+    return this.flush().text
   }
 
   get size(): number {
-    return this.written().size
+    return this.flush().size
   }
 
   get children(): Lines['children'] {
-    return this.written().children
+    return this.flush().children
   }
 
   get prefixes(): string {
-    return this.written().prefixes
+    return this.flush().prefixes
   }
 }

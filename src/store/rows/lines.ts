@@ -27,12 +27,12 @@ const maxLeafLength = 1_536
 const maxChildren = 32
 const prefixLength = 12
 
-/** Long work handles so many lines between two pauses, or fewer long ones. */
+/** Long work handles this many lines between two pauses, or fewer long ones. */
 const linesPerStep = 256
 const charactersPerStep = 1 << 16
 
 /** Makes a function that gets the length of each line of long work, and says if a pause is due. */
-export const pacer = (): ((length: number) => boolean) => {
+export const createPacer = (): ((length: number) => boolean) => {
   let lines = 0
   let characters = 0
   return (length) => {
@@ -64,7 +64,7 @@ export type Write = readonly [head: string, line: string]
 
 /** The tree after these writes, which are sorted and have different heads. Each node is copied at most once. */
 export const withLines = (tree: Lines, writes: ReadonlyArray<Write>): Lines => {
-  let nodes = replaced(tree, writes)
+  let nodes = applyWrites(tree, writes)
   while (nodes.length > 1) nodes = branchesOf(nodes)
   return nodes[0] ?? noLines
 }
@@ -98,11 +98,11 @@ export function* textsIn(tree: Lines): Generator<string, void> {
 }
 
 /** The tree of lines that are sorted already. Null stands for work that gave no line. The nodes have room to grow. */
-export function* building(sorted: Iterable<string | null>): TimeSliced<Lines> {
+export function* buildTree(sorted: Iterable<string | null>): TimeSliced<Lines> {
   let level: Lines[] = []
   let lines: string[] = []
   let length = 0
-  const isPauseDue = pacer()
+  const isPauseDue = createPacer()
   const endLeaf = (): void => {
     if (lines.length > 0) level.push(leafOf(lines))
     lines = []
@@ -148,8 +148,8 @@ const offsetOf = (text: string, bound: string): number => {
   return low
 }
 
-/** Compares so many characters from `start` on with those of `bound`. An engine compares a slice on its slow path. */
-const compared = (text: string, start: number, bound: string, length: number): number => {
+/** Compares this many characters from `start` on with those of `bound`. An engine compares a slice on its slow path. */
+const compareAt = (text: string, start: number, bound: string, length: number): number => {
   for (let i = 0, end = Math.min(length, bound.length); i < end; i++) {
     const difference = text.charCodeAt(start + i) - bound.charCodeAt(i)
     if (difference !== 0) return difference
@@ -160,7 +160,7 @@ const compared = (text: string, start: number, bound: string, length: number): n
 /** `text.slice(start) < bound`. */
 const isBelow = (text: string, start: number, bound: string): boolean => {
   const length = text.length - start
-  return (compared(text, start, bound, length) || length - bound.length) < 0
+  return (compareAt(text, start, bound, length) || length - bound.length) < 0
 }
 
 /** The last child that begins below `bound`, or else the first. */
@@ -169,7 +169,7 @@ const childBelow = (children: ReadonlyArray<Lines>, prefixes: string, bound: str
   let high = children.length - 1
   while (low < high) {
     const middle = (low + high + 1) >> 1
-    const order = compared(prefixes, middle * prefixLength, bound, prefixLength)
+    const order = compareAt(prefixes, middle * prefixLength, bound, prefixLength)
     if (order === 0 ? isBelow(children[middle]!.text, 0, bound) : order < 0) low = middle
     else high = middle - 1
   }
@@ -189,8 +189,8 @@ const leafAt = (tree: Lines, rank: number): readonly [leaf: Lines, first: number
 }
 
 /** The nodes that take the place of one: several if it has grown too large, and none if it is empty. */
-const replaced = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
-  if (node.children === null) return replacedInLeaf(node, writes)
+const applyWrites = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
+  if (node.children === null) return applyWritesToLeaf(node, writes)
   const children = node.children.slice()
   let { size, prefixes } = node
   const places = writes.map(([head]) => childBelow(children, prefixes, above(head)))
@@ -198,7 +198,7 @@ const replaced = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Line
   for (let end = writes.length; end > 0;) {
     const at = places[end - 1]!
     const start = places.indexOf(at)
-    const nodes = replaced(children[at]!, writes.slice(start, end))
+    const nodes = applyWrites(children[at]!, writes.slice(start, end))
     size += sizeOf(nodes) - children[at]!.size
     prefixes = withPrefixes(prefixes, at, nodes)
     if (nodes.length === 1) children[at] = nodes[0]!
@@ -216,7 +216,7 @@ const withPrefixes = (prefixes: string, at: number, nodes: ReadonlyArray<Lines>)
   return flat([prefixes.slice(0, start), ...nodes.map(prefixOf), prefixes.slice(start + prefixLength)])
 }
 
-const replacedInLeaf = (leaf: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
+const applyWritesToLeaf = (leaf: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
   const parts: string[] = []
   let end = 0
   let size = leaf.size

@@ -1,22 +1,22 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { building, flat, type Lines, pacer } from './lines.js'
+import { buildTree, createPacer, flat, type Lines } from './lines.js'
 
 /** The tree of lines that come in any order, some for each item. */
-export function* sorting<Item>(items: Iterable<Item>, linesFor: (item: Item) => ReadonlyArray<string>): TimeSliced<Lines> {
-  const unsorted = new Unsorted()
-  const isPauseDue = pacer()
+export function* sortLines<Item>(items: Iterable<Item>, linesFor: (item: Item) => ReadonlyArray<string>): TimeSliced<Lines> {
+  const unsorted = new LineSorter()
+  const isPauseDue = createPacer()
   for (const item of items) if (isPauseDue(unsorted.add(linesFor(item)) + (typeof item === 'string' ? item.length : 0))) yield
-  return yield* unsorted.sorting()
+  return yield* unsorted.sort()
 }
 
 /** The number of a line's block times `blockLength`, and its offset there. */
 type Place = number
 
-/** A line begins within so many characters of its block. */
+/** A line begins within this many characters of its block. */
 const blockLength = 1_024
 
 /** Lines in any order. They are joined to blocks as they come, so they are never all strings of their own. */
-export class Unsorted {
+export class LineSorter {
   private readonly blocks: string[] = []
   private readonly places: Place[] = []
   private open: string[] = []
@@ -36,9 +36,9 @@ export class Unsorted {
   }
 
   /** The tree of these lines. It takes them out, so their memory is free when it ends. */
-  sorting(): TimeSliced<Lines> {
+  sort(): TimeSliced<Lines> {
     this.endBlock()
-    return building(inOrder(this.blocks.splice(0), this.places.splice(0)))
+    return buildTree(radixSort(this.blocks.splice(0), this.places.splice(0)))
   }
 
   private endBlock(): void {
@@ -56,10 +56,10 @@ interface Bucket {
   readonly depth: number
 }
 
-/** The engine sorts so few lines. */
+/** A bucket of at most this many lines is left to the built-in sort. */
 const fewLines = 32
 
-/** Between two pauses so many lines are read, and of each at most `maxShared` characters. */
+/** Between two pauses this many lines are read, and of each at most `maxShared` characters. */
 const linesPerStep = 4_096
 const maxShared = 64
 
@@ -67,7 +67,7 @@ const maxShared = 64
  * A radix sort: it deals the lines of a bucket by the first character in which they differ. Null stands for work that
  * gave no line. The loops over lines are functions of their own, since an engine optimizes those of a generator badly.
  */
-function* inOrder(blocks: Blocks, all: ReadonlyArray<Place>): Generator<string | null, void> {
+function* radixSort(blocks: Blocks, all: ReadonlyArray<Place>): Generator<string | null, void> {
   const open: Bucket[] = [{ places: all, depth: 0 }]
   let read = 0
   function* inSteps(places: ReadonlyArray<Place>, step: (some: ReadonlyArray<Place>) => void): Generator<null, void> {

@@ -32,7 +32,7 @@ export const changesBetween = (before: Contents, after: Contents, maxLeaves: num
   return lines && new TableChanges(lines)
 }
 
-/** So many leaves are read in some 20 ms. Two tables share none after a snapshot or a migration. */
+/** This many leaves are read in some 20 ms. Two tables share none after a snapshot or a migration. */
 const maxSharedLeaves = 8_192
 
 /** Their readers parse the changed lines in one turn. After a migration these may be all. */

@@ -1,8 +1,8 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { LoggedIndexes } from '../format/versioned.js'
-import { counting, counts } from '../rows/contents.js'
+import { countIndexBytes, counts } from '../rows/contents.js'
 import type { Fields } from '../rows/entries.js'
-import { inside } from '../values/tableInternals.js'
+import { internals } from '../values/tableInternals.js'
 import { type PlacedTable, type State, tablesIn, withPartAt } from '../values/state.js'
 import { tableOf } from './table.js'
 
@@ -12,18 +12,20 @@ import { tableOf } from './table.js'
  */
 
 export const indexesOf = (tables: ReadonlyArray<PlacedTable>): LoggedIndexes =>
-  tables.flatMap(({ path, table }) => table[inside].contents.indexes.map(({ fields }) => ({ path: path as ReadonlyArray<string>, fields })))
+  tables.flatMap(({ path, table }) =>
+    table[internals].contents.indexes.map(({ fields }) => ({ path: path as ReadonlyArray<string>, fields })),
+  )
 
 /** True if exactly these indexes count for the size of the state. */
 export const areCounted = (indexes: LoggedIndexes, state: State): boolean =>
-  tablesIn(state).every(({ path, table }) => counts(table[inside].contents, indexesAt(path, indexes)))
+  tablesIn(state).every(({ path, table }) => counts(table[internals].contents, indexesAt(path, indexes)))
 
 /** The state for whose size they do. */
-export function* withCounted(indexes: LoggedIndexes, state: State): TimeSliced<State> {
+export function* withCountedIndexes(indexes: LoggedIndexes, state: State): TimeSliced<State> {
   let next = state
   for (const { path, table } of tablesIn(state)) {
-    const contents = yield* table[inside].making()
-    const counted = yield* counting(contents, indexesAt(path, indexes))
+    const contents = yield* table[internals].making()
+    const counted = yield* countIndexBytes(contents, indexesAt(path, indexes))
     if (counted !== contents) next = withPartAt(next, path, tableOf(counted))
   }
   return next

@@ -1,14 +1,14 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText, resultIsTooLarge } from '../format/size.js'
-import { type Contents, filling } from '../rows/contents.js'
+import { buildContents, type Contents } from '../rows/contents.js'
 import { linesIn } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
-import { sorting } from '../rows/sorting.js'
+import { sortLines } from '../rows/sorting.js'
 import { fn } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
-import { unawaited } from '../values/ignoreRejection.js'
+import { ignoreRejection } from '../values/ignoreRejection.js'
 import { hasFormerReads } from './formerReads.js'
-import { inside, isTable } from '../values/tableInternals.js'
+import { internals, isTable } from '../values/tableInternals.js'
 import { isRecord } from '../values/state.js'
 import { copyMark } from './reads.js'
 import { frozenRowOfLine, headOf, jsonOfRow } from './rowText.js'
@@ -34,7 +34,7 @@ export const tableFrom = <Row>(rows: Readonly<Record<string, Row>> | Iterable<re
   if (!isIterable && Object.hasOwn(rows, copyMark) && !hasFormerReads())
     throw new InvalidOption('rows', 'has a spread of a table, which copies no rows: write `[...table, [key, row]]`')
   const pairs = (): Iterable<unknown> => (isIterable ? rows : pairsOf(rows as Readonly<Record<string, Row>>))
-  return tableOf((maxBytes) => fillingFrom(pairs(), maxBytes)) as unknown as Table<Row>
+  return tableOf((maxBytes) => buildFromPairs(pairs(), maxBytes)) as unknown as Table<Row>
 }
 
 /**
@@ -50,9 +50,9 @@ export const tableFrom = <Row>(rows: Readonly<Record<string, Row>> | Iterable<re
  */
 export const mapRows = <Row, Next>(table: Table<Row>, project: (row: Row, key: string) => Next): Table<Next> => {
   fn('project', project)
-  return derived(
+  return deriveTable(
     table,
-    (line, key) => `${headOfLine(line)}${jsonOfRow('rows', key, unawaited(project(frozenRowOfLine(line) as Row, key)))}\n`,
+    (line, key) => `${headOfLine(line)}${jsonOfRow('rows', key, ignoreRejection(project(frozenRowOfLine(line) as Row, key)))}\n`,
   )
 }
 
@@ -65,24 +65,24 @@ export const mapRows = <Row, Next>(table: Table<Row>, project: (row: Row, key: s
  */
 export const filterRows = <Row>(table: Table<Row>, keeps: (row: Row, key: string) => boolean): Table<Row> => {
   fn('keeps', keeps)
-  return derived(table, (line, key) => {
-    const isKept: unknown = unawaited(keeps(frozenRowOfLine(line) as Row, key))
+  return deriveTable(table, (line, key) => {
+    const isKept: unknown = ignoreRejection(keeps(frozenRowOfLine(line) as Row, key))
     if (typeof isKept !== 'boolean') throw new TypeError('The function of `filterRows` must return true or false.')
     return isKept ? line : null
   })
 }
 
-const derived = <Row>(table: unknown, lineFor: (line: string, key: string) => string | null): Table<Row> => {
+const deriveTable = <Row>(table: unknown, lineFor: (line: string, key: string) => string | null): Table<Row> => {
   if (!isTable(table)) throw new InvalidOption('table', 'must be a table: `tableFrom` makes one of a record')
   return tableOf(function* (maxBytes) {
-    const { rows } = yield* table[inside].making(maxBytes)
-    const counted = within(maxBytes)
-    return yield* filling(mapped(linesIn(rows), (line) => counted(lineFor(line, keyOfHead(headOfLine(line))))))
+    const { rows } = yield* table[internals].making(maxBytes)
+    const counted = limitBytes(maxBytes)
+    return yield* buildContents(mapped(linesIn(rows), (line) => counted(lineFor(line, keyOfHead(headOfLine(line))))))
   }) as unknown as Table<Row>
 }
 
 /** Hands lines through, and throws when they have more than `maxBytes` together. */
-const within = (maxBytes: number) => {
+const limitBytes = (maxBytes: number) => {
   let bytes = 0
   return <Line extends string | null>(line: Line): Line => {
     if (line !== null) bytes += bytesOfText(line)
@@ -99,16 +99,16 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<readonly
   for (const key of Object.keys(record)) yield [key, record[key]]
 }
 
-function* fillingFrom(pairs: Iterable<unknown>, maxBytes: number): TimeSliced<Contents> {
-  const counted = within(maxBytes)
-  const sorted = yield* sorting(pairs, (pair) => {
+function* buildFromPairs(pairs: Iterable<unknown>, maxBytes: number): TimeSliced<Contents> {
+  const counted = limitBytes(maxBytes)
+  const sorted = yield* sortLines(pairs, (pair) => {
     if (!Array.isArray(pair) || pair.length !== 2)
       throw new TypeError('`tableFrom` takes pairs of a key and a row, such as `list.map((row) => [row.id, row])`.')
     const [key, row] = pair as [string, unknown]
     return [counted(`${headOf(key)}${jsonOfRow('rows', key, row)}\n`)]
   })
   let last = ''
-  return yield* filling(
+  return yield* buildContents(
     mapped(linesIn(sorted), (line) => {
       if (headOfLine(line) === last) throw new TypeError(`\`tableFrom\` got two rows with the key ${JSON.stringify(keyOfHead(last))}.`)
       last = headOfLine(line)

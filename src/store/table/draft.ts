@@ -1,9 +1,9 @@
 import { freeze, isDraft, isDraftable } from 'immer'
 import { atOnce } from '../../service/timeSlices.js'
 import { supports } from '../format/formats.js'
-import { isBytes, leastLengthOf } from '../values/plain.js'
+import { isBytes, minJsonLength } from '../values/plain.js'
 import { stateIsFull } from '../format/size.js'
-import { bytesOfContents, type Contents, emptied, growthBy, indexing, withRow } from '../rows/contents.js'
+import { buildIndexes, bytesOfContents, type Contents, growthBy, withoutRows, withRow } from '../rows/contents.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 import { draftGiven, freezeGiven } from './givenRow.js'
 import type { TableRun } from '../values/tableInternals.js'
@@ -20,7 +20,7 @@ export const maxRowsPerCommand = 100_000
 /** A longer row with an array may have thousands of entries in an index. They take far longer than its size does. */
 const maxLightLength = 1_000
 
-/** A row that a reducer has in its hands. */
+/** A row that a reducer has accessed. */
 type OpenRow =
   /** `source` is the object that it was set to, if it was. */
   | ({ readonly _tag: 'Drafted'; readonly source?: unknown } & RowDraft)
@@ -94,7 +94,7 @@ export class DraftedTable extends Searchable {
     this.#heavy.clear()
     this.#heavyGrowth = 0
     this.#isCleared = true
-    this.#contents = emptied(this.#contents)
+    this.#contents = withoutRows(this.#contents)
   }
 
   /** The contents at the end of the reducer. A row that it has set is frozen, as immer would. */
@@ -126,7 +126,7 @@ export class DraftedTable extends Searchable {
     }
     this.#used.clear()
     this.#writeHeavy()
-    if (index !== undefined) this.#contents = atOnce(indexing(this.#contents, index))
+    if (index !== undefined) this.#contents = atOnce(buildIndexes(this.#contents, index))
     return this.#contents
   }
 
@@ -136,9 +136,9 @@ export class DraftedTable extends Searchable {
 
   #rowOf(head: string): unknown {
     const open = this.#open.get(head)
-    const note = (): void => void this.#used.add(head)
+    const onAccess = (): void => void this.#used.add(head)
     if (open?._tag === 'Given' && this.#isPlain && (isDraftable(open.row) || isBytes(open.row)) && !isDraft(open.row)) {
-      const draft = draftGiven(this.#run.immer, open.row as object, (row) => this.#jsonOf(head, row), note)
+      const draft = draftGiven(this.#run.immer, open.row as object, (row) => this.#jsonOf(head, row), onAccess)
       return this.#hold(head, { _tag: 'Drafted', source: open.row, ...draft }).row
     }
     if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row
@@ -148,7 +148,7 @@ export class DraftedTable extends Searchable {
     const base = rowOfLine(line)
     const hasBytes = this.#isPlain && line.includes('{"$bytes":')
     if (!isDraftable(base) && !(hasBytes && isBytes(base))) return base
-    return this.#hold(head, { _tag: 'Drafted', ...(hasBytes ? draftWithBytes : draftRow)(this.#run.immer, base as object, note) }).row
+    return this.#hold(head, { _tag: 'Drafted', ...(hasBytes ? draftWithBytes : draftRow)(this.#run.immer, base as object, onAccess) }).row
   }
 
   #hold(head: string, open: OpenRow): OpenRow {
@@ -194,7 +194,7 @@ export class DraftedTable extends Searchable {
   /** A row may have one text a million times. So its length is looked at before its JSON is made. */
   #jsonOf(head: string, row: unknown): string {
     const { maxGrowth } = this.#run
-    const exceeds = (length: number): boolean => leastLengthOf(row, length) > length
+    const exceeds = (length: number): boolean => minJsonLength(row, length) > length
     if (this.#isPlain && exceeds(maxGrowth) && exceeds(lineAt(this.#contents.rows, head)?.length ?? 0)) throw new Error(stateIsFull)
     return jsonOfRow(this.#path, keyOfHead(head), row, supports(this.#run, 'jsonValues'))
   }

@@ -3,7 +3,8 @@ import { supports } from '../format/formats.js'
 
 /*
  * Before format 4 a table refused fewer searches, had other cursors, and showed no key. The entries of that time must
- * end as they did. Their reducers and migrations may read any table, also one that they make, so this is no argument.
+ * end as they did. Their reducers and migrations may read any table, also one that they make, so no argument can carry
+ * the format, and a module variable does.
  */
 
 let isFormer = false
@@ -12,9 +13,9 @@ let isFormer = false
 export const hasFormerReads = (): boolean => isFormer
 
 /** Runs the code of an application for an entry of this format. */
-export const readingAsIn = <T>(terms: { readonly logFormat: number }, run: () => T): T => {
+export const runUnderFormat = <T>(rules: { readonly logFormat: number }, run: () => T): T => {
   const outer = isFormer
-  isFormer = !supports(terms, 'strictSearches')
+  isFormer = !supports(rules, 'strictSearches')
   try {
     return run()
   } finally {
@@ -23,9 +24,9 @@ export const readingAsIn = <T>(terms: { readonly logFormat: number }, run: () =>
 }
 
 /** The same for work in time slices. */
-export function* slicedAsIn<T>(terms: { readonly logFormat: number }, work: TimeSliced<T>): TimeSliced<T> {
+export function* runSlicedUnderFormat<T>(rules: { readonly logFormat: number }, work: TimeSliced<T>): TimeSliced<T> {
   for (;;) {
-    const step = readingAsIn(terms, () => work.next())
+    const step = runUnderFormat(rules, () => work.next())
     if (step.done === true) return step.value
     yield
   }

@@ -1,21 +1,21 @@
 import { type Immer, isDraft } from 'immer'
 import { isBytes } from '../values/plain.js'
-import { stateTextOf, valueOf } from '../values/json.js'
+import { fromJson, stateToJson } from '../values/json.js'
 import { draftWithBytes, type RowDraft } from './rowDraft.js'
 
 /* The objects that a reducer gives to a table. They stay the reducer's own: each may be a constant of its module. */
 
-type Fields = Record<PropertyKey, unknown>
+type MutableRecord = Record<PropertyKey, unknown>
 
-const textOfField = (row: object, key: PropertyKey): string | undefined => stateTextOf((row as Fields)[key])
+const textOfField = (row: object, key: PropertyKey): string | undefined => stateToJson((row as MutableRecord)[key])
 
 /**
  * Drafts a copy of an object that was given to `set`, so no change through `get` reaches that object. The reducer may
  * still change the object itself, and the draft follows. `check` throws for a value that no row may have.
  */
-export const draftGiven = (immer: Immer, given: object, check: (row: unknown) => string, note: () => void): RowDraft => {
-  const base = valueOf(check(given)) as object
-  if (isBytes(base)) return draftWithBytes(immer, base, note)
+export const draftGiven = (immer: Immer, given: object, check: (row: unknown) => string, onAccess: () => void): RowDraft => {
+  const base = fromJson(check(given)) as object
+  if (isBytes(base)) return draftWithBytes(immer, base, onAccess)
   /** The fields of the object that the draft has taken over. */
   const taken = new Map<PropertyKey, string | undefined>()
   const follow = (key: PropertyKey): void => {
@@ -31,10 +31,10 @@ export const draftGiven = (immer: Immer, given: object, check: (row: unknown) =>
         `The field ${key} of a row was changed both through \`get\` and through the object given to \`set\`: use one of them.`,
       )
     if (now === undefined) Reflect.deleteProperty(draft.row, key)
-    else Reflect.set(draft.row, key, valueOf(now))
+    else Reflect.set(draft.row, key, fromJson(now))
   }
   const draft = draftWithBytes(immer, base, (key) => {
-    note()
+    onAccess()
     follow(key)
   })
   return {

@@ -3,7 +3,7 @@ import { isDotted } from '../rows/entries.js'
 import { hasFormerReads } from './formerReads.js'
 import { warnOnce } from './warnings.js'
 
-/** A search with values for so many fields would miss rows that the index leaves out. Throws, or warns once. */
+/** A search with values for this many fields would miss rows that the index leaves out. Throws, or warns once. */
 export const checkLeftOut = ({ name, fields, withNull, leftOut = 0 }: Index, searched: number): void => {
   if (leftOut === 0 || hasFormerReads()) return
   const dotted = fields.find(isDotted)

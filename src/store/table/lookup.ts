@@ -1,10 +1,10 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { type Contents, filling, withIndexes } from '../rows/contents.js'
+import { buildContents, type Contents, withIndexes } from '../rows/contents.js'
 import { above, linesIn } from '../rows/lines.js'
 import { headOfValue, type IndexValue, isIndexValue } from '../rows/order.js'
-import { sorting } from '../rows/sorting.js'
+import { sortLines } from '../rows/sorting.js'
 import { sharedChangesBetween } from './changes.js'
-import { type AnyTable, inside } from '../values/tableInternals.js'
+import { type AnyTable, internals } from '../values/tableInternals.js'
 import { rowLinesIn, type Span, spanOf } from './span.js'
 import { tableOf } from './table.js'
 
@@ -15,7 +15,7 @@ export interface Lookup {
 }
 
 /** The result of a lookup, and the table in which it was made. */
-export interface Picked {
+export interface LookupResult {
   readonly from: AnyTable
   readonly rows: AnyTable
 }
@@ -25,40 +25,41 @@ export interface Picked {
  * result it costs as much as the changes since, and shares all other rows with that. Its rows are made when they are
  * first needed, which may be in time slices.
  */
-export const picked = (table: AnyTable, { fields, values }: Lookup, earlier?: Picked): AnyTable => {
+export const lookUpRows = (table: AnyTable, { fields, values }: Lookup, earlier?: LookupResult): AnyTable => {
   const wanted = values.filter(isIndexValue)
-  const changes = earlier?.rows[inside].isMade === true ? sharedChangesBetween(earlier.from[inside].contents, table[inside].contents) : null
+  const changes =
+    earlier?.rows[internals].isMade === true ? sharedChangesBetween(earlier.from[internals].contents, table[internals].contents) : null
   if (earlier === undefined || changes === null) {
     const spans = fields.flatMap((field) => wanted.map((value) => spanWith(table, field, value)))
     return tableOf(function* () {
-      return withIndexes(yield* fillingFrom(spans), table[inside].contents.indexes)
+      return withIndexes(yield* collectSpans(spans), table[internals].contents.indexes)
     })
   }
   const matches = (row: unknown): boolean => fields.some((field) => valuesAt(row, field).some((one) => wanted.includes(one as IndexValue)))
   return tableOf(function* () {
     let { rows } = earlier
     for (const [i, { key, before, after }] of changes.rows.entries()) {
-      if (matches(after)) rows = rows[inside].withRow(key, after)
-      else if (matches(before)) rows = rows[inside].withRow(key, undefined)
+      if (matches(after)) rows = rows[internals].withRow(key, after)
+      else if (matches(before)) rows = rows[internals].withRow(key, undefined)
       if ((i + 1) % changesPerStep === 0) yield
     }
-    return rows[inside].contents
+    return rows[internals].contents
   })
 }
 
 const changesPerStep = 256
 
 /** A row may be in several spans. */
-function* fillingFrom(spans: ReadonlyArray<Span>): TimeSliced<Contents> {
+function* collectSpans(spans: ReadonlyArray<Span>): TimeSliced<Contents> {
   function* found(): Generator<string, void> {
     for (const span of spans) yield* rowLinesIn(span)
   }
-  const sorted = yield* sorting(found(), (line) => [line])
+  const sorted = yield* sortLines(found(), (line) => [line])
   function* distinct(): Generator<string, void> {
     let last = ''
     for (const line of linesIn(sorted)) if (line !== last) yield (last = line)
   }
-  return yield* filling(distinct())
+  return yield* buildContents(distinct())
 }
 
 /** The values under which an item is found. */
@@ -68,10 +69,10 @@ export const valuesAt = (item: unknown, field: string): ReadonlyArray<unknown> =
 }
 
 const spanWith = (table: AnyTable, field: string, value: IndexValue): Span => {
-  const { name } = table[inside].contents.indexes.find(({ fields }) => fields.length === 1 && fields[0] === field) ?? {}
+  const { name } = table[internals].contents.indexes.find(({ fields }) => fields.length === 1 && fields[0] === field) ?? {}
   if (name === undefined)
     throw new TypeError(`\`where\` needs an index of this field: add \`.index('${field}')\` to the table in \`initial\`.`)
-  const contents = table[inside].indexed(name)
+  const contents = table[internals].indexed(name)
   const low = headOfValue(value)
   const index = contents.indexes.find((one) => one.name === name)!
   return spanOf(contents, index, { low, high: above(low), after: null, limit: Infinity, isReversed: false })

@@ -1,7 +1,9 @@
-/** Reads a field of an open row, without a note of its use. */
+/** Reads a field of an open row, without marking the row as used. */
 export type Peek = (field: string) => unknown
 
-/** A search looks again at so many loose rows. Of more it takes the newest few, or a long import would be quadratic. */
+/**
+ * A search looks again at this many loose rows. Of more it takes the newest few, or a long import would be quadratic.
+ */
 const maxRows = 1_000
 const newestRows = 16
 

@@ -1,7 +1,7 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { type Contents, headOfEntry, type Index, jsonOfLine } from '../rows/contents.js'
 import { type Fields, isOversized, oversizedAdvice, oversizedHead } from '../rows/entries.js'
-import { type Lines, linesIn, linesOf, pacer } from '../rows/lines.js'
+import { createPacer, type Lines, linesIn, linesOf } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 
 /* Rows whose array would have too many entries in an index. */
@@ -15,8 +15,8 @@ export const checkRow = ({ counted: { indexes } }: Contents, line: string): void
 }
 
 /** The same for many lines. */
-export function* checkingRows(contents: Contents, rows: Lines = contents.rows): TimeSliced<void> {
-  const isPauseDue = pacer()
+export function* checkRows(contents: Contents, rows: Lines = contents.rows): TimeSliced<void> {
+  const isPauseDue = createPacer()
   for (const line of linesIn(rows)) {
     if (line.includes('[')) checkRow(contents, line)
     if (isPauseDue(line.length)) yield

@@ -10,7 +10,7 @@ import { checkLeftOut } from './leftOut.js'
 import { kindOf } from '../../options/kind.js'
 import { hasSameRows, reach, type Reach } from '../values/tableInternals.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
-import { headsIn, isSameSpan, nextOf, type Query, reachOf, rowLinesIn, type Span, spanOf, wholeSpan } from './span.js'
+import { headsIn, isSameSpan, nextOf, reachOf, rowLinesIn, type Span, type SpanBounds, spanOf, wholeSpan } from './span.js'
 import type { PageOptions, RangeOptions } from '../values/tableTypes.js'
 import { warnOnce } from './warnings.js'
 import { watchedSearch } from './watchedSearches.js'
@@ -34,7 +34,7 @@ const rowsProperty: PropertyDescriptor = {
   },
 }
 
-/** `console.log` shows so many rows. */
+/** `console.log` shows this many rows. */
 const maxShown = 100
 
 abstract class AnyRows {
@@ -91,12 +91,12 @@ abstract class AnyRows {
   }
 }
 
-class Selected extends AnyRows {
+class TableSelection extends AnyRows {
   readonly #span: Span
-  readonly #query: Query
+  readonly #query: SpanBounds
   readonly #read: RowReader
 
-  constructor(span: Span, query: Query, read: RowReader) {
+  constructor(span: Span, query: SpanBounds, read: RowReader) {
     super()
     this.#span = span
     this.#query = query
@@ -136,15 +136,15 @@ export abstract class Searchable extends AnyRows {
     return wholeSpan(this.contentsWith())
   }
 
-  by(...args: [name: string, value: unknown, options?: PageOptions]): Selected {
+  by(...args: [name: string, value: unknown, options?: PageOptions]): TableSelection {
     return watchedSearch(args, (given) => this.#by(...given))
   }
 
-  range(...args: [first?: string | RangeOptions<unknown>, second?: RangeOptions<unknown>]): Selected {
+  range(...args: [first?: string | RangeOptions<unknown>, second?: RangeOptions<unknown>]): TableSelection {
     return watchedSearch(args, (given) => this.#range(...given))
   }
 
-  #by(name: string, value: unknown, options: PageOptions = {}): Selected {
+  #by(name: string, value: unknown, options: PageOptions = {}): TableSelection {
     const [contents, index] = this.#indexed(name)
     const low = headOfValues(index, value)
     const page = pageIn(options)
@@ -152,7 +152,7 @@ export abstract class Searchable extends AnyRows {
     return this.#select(contents, index, { ...page, after: placeIn(page.after, index, low), low, high: above(low) })
   }
 
-  #range(first: string | RangeOptions<unknown> = {}, second: RangeOptions<unknown> = {}): Selected {
+  #range(first: string | RangeOptions<unknown> = {}, second: RangeOptions<unknown> = {}): TableSelection {
     const [contents, index] = typeof first === 'string' ? this.#indexed(first) : [this.contentsWith(), null]
     const options = typeof first === 'string' ? second : first
     const page = pageIn(options, 'from', 'to')
@@ -175,10 +175,10 @@ export abstract class Searchable extends AnyRows {
     throw new TypeError(`The table has no index ${name}: add it to the table in \`initial\`, with \`index\`. It has: ${others}.`)
   }
 
-  #select(contents: Contents, index: Index | null, query: Query): Selected {
+  #select(contents: Contents, index: Index | null, query: SpanBounds): TableSelection {
     if (index !== null && query.after !== null && query.after.split('\t').length !== index.fields.length + 1)
       throw new InvalidOption('after', 'must be the `next` of the page before')
-    return new Selected(spanOf(contents, index, query), query, (line, position) => this.rowAt(line, position))
+    return new TableSelection(spanOf(contents, index, query), query, (line, position) => this.rowAt(line, position))
   }
 }
 
@@ -186,7 +186,7 @@ export abstract class Searchable extends AnyRows {
  * With `reverse`, swapped bounds are a misreading of that option. Without it, programs may count on no rows when a
  * computed bound passes the other one, so these get a warning.
  */
-const reportSwapped = (index: Index | null, { isReversed }: Pick<Query, 'isReversed'>): void => {
+const reportSwapped = (index: Index | null, { isReversed }: Pick<SpanBounds, 'isReversed'>): void => {
   if (hasFormerReads()) return
   if (isReversed) throw new InvalidOption('from', 'is above `to`. It is the lower bound also with `reverse`: swap the two')
   warnOnce(
@@ -205,7 +205,7 @@ const headOfValues = ({ name, fields, withNull }: Index, given: unknown): string
 }
 
 /** Throws `InvalidOption`. A misspelt bound would give other rows, so no unknown name passes. */
-const pageIn = (options: PageOptions, ...others: ReadonlyArray<string>): Omit<Query, 'low' | 'high'> => {
+const pageIn = (options: PageOptions, ...others: ReadonlyArray<string>): Omit<SpanBounds, 'low' | 'high'> => {
   record('options', options)
   const known = [...others, 'limit', 'after', 'reverse']
   const unknown = Object.keys(options).find((name) => !known.includes(name))

@@ -1,5 +1,5 @@
 /** The draft of a table as a reducer gets it: it throws if it is treated as a record, which would lose the rows. */
-export const asNoRecord = <T extends { has(key: string): boolean }>(table: T, path: string): T => {
+export const refuseRecordAccess = <T extends { has(key: string): boolean }>(table: T, path: string): T => {
   const refuse = (advice: string): never => {
     throw new TypeError(`${path} is a table, not a record: use ${advice}.`)
   }

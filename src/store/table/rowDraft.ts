@@ -8,38 +8,38 @@ export interface RowDraft {
   readonly row: object
   /** The row as it is now; undefined if the reducer has only read it. */
   readonly changed: () => unknown
-  /** Reads a field without a note. */
+  /** Reads a field without calling `onAccess`. */
   readonly peek: (key: string) => unknown
-  /** False once the reducer may hold a part of the row, and change it without a note. */
+  /** False once the reducer may hold a part of the row, and change it unnoticed. */
   readonly isFlat: () => boolean
   /** The objects that the reducer has assigned to fields. */
   readonly given: ReadonlyArray<unknown>
 }
 
-type Fields = Record<PropertyKey, unknown>
+type MutableRecord = Record<PropertyKey, unknown>
 
 const isScalar = (value: unknown): boolean => Object(value) !== value
 
 /**
- * Drafts a row. It calls `note` at each use, because immer does not tell when a draft changes.
+ * Drafts a row. It calls `onAccess` at each use, because immer does not tell when a draft changes.
  *
  * Immer's `current` takes an eighth of a command. Most reducers only read and assign fields with texts and numbers. As
  * long as a reducer does no more, these assignments say all that has changed.
  */
-export const draftRow = (immer: Immer, base: object, note: (key: PropertyKey) => void): RowDraft => {
-  const draft = immer.createDraft(base) as Fields
+export const draftRow = (immer: Immer, base: object, onAccess: (key: PropertyKey) => void): RowDraft => {
+  const draft = immer.createDraft(base) as MutableRecord
   let isFlat = Object.getPrototypeOf(base) === Object.prototype
-  let assigned: Fields | undefined
+  let assigned: MutableRecord | undefined
   const given: unknown[] = []
   const row = new Proxy(draft, {
     get: (_, key): unknown => {
-      note(key)
+      onAccess(key)
       const value = draft[key]
       isFlat &&= isScalar(value)
       return value
     },
     set: (_, key, value: unknown) => {
-      note(key)
+      onAccess(key)
       if (!isScalar(value)) given.push(value)
       draft[key] = value
       isFlat &&= isScalar(value) && Object.hasOwn(base, key)
@@ -47,7 +47,7 @@ export const draftRow = (immer: Immer, base: object, note: (key: PropertyKey) =>
       return true
     },
     deleteProperty: (_, key) => {
-      note(key)
+      onAccess(key)
       isFlat = false
       return Reflect.deleteProperty(draft, key)
     },
@@ -60,8 +60,8 @@ export const draftRow = (immer: Immer, base: object, note: (key: PropertyKey) =>
 }
 
 /** The same for a row that is bytes, or has some. No draft notices a write into them, so it is always written. */
-export const draftWithBytes = (immer: Immer, base: object, note: (key: PropertyKey) => void): RowDraft => {
+export const draftWithBytes = (immer: Immer, base: object, onAccess: (key: PropertyKey) => void): RowDraft => {
   if (isBytes(base)) return { row: base, changed: () => base, given: [], peek: () => undefined, isFlat: () => true }
-  const draft = draftRow(immer, base, note)
+  const draft = draftRow(immer, base, onAccess)
   return { ...draft, changed: () => draft.changed() ?? base }
 }

@@ -19,7 +19,7 @@ export interface Span {
 }
 
 /** The lines from `low` on and below `high`, as far as they belong to a page. Null: no bound. */
-export interface Query {
+export interface SpanBounds {
   readonly low: string | null
   readonly high: string | null
   readonly after: string | null
@@ -36,7 +36,7 @@ export const wholeSpan = (contents: Contents): Span => ({
   isCut: false,
 })
 
-export const spanOf = (contents: Contents, index: Index | null, { low, high, after, limit, isReversed }: Query): Span => {
+export const spanOf = (contents: Contents, index: Index | null, { low, high, after, limit, isReversed }: SpanBounds): Span => {
   if (index !== null) checkIndex(index)
   const tree = treeOf({ contents, index })
   let start = low === null ? 0 : rankOf(tree, low)
@@ -52,7 +52,7 @@ export const spanOf = (contents: Contents, index: Index | null, { low, high, aft
 }
 
 /** A change of another line leaves the span as it is. It ends with the first line that its limit has left out. */
-export const reachOf = (span: Span, { low, high, after }: Query): Reach => {
+export const reachOf = (span: Span, { low, high, after }: SpanBounds): Reach => {
   const { index, start, end, isReversed, isCut } = span
   const headAt = (rank: number): string => (index === null ? headOfLine(lineOfRank(span, rank)) : lineOfRank(span, rank).slice(0, -1))
   const last = after === null ? null : headOfCursor(index, after)
@@ -81,7 +81,7 @@ export function* rowLinesIn(span: Span): Generator<string, void> {
   else for (const head of headsIn(span)) yield lineAt(span.contents.rows, head)!
 }
 
-/** So many rows are compared sooner than two trees. */
+/** Up to this many rows, comparing them is faster than comparing two trees. */
 const fewRows = 4
 /** Spans with more rows count as different if their tables share too little. */
 const maxComparedRows = 4_096

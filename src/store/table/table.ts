@@ -1,10 +1,10 @@
 import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
 import {
+  buildContents,
+  buildIndexes,
   bytesOfContents,
   type Contents,
-  filling,
   type IndexDefinition,
-  indexing,
   jsonOfLine,
   noContents,
   withIndexes,
@@ -14,10 +14,10 @@ import { linesIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { flag, list, optional, record, text } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
-import { stateTextOf } from '../values/json.js'
+import { stateToJson } from '../values/json.js'
 import { changesBetween } from './changes.js'
 import { sharedRowOfLine } from './identity.js'
-import { type AnyTable, inside, type RowChange, type TableInside, type TableRun } from '../values/tableInternals.js'
+import { type AnyTable, internals, type RowChange, type TableInternals, type TableRun } from '../values/tableInternals.js'
 import { produceWithTables } from './produce.js'
 import { Searchable } from './reads.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
@@ -49,23 +49,23 @@ export const table = <Row>(...rows: []): Table<Row> => {
 }
 
 /** The contents, or the work that makes them. */
-export type Source = Contents | ((maxBytes: number) => TimeSliced<Contents>)
+export type ContentsSource = Contents | ((maxBytes: number) => TimeSliced<Contents>)
 
-export const tableOf = (source: Source): AnyTable => new FrozenTable(new Inside(source))
+export const tableOf = (source: ContentsSource): AnyTable => new FrozenTable(new LazyInternals(source))
 
 /** A walk over a million rows must not keep them all. The rows after this position are not shared. */
 const maxSharedRows = 50_000
 
 class FrozenTable extends Searchable {
-  readonly #inside: Inside
+  readonly #inside: LazyInternals
 
-  constructor(own: Inside) {
+  constructor(own: LazyInternals) {
     super()
     this.#inside = own
     Object.freeze(this)
   }
 
-  get [inside](): TableInside {
+  get [internals](): TableInternals {
     return this.#inside
   }
 
@@ -100,8 +100,8 @@ class FrozenTable extends Searchable {
 }
 
 /** The rows of a table never change. They may be made, and an index may be built, when they are first needed. */
-class Inside implements TableInside {
-  constructor(private source: Source) {}
+class LazyInternals implements TableInternals {
+  constructor(private source: ContentsSource) {}
 
   get contents(): Contents {
     return typeof this.source === 'function' ? atOnce(this.making()) : this.source
@@ -123,7 +123,7 @@ class Inside implements TableInside {
   indexed(name: string): Contents {
     const { contents } = this
     const isBuilt = contents.indexes.find((index) => index.name === name)?.entries !== null
-    return isBuilt ? contents : (this.source = atOnce(indexing(contents, name)))
+    return isBuilt ? contents : (this.source = atOnce(buildIndexes(contents, name)))
   }
 
   withIndex(definition: IndexDefinition): AnyTable {
@@ -144,7 +144,7 @@ class Inside implements TableInside {
   }
 
   withRows(rows: Iterable<readonly [string, unknown]>): AnyTable {
-    return this.withContents(atOnce(filling(Array.from(rows, ([key, row]) => `${headOfKey(key)}${stateTextOf(row)}\n`).sort())))
+    return this.withContents(atOnce(buildContents(Array.from(rows, ([key, row]) => `${headOfKey(key)}${stateToJson(row)}\n`).sort())))
   }
 
   rowAt(key: string): unknown {
@@ -153,7 +153,7 @@ class Inside implements TableInside {
   }
 
   withRow(key: string, row: unknown): AnyTable {
-    return tableOf(withRow(this.contents, headOfKey(key), row === undefined ? undefined : stateTextOf(row)))
+    return tableOf(withRow(this.contents, headOfKey(key), row === undefined ? undefined : stateToJson(row)))
   }
 
   *texts(): Iterable<readonly [string, string]> {
@@ -161,7 +161,7 @@ class Inside implements TableInside {
   }
 
   changesSince(before: AnyTable, maxLeaves: number): ReadonlyArray<RowChange> | null {
-    return changesBetween(before[inside].contents, this.contents, maxLeaves)?.rows ?? null
+    return changesBetween(before[internals].contents, this.contents, maxLeaves)?.rows ?? null
   }
 
   produce(slice: unknown, run: TableRun): unknown {

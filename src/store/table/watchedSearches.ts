@@ -11,7 +11,7 @@ export type SearchWatcher = (args: Args, perform: (args: Args) => unknown) => un
 let watcher: SearchWatcher | null = null
 
 /** Runs a function, whose searches go through this watcher, or through none. */
-export const watchingSearches = <T>(next: SearchWatcher | null, run: () => T): T => {
+export const withSearchWatcher = <T>(next: SearchWatcher | null, run: () => T): T => {
   const outer = watcher
   watcher = next
   try {

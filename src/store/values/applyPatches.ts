@@ -1,8 +1,8 @@
 import { freeze, type Patch } from 'immer'
-import { type AnyTable, inside, isTable } from './tableInternals.js'
+import { type AnyTable, internals, isTable } from './tableInternals.js'
 import { copyOf } from './state.js'
 
-type Parts = Record<string | number, unknown>
+type Container = Record<string | number, unknown>
 
 /**
  * The state after the patches of `patches$` or `changes`. It is immer's `applyPatches` for a state that may have
@@ -13,7 +13,7 @@ type Parts = Record<string | number, unknown>
  * store.patches$.subscribe(({ patches }) => (copy = applyPatches(copy, patches)))
  */
 export const applyPatches = <S>(state: S, patches: ReadonlyArray<Patch>): S => {
-  const root: Parts = { state }
+  const root: Container = { state }
   const copies = new Set<unknown>()
   for (const patch of patches) {
     const path = ['state', ...patch.path]
@@ -22,25 +22,25 @@ export const applyPatches = <S>(state: S, patches: ReadonlyArray<Patch>): S => {
     for (; at < path.length - 1 && !isTable(partOf(parent, path[at]!)); at++) parent = writable(parent, path[at]!, copies)
     const key = path[at]!
     if (at === path.length - 1) change(parent, key, patch)
-    else parent[key] = patchedTable(parent[key] as AnyTable, { ...patch, path: path.slice(at + 1) })
+    else parent[key] = patchTable(parent[key] as AnyTable, { ...patch, path: path.slice(at + 1) })
   }
   for (const copy of copies) Object.freeze(copy)
   return root['state'] as S
 }
 
-const partOf = (parent: Parts, key: string | number): object => {
+const partOf = (parent: Container, key: string | number): object => {
   const part = parent[key]
   if (!Object.hasOwn(parent, key) || typeof part !== 'object' || part === null) throw new Error('A patch does not fit the state.')
   return part
 }
 
-const writable = (parent: Parts, key: string | number, copies: Set<unknown>): Parts => {
-  const part = parent[key] as Parts
+const writable = (parent: Container, key: string | number, copies: Set<unknown>): Container => {
+  const part = parent[key] as Container
   if (!copies.has(part)) copies.add((parent[key] = Array.isArray(part) ? [...(part as unknown[])] : copyOf(part)))
-  return parent[key] as Parts
+  return parent[key] as Container
 }
 
-const change = (parent: Parts, key: string | number, patch: Patch): void => {
+const change = (parent: Container, key: string | number, patch: Patch): void => {
   const value = freeze<unknown>(patch.value, true)
   if (Array.isArray(parent) && patch.op === 'add') parent.splice(Number(key), 0, value)
   else if (Array.isArray(parent) && patch.op === 'remove') parent.splice(Number(key), 1)
@@ -50,5 +50,5 @@ const change = (parent: Parts, key: string | number, patch: Patch): void => {
   else parent[key] = value
 }
 
-const patchedTable = (table: AnyTable, { path: [key, ...path], ...patch }: Patch): AnyTable =>
-  table[inside].withRow(String(key), applyPatches(table[inside].rowAt(String(key)), [{ ...patch, path }]))
+const patchTable = (table: AnyTable, { path: [key, ...path], ...patch }: Patch): AnyTable =>
+  table[internals].withRow(String(key), applyPatches(table[internals].rowAt(String(key)), [{ ...patch, path }]))

@@ -46,7 +46,11 @@ export const deltaOf = (before: unknown, after: unknown): readonly [Delta, Reado
 export const applyDelta = (before: unknown, { patches, splices = [] }: Delta): readonly [unknown, ReadonlyArray<Patch>] => {
   const moved = applyPatches(before, patches)
   if (splices.length === 0) return [moved, patches]
-  const leaves = splices.map((splice): Patch => ({ op: 'replace', path: splice.path, value: spliced(valueAt(moved, splice.path), splice) }))
+  const leaves = splices.map((splice): Patch => ({
+    op: 'replace',
+    path: splice.path,
+    value: applySplice(valueAt(moved, splice.path), splice),
+  }))
   return [applyPatches(moved, leaves), [...patches, ...leaves]]
 }
 
@@ -71,7 +75,7 @@ const spliceOf = (path: Patch['path'], former: unknown, after: Leaf): Splice => 
   return { path, at: head, removed: before.length - head - tail, value: after.slice(head, after.length - tail) }
 }
 
-const spliced = (former: unknown, { at, removed, value }: Splice): Leaf => {
+const applySplice = (former: unknown, { at, removed, value }: Splice): Leaf => {
   const before = leafLike(value, former)
   if (at + removed > before.length) throw new Error('A splice does not fit the state.')
   if (typeof value === 'string') return [before.slice(0, at), value, before.slice(at + removed)].join('')

@@ -1,10 +1,10 @@
 import type { Patch } from 'immer'
 import { isBytes } from './plain.js'
 import { gapsBetween } from './gaps.js'
-import { type AnyTable, inside, isTable } from './tableInternals.js'
-import { stateTextOf } from './json.js'
+import { type AnyTable, internals, isTable } from './tableInternals.js'
+import { stateToJson } from './json.js'
 
-export type Parts = Readonly<Record<string, unknown>>
+export type AnyRecord = Readonly<Record<string, unknown>>
 
 export const shapeOf = (value: unknown): 'array' | 'object' | 'table' | 'leaf' => {
   if (typeof value !== 'object' || value === null || isBytes(value)) return 'leaf'
@@ -12,7 +12,7 @@ export const shapeOf = (value: unknown): 'array' | 'object' | 'table' | 'leaf' =
   return isTable(value) ? 'table' : 'object'
 }
 
-/** So many patches never replace their array or object. More do, if they outnumber its parts. */
+/** Up to this many patches are always kept. If more outnumber the items of their parent, it is replaced whole. */
 const fewPatches = 8
 
 /**
@@ -27,32 +27,34 @@ export const diff = (before: unknown, after: unknown, path: Patch['path']): Read
   const replaced: ReadonlyArray<Patch> = [{ op: 'replace', path, value: after }]
   const kind = shapeOf(after)
   if (kind !== shapeOf(before) || (kind === 'leaf' && typeof after !== 'object')) return replaced
-  if (kind === 'table') return ofTable(before as AnyTable, after as AnyTable, path) ?? replaced
+  if (kind === 'table') return diffTables(before as AnyTable, after as AnyTable, path) ?? replaced
   if (kind === 'object' && (Object.getPrototypeOf(before) === null) !== (Object.getPrototypeOf(after) === null)) return replaced
   // Immer refuses a path that leads through one of these keys.
   if (kind === 'leaf' || path.at(-1) === 'constructor' || path.at(-1) === '__proto__')
-    return stateTextOf(before) === stateTextOf(after) ? [] : replaced
+    return stateToJson(before) === stateToJson(after) ? [] : replaced
   const patches =
-    kind === 'array' ? ofArray(before as unknown[], after as unknown[], path) : ofObject(before as Parts, after as Parts, path)
+    kind === 'array'
+      ? diffArrays(before as unknown[], after as unknown[], path)
+      : diffObjects(before as AnyRecord, after as AnyRecord, path)
   if (patches.length <= fewPatches) return patches
   const own = patches.filter((patch) => patch.path.length === path.length + 1)
   return own.length <= sizeOf(after) && (kind === 'object' || movesOf(own, sizeOf(before)) <= maxMoves) ? patches : replaced
 }
 
-/** Each item that is added to a list, or removed from it, moves those behind it. So many moves take some 50 ms. */
+/** Each item that is added to a list, or removed from it, moves those behind it. This many moves take some 50 ms. */
 const maxMoves = 1e8
 
 const movesOf = (patches: ReadonlyArray<Patch>, length: number): number =>
   patches.reduce((moves, { op, path }) => moves + (op === 'replace' ? 0 : Math.max(0, length - Number(path.at(-1)))), 0)
 
 /** Null if the table is shorter than its changes. A changed row is in one leaf of each table. */
-const ofTable = (before: AnyTable, after: AnyTable, path: Patch['path']): ReadonlyArray<Patch> | null =>
-  after[inside].changesSince(before, 4 * (after.size + fewPatches))?.flatMap((row) => diff(row.before, row.after, [...path, row.key])) ??
+const diffTables = (before: AnyTable, after: AnyTable, path: Patch['path']): ReadonlyArray<Patch> | null =>
+  after[internals].changesSince(before, 4 * (after.size + fewPatches))?.flatMap((row) => diff(row.before, row.after, [...path, row.key])) ??
   null
 
-const sizeOf = (parts: unknown): number => (Array.isArray(parts) ? parts : Object.keys(parts as Parts)).length
+const sizeOf = (parts: unknown): number => (Array.isArray(parts) ? parts : Object.keys(parts as AnyRecord)).length
 
-const ofArray = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>, path: Patch['path']): ReadonlyArray<Patch> =>
+const diffArrays = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>, path: Patch['path']): ReadonlyArray<Patch> =>
   gapsBetween(before, after).flatMap(({ at, removed, added }) => [
     ...added.flatMap((item, i) => diff(removed[i], item, [...path, at + i])),
     ...removed.slice(added.length).map((): Patch => ({ op: 'remove', path: [...path, at + added.length] })),
@@ -61,7 +63,7 @@ const ofArray = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>, 
 /**
  * A key is added at the end. So from the first key that is out of the former order on, each is removed and added again.
  */
-const ofObject = (before: Parts, after: Parts, path: Patch['path']): ReadonlyArray<Patch> => {
+const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['path']): ReadonlyArray<Patch> => {
   const former = Object.keys(before)
   const removed = former.filter((key) => !Object.hasOwn(after, key)).map((key): Patch => ({ op: 'remove', path: [...path, key] }))
   let next = 0

@@ -2,12 +2,12 @@ import { crc32 } from '../../crc32.js'
 import { encodeUtf8 } from '../../platform.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { type State, tablesIn, withPartAt } from './state.js'
-import { inside } from './tableInternals.js'
-import { piecesOf, textOf } from './json.js'
+import { internals } from './tableInternals.js'
+import { jsonPieces, toJson } from './json.js'
 
 /** The state with the hash of each table in its place. A whole table would stay in the memory until the next check. */
 export const digestOf = (state: State): State =>
-  tablesIn(state).reduce((digest, { path, table }) => withPartAt(digest, path, [table.size, table[inside].contents.hash]), state)
+  tablesIn(state).reduce((digest, { path, table }) => withPartAt(digest, path, [table.size, table[internals].contents.hash]), state)
 
 const charactersPerSlice = 1 << 14
 
@@ -15,7 +15,7 @@ const charactersPerSlice = 1 << 14
 export function* hashOfDigest(digest: State): TimeSliced<number> {
   let sum = 0
   let text = ''
-  for (const piece of piecesOf(digest, 4, textOf)) {
+  for (const piece of jsonPieces(digest, 4, toJson)) {
     if ((text += piece).length < charactersPerSlice) continue
     sum = crc32(encodeUtf8(text), sum)
     text = ''

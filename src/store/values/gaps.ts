@@ -1,4 +1,4 @@
-import { stateTextOf } from './json.js'
+import { stateToJson } from './json.js'
 
 /**
  * A stretch in which two lists differ: `removed` stood in the first list, where `added` stands in the second, from `at`
@@ -45,7 +45,7 @@ const equalPairs = (former: ReadonlyArray<unknown>, next: ReadonlyArray<unknown>
   if (former.length * next.length <= 1) return []
   const inFormer = new Set(former)
   const inNext = new Set(next)
-  const keyOf = (item: unknown): unknown => (typeof item === 'object' && inFormer.has(item) && inNext.has(item) ? item : stateTextOf(item))
+  const keyOf = (item: unknown): unknown => (typeof item === 'object' && inFormer.has(item) && inNext.has(item) ? item : stateToJson(item))
   const positions = new Map<unknown, number[]>()
   for (let from = former.length - 1; from >= 0; from--) {
     const key = keyOf(former[from])

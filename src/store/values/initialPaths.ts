@@ -18,21 +18,21 @@ export const pathsOf = (initial: State): ReadonlyArray<string> =>
   ])
 
 /** The name of a slice has no slash. */
-export const placeOf = (path: string): PlacedTable['path'] => {
+export const parsePath = (path: string): PlacedTable['path'] => {
   const slash = path.indexOf('/')
   return slash < 0 ? [path] : [path.slice(0, slash), path.slice(slash + 1)]
 }
 
-export const isIn = (state: State, path: string): boolean => partAt(state, placeOf(path)) !== undefined
+export const hasPath = (state: State, path: string): boolean => partAt(state, parsePath(path)) !== undefined
 
 /**
- * The paths of `initial` that a state has, or had. Only a field that is no table can be absent because a command has
- * deleted it.
+ * The paths of `initial` that a state has, or once had. A missing field counts as deleted by a command, unless it is a
+ * table: no command can delete one.
  */
-export const pathsThatBegan = (initial: State, state: State): ReadonlyArray<string> =>
+export const initializedPaths = (initial: State, state: State): ReadonlyArray<string> =>
   pathsOf(initial).filter((path) => {
-    const [name, field] = placeOf(path)
-    return isIn(state, path) || (field !== undefined && isIn(state, name) && !isTable(partAt(initial, [name, field])))
+    const [name, field] = parsePath(path)
+    return hasPath(state, path) || (field !== undefined && hasPath(state, name) && !isTable(partAt(initial, [name, field])))
   })
 
 /** The paths of `initial` that the log does not know yet. */
@@ -41,7 +41,7 @@ export const newPathsOf = (initial: State, known: Paths): ReadonlyArray<string> 
 /** The parts of `initial` at these paths, and no others. */
 export const partsAt = (initial: State, paths: ReadonlyArray<string>): State => {
   const wanted = new Set(paths)
-  const names = new Set(paths.map((path) => placeOf(path)[0]))
+  const names = new Set(paths.map((path) => parsePath(path)[0]))
   const fieldsOf = (name: string): State =>
     Object.fromEntries(Object.entries(initial[name] as State).filter(([field]) => wanted.has(`${name}/${field}`)))
   return Object.fromEntries([...names].map((name) => [name, wanted.has(name) ? initial[name] : fieldsOf(name)]))
@@ -50,8 +50,8 @@ export const partsAt = (initial: State, paths: ReadonlyArray<string>): State => 
 /** The state with the initial value at each of these paths, where it has no value, and has room for one. */
 export const withInitialAt = (state: State, initial: State, paths: ReadonlyArray<string>): State =>
   paths.reduce((next, path) => {
-    const place = placeOf(path)
-    if (isIn(next, path)) return next
+    const place = parsePath(path)
+    if (hasPath(next, path)) return next
     if (place[1] === undefined) return withField(next, path, initial[path])
     return isRecord(next[place[0]]) ? withPartAt(next, place, partAt(initial, place)) : next
   }, state)
@@ -60,14 +60,14 @@ export const withInitialAt = (state: State, initial: State, paths: ReadonlyArray
 export const foreignFieldsOf = (initial: State, known: Paths): ReadonlyMap<string, ReadonlyArray<string>> => {
   const found = new Map<string, string[]>()
   for (const path of known) {
-    const [name, field] = placeOf(path)
-    if (field !== undefined && !isIn(initial, path) && found.get(name)?.push(field) === undefined) found.set(name, [field])
+    const [name, field] = parsePath(path)
+    if (field !== undefined && !hasPath(initial, path) && found.get(name)?.push(field) === undefined) found.set(name, [field])
   }
   return found
 }
 
 /** The part of a replica or of a page that says what its state lacks. A page knows no paths. */
-export interface Lacking {
+export interface PartialReplica {
   readonly state: State
   readonly version?: number
   readonly logFormat?: number
@@ -75,21 +75,21 @@ export interface Lacking {
 }
 
 /**
- * Makes the function that gives a state with the initial values of what is only in this code so far: its slices, and
- * under its own version their fields. The same state gives the same value again, because React compares them.
+ * Makes a function that fills in the initial values which this code has and the log does not have yet: new slices, and
+ * under `ownVersion` new fields. It is memoized, because React compares states by identity.
  */
-export const completed = (initial: State, ownVersion?: number): ((replica: Lacking) => State) => {
+export const createStateCompleter = (initial: State, ownVersion?: number): ((replica: PartialReplica) => State) => {
   const slices = Object.keys(initial)
   /** The states are weak keys: the last one that a program has read may be long gone, with all its rows. */
-  const completing = (known?: Paths) => ({
+  const createCache = (known?: Paths) => ({
     known,
     paths: known === undefined ? slices : [...slices, ...newPathsOf(initial, known)],
     wholes: new WeakMap<State, State>(),
   })
-  let last = completing()
+  let last = createCache()
   return (replica) => {
     const known = replica.version === ownVersion && supports(replica, 'changes') ? replica.paths : undefined
-    if (known !== last.known) last = completing(known)
+    if (known !== last.known) last = createCache(known)
     const whole = last.wholes.get(replica.state) ?? withInitialAt(replica.state, initial, last.paths)
     if (whole !== replica.state) last.wholes.set(replica.state, whole)
     return whole

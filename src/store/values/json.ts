@@ -1,7 +1,7 @@
 import { isBytes } from './plain.js'
 import { base64Of, bytesOfBase64 } from '../../base64.js'
 import { formerKey, withPlainKeys } from './escapedKeys.js'
-import { inside, isTable } from './tableInternals.js'
+import { internals, isTable } from './tableInternals.js'
 import { isBuffer, newBuffer } from '../../platform.js'
 
 /*
@@ -24,26 +24,26 @@ export const copyOfBytes = (bytes: Uint8Array, asBuffer = isBuffer(bytes)): Uint
 }
 
 /** The JSON of a plain value. All bytes in it come back as a `Uint8Array`, and all objects with a prototype. */
-export const textOf = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceAll)
+export const toJson = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceAll)
 
 /** The JSON of a state, or of a part of it. It comes back as it is, but for its tables. */
-export const stateTextOf = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceInState)
+export const stateToJson = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceInState)
 
 /** That JSON as an older release reads it. Inside of a JSON string each quote has a backslash, so no string matches. */
 export const withoutBareMarks = (json: string): string => json.replace(/,"\$bare":true|(?<=\{)"\$bare":true,?/g, '')
 
-/** The value in the JSON of `textOf` or `stateTextOf`. */
-export const valueOf = (text: string): unknown => {
+/** The value in the JSON of `toJson` or `stateToJson`. */
+export const fromJson = (text: string): unknown => {
   const json = withPlainKeys(text)
   // JSON is full of quotes, so the search for the rare character comes first.
-  return json.includes('$') && json.includes('"$') ? revived(JSON.parse(json)) : JSON.parse(json)
+  return json.includes('$') && json.includes('"$') ? revive(JSON.parse(json)) : JSON.parse(json)
 }
 
 /** A deep copy of a plain value, as it would come out of the log. */
-export const clonePlain = <T extends object>(value: T): T => valueOf(textOf(value)) as T
+export const clonePlain = <T extends object>(value: T): T => fromJson(toJson(value)) as T
 
 /** A value that is written in pieces, down to `depth` levels below it. */
-interface Part {
+interface Subtree {
   readonly value: unknown
   readonly depth: number
 }
@@ -52,23 +52,23 @@ interface Part {
  * The same JSON as that of `write`, in short pieces: one for each row of a table, and for each part at most `depth`
  * levels below. So a large value can be written slowly, and one of any depth at all.
  */
-export function* piecesOf(value: unknown, depth = 3, write = stateTextOf): Generator<string, void> {
-  const open: Iterator<Part | string, void>[] = [[{ value, depth }].values()]
+export function* jsonPieces(value: unknown, depth = 3, write = stateToJson): Generator<string, void> {
+  const open: Iterator<Subtree | string, void>[] = [[{ value, depth }].values()]
   while (open.length > 0) {
     const { done, value: next } = open.at(-1)!.next()
     if (done === true) open.pop()
     else if (typeof next === 'string') yield next
     else if (typeof next.value !== 'object' || next.value === null || isBytes(next.value)) yield write(next.value)
-    else if (next.depth > 0 || isTable(next.value)) open.push(insideOf(next.value, next.depth - 1, write))
+    else if (next.depth > 0 || isTable(next.value)) open.push(childPieces(next.value, next.depth - 1, write))
     else {
       const text = unlessTooLarge(next.value, write)
-      if (text === null) open.push(insideOf(next.value, Infinity, write))
+      if (text === null) open.push(childPieces(next.value, Infinity, write))
       else yield text
     }
   }
 }
 
-const unlessTooLarge = (value: unknown, write: typeof stateTextOf): string | null => {
+const unlessTooLarge = (value: unknown, write: typeof stateToJson): string | null => {
   try {
     return write(value)
   } catch {
@@ -76,7 +76,7 @@ const unlessTooLarge = (value: unknown, write: typeof stateTextOf): string | nul
   }
 }
 
-function* insideOf(value: object, depth: number, write: typeof stateTextOf): Generator<Part | string, void> {
+function* childPieces(value: object, depth: number, write: typeof stateToJson): Generator<Subtree | string, void> {
   const isArray = Array.isArray(value)
   const emptyObject: unknown = Object.getPrototypeOf(value) === null ? Object.create(null) : {}
   const empty = write(isArray ? [] : emptyObject)
@@ -85,29 +85,29 @@ function* insideOf(value: object, depth: number, write: typeof stateTextOf): Gen
   const before = (key?: string): string => {
     const start = opening.length === 1 ? opening : `${opening},`
     opening = ''
-    return key === undefined ? start : `${start}${JSON.stringify(escaped(key))}:`
+    return key === undefined ? start : `${start}${JSON.stringify(escapeKey(key))}:`
   }
-  if (isTable(value)) for (const [key, json] of value[inside].texts()) yield before(key) + json
+  if (isTable(value)) for (const [key, json] of value[internals].texts()) yield before(key) + json
   else if (isArray) for (const item of value as ReadonlyArray<unknown>) yield* [before(), { value: item, depth }]
   else for (const key of Object.keys(value)) yield* [before(key), { value: Reflect.get(value, key) as unknown, depth }]
   yield opening + empty.slice(-1)
 }
 
 /** The characters that are written before other work gets a turn. */
-const charactersPerPart = 1 << 16
+const charactersPerChunk = 1 << 16
 
-/** The text of `stateTextOf` in parts. It yields after each part; so `inTimeSlices` can write a large value slowly. */
-export function* partsOf(value: unknown, depth: number): Generator<void, ReadonlyArray<string>> {
+/** The text of `stateToJson` in parts. It yields after each part; so `inTimeSlices` can write a large value slowly. */
+export function* toJsonChunks(value: unknown, depth: number): Generator<void, ReadonlyArray<string>> {
   const parts: string[] = []
-  for (const part of joined(piecesOf(value, depth))) if (parts.push(part) > 1) yield
+  for (const part of joinIntoChunks(jsonPieces(value, depth))) if (parts.push(part) > 1) yield
   return parts
 }
 
 /** Short texts as fewer and longer ones. */
-export function* joined(pieces: Iterable<string>): Generator<string, void> {
+export function* joinIntoChunks(pieces: Iterable<string>): Generator<string, void> {
   let part = ''
   for (const piece of pieces) {
-    if ((part += piece).length < charactersPerPart) continue
+    if ((part += piece).length < charactersPerChunk) continue
     yield part
     part = ''
   }
@@ -115,7 +115,7 @@ export function* joined(pieces: Iterable<string>): Generator<string, void> {
 }
 
 /** A key of a user, as it stands in the JSON. */
-export const escaped = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
+export const escapeKey = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
 
 /** True if a value surely has nothing that a replacer would change. Without one, JSON is several times as fast. */
 const needsNoMark = (value: unknown, levels = 8): boolean => {
@@ -133,35 +133,35 @@ const replacer = (isState: boolean) =>
     if (typeof own !== 'object' || own === null || Array.isArray(own)) return given
     if (isBytes(own)) return { [bytesKey]: base64Of(own), ...(isState && isBuffer(own) && { [bufferKey]: true }) }
     const value = isTable(own) ? (given as object) : own
-    const record = Object.keys(value).some((name) => name.startsWith('$')) ? renamed(value, escaped) : value
+    const record = Object.keys(value).some((name) => name.startsWith('$')) ? renameKeys(value, escapeKey) : value
     return isState && Object.getPrototypeOf(value) === null ? { [bareKey]: true, ...record } : record
   }
 const replaceAll = replacer(false)
 const replaceInState = replacer(true)
 
 /** It changes what was parsed in place, and does not recurse. */
-const revived = (parsed: unknown): unknown => {
+const revive = (parsed: unknown): unknown => {
   const root = { parsed }
   const open: Record<string, unknown>[] = [root]
   for (let parent = open.pop(); parent !== undefined; parent = open.pop())
     for (const [key, part] of Object.entries(parent)) {
       if (typeof part !== 'object' || part === null) continue
-      const value = (parent[key] = Array.isArray(part) ? part : unmarked(part))
+      const value = (parent[key] = Array.isArray(part) ? part : decodeMarks(part))
       if (!isBytes(value)) open.push(value as Record<string, unknown>)
     }
   return root.parsed
 }
 
-const unmarked = (value: object): object => {
+const decodeMarks = (value: object): object => {
   if (bytesKey in value) {
     const bytes = bytesOfBase64(String(Reflect.get(value, bytesKey)))
     return bufferKey in value ? copyOfBytes(bytes, true) : bytes
   }
   if (!Object.keys(value).some((name) => name.startsWith('$'))) return value
   const isBare = bareKey in value && Reflect.deleteProperty(value, bareKey)
-  const record = renamed(value, (key) => formerKey(key).replace(/^\$/, ''))
+  const record = renameKeys(value, (key) => formerKey(key).replace(/^\$/, ''))
   return isBare ? (Object.setPrototypeOf(record, null) as object) : record
 }
 
-const renamed = (value: object, rename: (key: string) => string): object =>
+const renameKeys = (value: object, rename: (key: string) => string): object =>
   Object.fromEntries(Object.entries(value).map(([key, item]) => [rename(key), item as unknown]))

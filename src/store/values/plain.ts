@@ -10,14 +10,14 @@ export const maxDepth = 100
 export const tooDeep = `nested deeper than ${maxDepth} levels, or contains itself`
 export const misplacedTable = 'a table, which can only be a slice, or a field of one, in `initial` or after a migration'
 
-export const sentenceOf = ({ path, what }: Flaw): string => `${path} is ${what}: only JSON values and Uint8Arrays can be replicated`
+export const describeFlaw = ({ path, what }: Flaw): string => `${path} is ${what}: only JSON values and Uint8Arrays can be replicated`
 
 /**
  * The first part of `value` that is neither JSON nor a `Uint8Array`; null if there is none. A copy of such a part would
  * be another value, so a restored server would differ from the others. With `asJson`, a field that is `undefined` and
  * -0 are none: the caller takes the value's JSON, in which they are absent and 0.
  */
-export const flawOf = (value: unknown, path: string, asJson = false): Flaw | null => {
+export const findFlaw = (value: unknown, path: string, asJson = false): Flaw | null => {
   const flaw = flawBelow(value, 0, asJson)
   return flaw && { ...flaw, path: path + flaw.path }
 }
@@ -70,14 +70,14 @@ export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === '[object Uint8Array]'
 
 /** The fewest characters that the JSON of a value has. It stops counting beyond `enough`. NaN: it is too deep. */
-export const leastLengthOf = (value: unknown, enough: number, depth = 0): number => {
+export const minJsonLength = (value: unknown, enough: number, depth = 0): number => {
   if (typeof value === 'string' || isBytes(value)) return value.length
   if (typeof value !== 'object' || value === null) return 1
   if (depth >= maxDepth) return NaN
   let length = 0
   for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
     const part: unknown = Reflect.get(value, key)
-    if (part !== undefined) length += 1 + (typeof key === 'string' ? key.length : 0) + leastLengthOf(part, enough - length, depth + 1)
+    if (part !== undefined) length += 1 + (typeof key === 'string' ? key.length : 0) + minJsonLength(part, enough - length, depth + 1)
     else if (typeof key === 'number') break // A list with holes is refused, however long it is.
     if (length > enough || Number.isNaN(length)) break
   }

@@ -13,7 +13,7 @@ import {
 } from './plain.js'
 import { currentOf } from './current.js'
 import { containerBytes } from '../format/size.js'
-import { addKnown, bytesOfKey, isKnown, measureOf, trust } from './measure.js'
+import { addKnown, bytesOfKey, isKnown, measureIfNew, measureOf } from './measure.js'
 import { isTable } from './tableInternals.js'
 import { isRecord } from './state.js'
 import { copyOfBytes } from './json.js'
@@ -21,7 +21,8 @@ import { supports } from '../format/formats.js'
 
 /*
  * The result of a reducer must be the same everywhere: on a server that has reduced it, on one that was restored from a
- * snapshot, and in a page that got the patches. One walk sees to that. It passes over each part that is where it was.
+ * snapshot, and in a page that got the patches. One walk validates, freezes and measures it, and skips all unchanged
+ * parts.
  */
 
 /** A slice that can be replicated. */
@@ -46,24 +47,24 @@ export interface ReplicableOptions {
 }
 
 /** Checks the slice that was made from `before`. */
-export const replicable = (before: unknown, next: unknown, options: ReplicableOptions): Replicable | Flaw => {
-  trust(before)
+export const checkReplicable = (before: unknown, next: unknown, options: ReplicableOptions): Replicable | Flaw => {
+  measureIfNew(before)
   const walk = new Walk(options)
   try {
-    const value = walk.checked(before, next)
-    // A slice that is too deep already may stay so, or it could never be mended.
+    const value = walk.visit(before, next)
+    // A slice that is too deep already may stay so, or it could never be fixed.
     if (supports(options, 'strictReducers') && walk.depth > maxDepth && walk.depth > measureOf(before).height)
       return { path: options.name, what: tooDeep }
     return { value, growth: walk.growth, addsBytes: walk.addsBytes }
   } catch (error) {
-    if (error instanceof Unfit) return { path: options.name + walk.path.map(stepOf).join(''), what: error.message }
+    if (error instanceof NotReplicable) return { path: options.name + walk.path.map(stepOf).join(''), what: error.message }
     throw error
   }
 }
 
-class Unfit extends Error {}
+class NotReplicable extends Error {}
 
-type Parts = Readonly<Record<string, unknown>>
+type AnyRecord = Readonly<Record<string, unknown>>
 
 /** In an object with more keys, only the properties with new values are checked for getters. */
 const maxCheckedKeys = 1_000
@@ -77,33 +78,33 @@ class Walk {
 
   constructor(private readonly options: ReplicableOptions) {}
 
-  checked(before: unknown, given: unknown): unknown {
+  visit(before: unknown, given: unknown): unknown {
     const { path, options } = this
-    if (typeof given === 'object' && given !== null && (isKnown(given) || isTable(given))) return this.moved(before, given)
+    if (typeof given === 'object' && given !== null && (isKnown(given) || isTable(given))) return this.visitKnown(before, given)
     // The draft of a row belongs to no slice, so immer leaves it in.
     const next: unknown = isDraft(given) ? currentOf(given as object) : given
-    if (next === 0 && supports(options, 'jsonValues')) return this.replaced(before, 0)
+    if (next === 0 && supports(options, 'jsonValues')) return this.countReplacement(before, 0)
     refuse(whatIsUnfit(next, path.length))
-    if (typeof next !== 'object' || next === null) return this.replaced(before, next)
-    if (isBytes(next)) return this.replaced(before, supports(options, 'exactValues') ? copyOfBytes(next) : next)
-    const restored = Array.isArray(next) ? this.array(before, next) : this.record(before, next as Parts)
+    if (typeof next !== 'object' || next === null) return this.countReplacement(before, next)
+    if (isBytes(next)) return this.countReplacement(before, supports(options, 'exactValues') ? copyOfBytes(next) : next)
+    const restored = Array.isArray(next) ? this.visitArray(before, next) : this.visitRecord(before, next as AnyRecord)
     // Format 1 kept all that a reducer had made.
     const value = Object.freeze(supports(options, 'exactValues') ? restored : next)
     addKnown(value)
     return value
   }
 
-  private moved(before: unknown, next: object): unknown {
+  private visitKnown(before: unknown, next: object): unknown {
     const { path, options } = this
     const { height, hasTable } = measureOf(next)
     const isFieldOrSlice = path.length === 0 || (path.length === 1 && typeof path[0] === 'string')
     const isPlace = isTable(next) ? isTable(before) || (options.mayAddTables === true && isFieldOrSlice) : path.length === 0
     if (hasTable && !isPlace) refuse(misplacedTable)
     this.depth = Math.max(this.depth, path.length + height)
-    return this.replaced(before, next)
+    return this.countReplacement(before, next)
   }
 
-  private replaced(before: unknown, next: unknown): unknown {
+  private countReplacement(before: unknown, next: unknown): unknown {
     const { bytes, hasBytes } = measureOf(next)
     this.growth += bytes - measureOf(before).bytes
     this.addsBytes ||= hasBytes
@@ -112,12 +113,12 @@ class Walk {
 
   private part(key: string | number, before: unknown, next: unknown): unknown {
     this.path.push(key)
-    const value = this.checked(before, next)
+    const value = this.visit(before, next)
     this.path.pop()
     return value
   }
 
-  private array(before: unknown, next: ReadonlyArray<unknown>): object {
+  private visitArray(before: unknown, next: ReadonlyArray<unknown>): object {
     const former: ReadonlyArray<unknown> = Array.isArray(before) ? before : []
     if (former !== before) this.growth += containerBytes - measureOf(before).bytes
     let copy = Object.getPrototypeOf(next) === Array.prototype ? null : [...next]
@@ -132,7 +133,7 @@ class Walk {
     return copy ?? next
   }
 
-  private record(before: unknown, next: Parts): object {
+  private visitRecord(before: unknown, next: AnyRecord): object {
     const former = isRecord(before) ? before : {}
     if (former !== before) this.growth += containerBytes - measureOf(before).bytes
     const formerKeys = Object.keys(former)
@@ -166,7 +167,7 @@ class Walk {
       const value = this.part(key, was, part)
       if (!Object.is(value, part)) changed.set(key, value)
     }
-    const value = isOrdinary && changed.size === 0 ? next : copied(next, keys, changed, prototype)
+    const value = isOrdinary && changed.size === 0 ? next : copyRecord(next, keys, changed, prototype)
     if (inPlace === formerKeys.length) return value
     for (const key of formerKeys) if (!Object.hasOwn(value, key)) this.growth -= bytesOfKey(key) + measureOf(former[key]).bytes
     return value
@@ -174,8 +175,16 @@ class Walk {
 }
 
 const refuse = (what: string | null): void => {
-  if (what !== null) throw new Unfit(what)
+  if (what !== null) throw new NotReplicable(what)
 }
 
-const copied = (record: Parts, keys: ReadonlyArray<string>, changed: ReadonlyMap<string, unknown>, prototype: object | null): Parts =>
-  Object.setPrototypeOf(Object.fromEntries(keys.map((key) => [key, changed.has(key) ? changed.get(key) : record[key]])), prototype) as Parts
+const copyRecord = (
+  record: AnyRecord,
+  keys: ReadonlyArray<string>,
+  changed: ReadonlyMap<string, unknown>,
+  prototype: object | null,
+): AnyRecord =>
+  Object.setPrototypeOf(
+    Object.fromEntries(keys.map((key) => [key, changed.has(key) ? changed.get(key) : record[key]])),
+    prototype,
+  ) as AnyRecord

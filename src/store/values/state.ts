@@ -1,4 +1,4 @@
-import { type AnyTable, inside, isTable } from './tableInternals.js'
+import { type AnyTable, internals, isTable } from './tableInternals.js'
 
 /* Reads and immutable updates of the two top levels of a state: its slices, and their fields. */
 
@@ -40,5 +40,5 @@ export const copyOf = (record: State): Record<string, unknown> =>
 export const withTables = (state: State, tables: ReadonlyArray<PlacedTable>): State =>
   tables.reduce((next, { path, table }) => {
     const part = partAt(next, path)
-    return isRecord(part) ? withPartAt(next, path, table[inside].withRows(Object.entries(part))) : next
+    return isRecord(part) ? withPartAt(next, path, table[internals].withRows(Object.entries(part))) : next
   }, state)

@@ -4,11 +4,11 @@ import type { Contents, IndexDefinition } from '../rows/contents.js'
 import type { Selection } from './tableTypes.js'
 
 /*
- * The seam between tables and the rest of the store. It reaches the code of tables only through a table, so a page
- * without one loads none of it. All copies of this package share these symbols.
+ * The interface between tables and the rest of the store, which reaches the code of tables only through a table, so a
+ * page without one loads none of it. All copies of this package share these symbols.
  */
 
-export const inside: unique symbol = Symbol.for('rxraft.table')
+export const internals: unique symbol = Symbol.for('rxraft.table')
 
 /** The method by which `shallow` compares tables and selections. */
 export const hasSameRows: unique symbol = Symbol.for('rxraft.hasSameRows')
@@ -29,7 +29,7 @@ export type AnySelection = Selection<unknown> & { readonly [reach]: Reach }
 export const isSelection = (value: unknown): value is AnySelection => typeof value === 'object' && value !== null && reach in value
 
 export interface AnyTable extends Iterable<readonly [key: string, row: unknown]> {
-  readonly [inside]: TableInside
+  readonly [internals]: TableInternals
   readonly size: number
 }
 
@@ -55,10 +55,10 @@ export interface TableRun {
   readonly usedRows: UsedRows
 }
 
-/** By the field of a table: the heads of the rows that a reducer had in its hands. None if it has replaced all rows. */
+/** By the field of a table: the heads of the rows that a reducer has accessed. None if it has replaced all rows. */
 export type UsedRows = Map<string | undefined, ReadonlyArray<string>>
 
-export interface TableInside {
+export interface TableInternals {
   readonly contents: Contents
   /**
    * The same in time slices, for a table of a migration whose rows are not made yet. Throws as soon as those have more
@@ -87,4 +87,4 @@ export interface TableInside {
   produce(slice: unknown, run: TableRun): unknown
 }
 
-export const isTable = (value: unknown): value is AnyTable => typeof value === 'object' && value !== null && inside in value
+export const isTable = (value: unknown): value is AnyTable => typeof value === 'object' && value !== null && internals in value

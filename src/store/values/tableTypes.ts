@@ -54,7 +54,7 @@ export interface IndexOptions {
 export interface TableReads<Row, Indexes> extends Rows<Row> {
   /** True if a row has this key. */
   has(key: string): boolean
-  /** The row with this key. Throws if the key is no text. */
+  /** The row with this key. Throws if the key is not a string. */
   get(key: string): Row | undefined
   /**
    * The rows that have this value in an index. An index of several fields takes a list with the values of the first

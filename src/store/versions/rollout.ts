@@ -2,8 +2,8 @@ import * as t from 'io-ts'
 import { supports } from '../format/formats.js'
 
 /*
- * The way of a new version into force. Each stage is in the log, so every member knows it, and a new leader goes on
- * from it. Only `Raise` cannot be taken back: before it, the former code may return at any stage.
+ * The rollout of a new version of the application. Each stage is in the log, so every member knows it, and a new leader
+ * goes on from it. Only `Raise` cannot be taken back: before it, the former code may return at any stage.
  *
  *   Waiting → (Ready) → Trying → Migrating → Raise
  *                         └──────────┴─────→ Failed
@@ -63,17 +63,17 @@ export const applyRollout = (rollout: Rollout, command: RolloutCommand, index: n
   const passed: Rollout = { ...rollout, stage: { ...stage, members: stage.members.filter((id) => id !== member) } }
   if (hash === undefined || hash === result?.hash) return passed
   if (result === undefined) return { ...passed, result: { member, hash } }
-  const problem = `It gives another state than at ${result.member}. The two may run different code. ${bePure}`
+  const problem = `It gives another state than at ${result.member}. The two may run different code. ${purityAdvice}`
   return { stage: { _tag: 'Failed', version: stage.version, member, problem, other: result.member }, since: index }
 }
 
-export const bePure = 'A migration must not read the clock, random numbers or anything else but its argument.'
+export const purityAdvice = 'A migration must not read the clock, random numbers or anything else but its argument.'
 
 /**
  * True if this member is to run the migration now. It may fill the heap, so at first only one member runs it at a time.
  * The leader of an older release would not pass over the turn of a member that is gone.
  */
-export const isTurnOf = (member: string, { rollout: { stage }, logFormat }: InForce): boolean =>
+export const isTurnOf = (member: string, { rollout: { stage }, logFormat }: RolloutStatus): boolean =>
   isInProgress(stage) &&
   (stage._tag === 'Trying' && supports({ logFormat }, 'agreedMigrations') ? stage.members[0] === member : stage.members.includes(member))
 
@@ -83,13 +83,13 @@ export const leaderLast = (members: ReadonlyArray<string>, leader: string | null
   ...members.filter((id) => id === leader),
 ]
 
-interface InForce {
+interface RolloutStatus {
   readonly rollout: Rollout
   readonly logFormat: number
 }
 
 /** True while the log reduces no command. Older releases know no such pause, so it needs format 3. */
-export const isPaused = ({ rollout, logFormat }: InForce): boolean =>
+export const isPaused = ({ rollout, logFormat }: RolloutStatus): boolean =>
   rollout.stage?._tag === 'Migrating' && supports({ logFormat }, 'trials')
 
 /** What a leader knows. */
@@ -129,7 +129,7 @@ export const nextMove = ({ stage, since, result }: Rollout, { leader, active, is
 }
 
 /** A stage for people. */
-export const sentenceOf = (stage: Stage, active: number): string => {
+export const describeStage = (stage: Stage, active: number): string => {
   const next = `version ${stage.version}`
   switch (stage._tag) {
     case 'Waiting':

@@ -14,9 +14,9 @@ import {
   skip,
 } from 'rxjs'
 import { whenAborted } from '../../base/abort.js'
-import { declined } from '../../../src/store/reduce/rootReducer.js'
+import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
-import { textOf } from '../../../src/store/values/json.js'
+import { toJson } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
 import { done, type Ending, refused, type RequestOf } from './protocol.js'
 import { positionText } from '../../raft/server/position.js'
@@ -38,7 +38,7 @@ interface Followed {
 /** Writes a line of JSON for each command from now on. The first line has the index after which they begin. */
 export const follow = (followed: Followed, { prefix, withPatches }: RequestOf<'Follow'>, { signal, write }: Caller): Promise<Ending> => {
   const { replica$, scheduler } = followed
-  let waiting = `${textOf({ after: replica$.value.appliedIndex })}\n`
+  let waiting = `${toJson({ after: replica$.value.appliedIndex })}\n`
   const tooSlow$ = replica$.pipe(
     skip(1),
     mergeMap(({ changes }) => changes.filter(({ command }) => command?.type.startsWith(prefix) ?? true)),
@@ -71,8 +71,8 @@ const cutOff = ({ unfit, scheduler }: Followed): Observable<Ending> =>
 const lineOf = (change: ReplicaChange, withPatches: boolean): string => {
   const { index, command, problem, patches } = change
   const position = positionText(change)
-  if (command === null) return `${textOf({ index, position, outcome: 'Replaced' })}\n`
-  const outcome = problem === null ? 'Reduced' : problem === declined ? 'Declined' : 'Threw'
+  if (command === null) return `${toJson({ index, position, outcome: 'Replaced' })}\n`
+  const outcome = problem === null ? 'Reduced' : problem === declinedProblem ? 'Declined' : 'Threw'
   const more = { ...(outcome === 'Threw' && { problem }), ...(withPatches && { patches: patches() }) }
-  return `${textOf({ index, position, outcome, ...command, ...more })}\n`
+  return `${toJson({ index, position, outcome, ...command, ...more })}\n`
 }

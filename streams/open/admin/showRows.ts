@@ -1,9 +1,9 @@
-import { type Contents, type Index, indexing, jsonOfLine } from '../../../src/store/rows/contents.js'
+import { buildIndexes, type Contents, type Index, jsonOfLine } from '../../../src/store/rows/contents.js'
 import { above } from '../../../src/store/rows/lines.js'
 import { headOfKey, headOfLine, headOfValue, keyOfHead } from '../../../src/store/rows/order.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { nextOf, type Query, rowLinesIn, type Span, spanOf } from '../../../src/store/table/span.js'
-import { joined, withoutBareMarks } from '../../../src/store/values/json.js'
+import { nextOf, rowLinesIn, type Span, type SpanBounds, spanOf } from '../../../src/store/table/span.js'
+import { joinIntoChunks, withoutBareMarks } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
 import type { Range, Shown } from './protocol.js'
 
@@ -15,7 +15,7 @@ export const showRows = async (contents: Contents, range: Range, write: Caller['
   const query = queryOf(range, wanted)
   const index = wanted === null ? null : await built(contents, wanted, () => write(''))
   const [page, all] = [spanOf(contents, index, query), spanOf(contents, index, { ...query, limit: Infinity })]
-  for (const piece of joined(linesIn(page))) await write(piece)
+  for (const piece of joinIntoChunks(linesIn(page))) await write(piece)
   const next = query.limit === 0 ? null : nextOf(page)
   return { count: all.end - all.start, next: next === null ? null : tokenOf(index, next) }
 }
@@ -38,14 +38,14 @@ const indexBy = (contents: Contents, by: ReadonlyArray<string>): Index => {
 }
 
 const built = async (contents: Contents, index: Index, pause: () => Promise<void>): Promise<Index> => {
-  const work = indexing({ ...contents, indexes: [index] })
+  const work = buildIndexes({ ...contents, indexes: [index] })
   for (let step = work.next(); ; step = work.next()) {
     if (step.done === true) return step.value.indexes[0]!
     await pause()
   }
 }
 
-const queryOf = (range: Range, index: Index | null): Query => {
+const queryOf = (range: Range, index: Index | null): SpanBounds => {
   const { by = ['the key'], after, limit = defaultLimit, reverse = false } = range
   const boundOf = (name: 'is' | 'from' | 'to'): string | null => {
     const values = range[name]

@@ -1,8 +1,8 @@
 import { measureOf } from '../../../src/store/values/measure.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { inside, isTable } from '../../../src/store/values/tableInternals.js'
+import { internals, isTable } from '../../../src/store/values/tableInternals.js'
 import { isRecord } from '../../../src/store/values/state.js'
-import { escaped, joined, piecesOf, textOf } from '../../../src/store/values/json.js'
+import { escapeKey, joinIntoChunks, jsonPieces, toJson } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
 import { done, type Ending, refused, type RequestOf, type Shown } from './protocol.js'
 import { indexesOf, showRows } from './showRows.js'
@@ -25,14 +25,14 @@ export const showState = async (
     if (child === undefined) return refused('NotFound', `There is no ${JSON.stringify(key)} ${placeOf(part, key)}`)
     part = child
   }
-  if (isTable(part)) return done({ index, version, page: await showRows(part[inside].contents, range, write) } satisfies Shown)
+  if (isTable(part)) return done({ index, version, page: await showRows(part[internals].contents, range, write) } satisfies Shown)
   if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is no table: leave out the options for rows.')
-  for (const piece of joined(outlineOf(part))) await write(piece)
+  for (const piece of joinIntoChunks(outlineOf(part))) await write(piece)
   return done({ index, version, page: null } satisfies Shown)
 }
 
 const childOf = (parent: unknown, key: string): unknown => {
-  if (isTable(parent)) return parent[inside].rowAt(key)
+  if (isTable(parent)) return parent[internals].rowAt(key)
   const hasKeys = Array.isArray(parent) || isRecord(parent)
   return hasKeys && Object.hasOwn(parent, key) ? Reflect.get(parent, key) : undefined
 }
@@ -53,11 +53,11 @@ const placeOf = (parent: unknown, key: string): string => {
 /** The JSON of a value, with a summary in the place of each table. */
 function* outlineOf(value: unknown): Generator<string, void> {
   if (isTable(value))
-    yield JSON.stringify({ $table: { rows: value.size, indexes: indexesOf(value[inside].contents).map(({ fields }) => fields.join()) } })
-  else if (!isRecord(value) || !measureOf(value).hasTable) yield* piecesOf(value, Infinity, textOf)
+    yield JSON.stringify({ $table: { rows: value.size, indexes: indexesOf(value[internals].contents).map(({ fields }) => fields.join()) } })
+  else if (!isRecord(value) || !measureOf(value).hasTable) yield* jsonPieces(value, Infinity, toJson)
   else {
     for (const [i, [key, part]] of Object.entries(value).entries()) {
-      yield `${i === 0 ? '{' : ','}${JSON.stringify(escaped(key))}:`
+      yield `${i === 0 ? '{' : ','}${JSON.stringify(escapeKey(key))}:`
       yield* outlineOf(part)
     }
     yield '}'

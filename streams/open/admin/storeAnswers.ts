@@ -1,13 +1,13 @@
 import { concatMap, distinctUntilChanged, firstValueFrom, ignoreElements, merge, mergeMap } from 'rxjs'
 import * as either from '../../../src/either.js'
-import { isInProgress, sentenceOf } from '../../../src/store/versions/rollout.js'
+import { describeStage, isInProgress } from '../../../src/store/versions/rollout.js'
 import { present } from '../../base/rx/present.js'
 import type { Store } from '../../store/createStore.js'
 import { DispatchError } from '../../store/dispatch/dispatch.js'
-import { partsOfStore } from '../../store/internals.js'
+import { internalsOfStore } from '../../store/internals.js'
 import { InvalidCommand } from '../../../src/store/reduce/rootReducer.js'
 import type { AnyReducer } from '../../../src/store/reduce/reducer.js'
-import { textOf, valueOf } from '../../../src/store/values/json.js'
+import { fromJson, toJson } from '../../../src/store/values/json.js'
 import { ActivationError } from '../../store/versions/activation.js'
 import type { Answers, Caller } from './answers.js'
 import { unknownType } from './commandTypes.js'
@@ -20,7 +20,7 @@ type AnyStore = Pick<Store<unknown>, 'id' | 'dispatch' | 'activate' | 'getVersio
 
 /** The requests that a replica of `openStore` answers. */
 export const storeAnswers = (replica: Administered, store: AnyStore): Answers => {
-  const { replica$, isStopped$, reducing } = partsOfStore(store)
+  const { replica$, isStopped$, rootReducer } = internalsOfStore(store)
   const outvoted = (): Ending | null =>
     isStopped$.value ? elsewhere('Unavailable', `The state of ${store.id} differs from that of the majority: see \`rxraft status\`.`) : null
   const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? outvoted()
@@ -28,19 +28,19 @@ export const storeAnswers = (replica: Administered, store: AnyStore): Answers =>
     ...raftAnswers(replica, () => ({ ...store.size(), hashAlarm: present(store.hashAlarm$)?.message ?? null })),
     State: async (request, { write }) => (request.isStale ? outvoted() : await unfit()) ?? showState(replica$.value, request, write),
     Follow: async (request, caller) =>
-      unknownType(reducing, request.prefix, (type) => type.startsWith(request.prefix)) ??
+      unknownType(rootReducer, request.prefix, (type) => type.startsWith(request.prefix)) ??
       (await unfit()) ??
       follow({ replica$, unfit, scheduler: replica.scheduler }, request, caller),
     Activate: async (request, caller) => (await unfit()) ?? activate(store, request, caller),
     Dispatch: async (request, caller) =>
-      unknownType(reducing, request.type, (type) => type === request.type) ?? (await unfit()) ?? dispatch(store, request, caller),
+      unknownType(rootReducer, request.type, (type) => type === request.type) ?? (await unfit()) ?? dispatch(store, request, caller),
   }
 }
 
 /** Each stage is a piece of output. If the caller leaves, the activation goes on. */
 const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { signal, write, log }: Caller): Promise<Ending> => {
-  const reporting$ = partsOfStore(store).replica$.pipe(
-    mergeMap(({ rollout: { stage }, version: active }) => (isInProgress(stage) ? [sentenceOf(stage, active)] : [])),
+  const reporting$ = internalsOfStore(store).replica$.pipe(
+    mergeMap(({ rollout: { stage }, version: active }) => (isInProgress(stage) ? [describeStage(stage, active)] : [])),
     distinctUntilChanged(),
     concatMap((sentence) => write(sentence)),
     ignoreElements(),
@@ -57,11 +57,11 @@ const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { s
 }
 
 const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dispatch'>, { signal, log }: Caller): Promise<Ending> => {
-  const { reducing, maxCommandBytes } = partsOfStore(store)
+  const { rootReducer, maxCommandBytes } = internalsOfStore(store)
   // The objects of a long text could fill the heap.
   if (payload !== null && leastLengthOfJson(payload) > maxCommandBytes) return tooLarge(payload, maxCommandBytes)
   try {
-    const command = { type, payload: payloadIn(type, payload, reducing.reducerOf(type)) }
+    const command = { type, payload: payloadIn(type, payload, rootReducer.reducerOf(type)) }
     // The payload was written for the state that the operator has seen, and an activation may come first.
     const dispatched = store.dispatch<unknown, unknown>(command, {
       signal,
@@ -104,10 +104,10 @@ const leastLengthOfJson = (json: string): number => {
 /** The payload as a program would give it. A codec of io-ts may have another form in JSON. Throws `InvalidCommand`. */
 const payloadIn = (type: string, json: string | null, reducer: AnyReducer | undefined): unknown => {
   if (json !== null && reducer?.codec.name === 'void') throw new InvalidCommand(type, 'it takes no payload')
-  const read = either.tryCatch(() => (json === null ? undefined : valueOf(json)), String)
+  const read = either.tryCatch(() => (json === null ? undefined : fromJson(json)), String)
   if (either.isLeft(read)) throw new InvalidCommand(type, `the payload cannot be read (${read.left})`)
   const decoded = reducer === undefined || reducer.schema !== undefined ? read : reducer.codec.decode(read.right)
   return decoded._tag === 'Right' ? decoded.right : read.right
 }
 
-const asJson = (facts: object): Record<string, unknown> => JSON.parse(textOf(facts)) as Record<string, unknown>
+const asJson = (facts: object): Record<string, unknown> => JSON.parse(toJson(facts)) as Record<string, unknown>

@@ -11,8 +11,8 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import type { Snapshot } from '../../raft/stateMachine/stateMachine.js'
 import type { Store } from '../../store/createStore.js'
 import { linearizableReads } from '../../store/read/linearizableReads.js'
-import { partsOfStore } from '../../store/internals.js'
-import { emptyClients } from '../../../src/store/log/replica.js'
+import { internalsOfStore } from '../../store/internals.js'
+import { emptyClients, type ReplicaState } from '../../../src/store/log/replica.js'
 import { snapshotOf } from '../../store/log/snapshots.js'
 import { BackupError, type Contents } from './format.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
@@ -23,9 +23,17 @@ import { stopped } from '../../raft/sinks/stopped.js'
  * none, and not the key that signs those of pages.
  */
 export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
-  const { replica$, scheduler } = partsOfStore(store)
+  const { replica$, scheduler } = internalsOfStore(store)
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
-  const kept = { ...replica, clients: emptyClients(), pagesKey: null, hashCheck: null, rollout: noRollout, parts: null, notes: [] }
+  const kept: ReplicaState = {
+    ...replica,
+    clients: emptyClients(),
+    pagesKey: null,
+    hashCheck: null,
+    rollout: noRollout,
+    pendingParts: null,
+    attemptMarkers: [],
+  }
   const snapshot = await firstValueFrom(snapshotOf(kept, scheduler))
   return contentsOf(log, snapshot, snapshot.index)
 }

@@ -3,11 +3,11 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { inMemory } from '../../raft/storage/disk/largeBytes.js'
 import type { App, AppState } from '../../store/define/app.js'
-import { versionedOf, withOwnIndexes } from '../../../src/store/versions/migration.js'
+import { buildOwnIndexes, makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { limitOfMigration, problemOfMigration } from '../../../src/store/versions/trial.js'
-import { triedTwice } from '../../store/versions/trials.js'
+import { tryTwice } from '../../store/versions/trials.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { replicaOf } from '../../store/log/snapshots.js'
 import { BackupError, contentsIn } from './format.js'
 import { bytesOf } from './restore.js'
@@ -27,17 +27,17 @@ export const tryMigration = async <A extends App & { readonly maxStateBytes?: nu
   app: A,
 ): Promise<AppState<A>> => {
   const { slices, version, migrations, maxStateBytes, scheduler } = tunedStore(app as App as StoreOptions<App['slices']>)
-  const code = { reducing: new Reducing(slices), version, migrations }
+  const code = { rootReducer: new RootReducer(slices), version, migrations }
   const { base, snapshot } = contentsIn(inMemory(await bytesOf(backup)))
   const data = snapshot.subarray(0, snapshot.length)
   const read = await firstValueFrom(replicaOf({ index: base.index, data }, code, scheduler)).catch(failing('The backup cannot be read.'))
   if (read.version === version) throw new BackupError(`The backup has version ${version} already: raise \`version\`, or take an older one.`)
   const before = { ...read, logFormat: newestLogFormat, maxStateBytes: maxStateBytes ?? read.maxStateBytes }
-  const trial = { code, before, raised: versionedOf(code.reducing, version, true), maxBytes: limitOfMigration(before) }
-  const state = await firstValueFrom(triedTwice(trial, scheduler)).catch(
+  const trial = { code, before, target: makeVersionSpec(code.rootReducer, version, true), maxBytes: limitOfMigration(before) }
+  const state = await firstValueFrom(tryTwice(trial, scheduler)).catch(
     failing(`The migration from version ${read.version} to ${version} failed.`),
   )
-  const indexing = withOwnIndexes(code.reducing, state, before.state)
+  const indexing = buildOwnIndexes(code.rootReducer, state, before.state)
   return (await firstValueFrom(inTimeSlices(scheduler, () => byTime(scheduler, indexing)))) as AppState<A>
 }
 

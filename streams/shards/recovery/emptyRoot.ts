@@ -6,7 +6,7 @@ import type { Configuration } from '../../../src/raft/state/configuration.js'
 import { noopEntry } from '../../../src/raft/state/entry.js'
 import { groupIn, type ShardMap } from '../../../src/shards/map.js'
 import { reduceOffline } from '../../../src/store/lead/offline.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { mapSlice, mapStore } from '../mapSlice.js'
 import type { StoredMap } from '../storedMap.js'
 import { refuse } from '../../raft/storage/refuse.js'
@@ -39,5 +39,5 @@ export const noRoot = ({ id }: Holdings, shards: ShardMap): Observable<never> =>
 export const mapCommands = (id: string, { shards, ...logEnd }: StoredMap): ReadonlyArray<Uint8Array> => {
   const { toldAt } = groupIn(shards, rootGroup)!
   const settled = mapSlice.reported({ _tag: 'Settled', group: rootGroup, leader: id, ...toldAt, members: [id], epoch: shards.epoch })
-  return reduceOffline(new Reducing(mapStore.slices), logEnd, [settled])
+  return reduceOffline(new RootReducer(mapStore.slices), logEnd, [settled])
 }

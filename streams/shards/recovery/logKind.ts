@@ -8,7 +8,7 @@ import { statesIn } from '../../kv/disk/stateFiles.js'
 import type { DiskStorage, OpenDisk } from '../../raft/storage/disk/diskStorage.js'
 import { lastly } from '../../raft/storage/disk/lastly.js'
 import { stateDirectory } from '../../raft/storage/disk/layout.js'
-import { messageIn } from '../../store/page/framing.js'
+import { parseMessage } from '../../store/page/framing.js'
 
 /** The state machine that a log is for. `Unknown`: it has neither a command nor a snapshot. */
 export type LogKind = 'KeyValue' | 'Store' | 'Other' | 'Unknown'
@@ -47,7 +47,7 @@ const kindOfCommands = (log: Log): LogKind => {
 const beginsStore = (log: Log): boolean => {
   for (const { kind, command } of log) {
     if (kind !== 'command') continue
-    const entry = messageIn(StoreEntry, Buffer.from(command).toString())
+    const entry = parseMessage(StoreEntry, Buffer.from(command).toString())
     if (entry === null || entry._tag === 'Begin') return entry !== null
   }
   return false

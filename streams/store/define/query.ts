@@ -7,8 +7,8 @@ import { checkSpelling } from '../../../src/options/misspelt.js'
 import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
 import type { AnyQuery, Query, QueryOptions } from '../../../src/store/query/query.js'
 import { isCodec } from '../../../src/store/reduce/reducer.js'
-import { answering } from '../read/localQueries.js'
-import { answeredBy } from '../read/queries.js'
+import { createLocalQueries } from '../read/localQueries.js'
+import { queryEngine } from '../read/queries.js'
 
 /** `query` for the state `S` and the users of an application. */
 export interface QueryFor<S, User> {
@@ -44,7 +44,7 @@ export function query(...given: ReadonlyArray<unknown>): AnyQuery {
   const { allow, select } = options
   fn('select', select)
   optional(fn)('allow', allow)
-  const made = { allow, select, parse: given.length === 1 ? noArgs : parserOf(given[0]), [answeredBy]: answering }
+  const made = { allow, select, parse: given.length === 1 ? noArgs : parserOf(given[0]), [queryEngine]: createLocalQueries }
   return made
 }
 

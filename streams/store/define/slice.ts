@@ -1,7 +1,7 @@
 import type { Draft } from 'immer'
 import type * as t from 'io-ts'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { flawOf } from '../../../src/store/values/plain.js'
+import { findFlaw } from '../../../src/store/values/plain.js'
 import { record, text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
@@ -110,7 +110,7 @@ export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
     (state, { path }) => withPartAt(state, path, null),
     { [name]: initial },
   )
-  const flaw = flawOf(withoutTables[name], 'initial', true)
+  const flaw = findFlaw(withoutTables[name], 'initial', true)
   if (flaw !== null) throw new InvalidOption('initial', `${flaw.path} is ${flaw.what}: a state has JSON values and Uint8Arrays`)
   const commands = reducers.map(([key, { prepare }]) => [key, commandsOf(`${name}/${key}`, prepare)] as const)
   return { ...Object.fromEntries(commands), [definition]: { name, initial, reducers: Object.fromEntries(reducers) } }

@@ -69,12 +69,12 @@ export class DispatchError extends Error {
     readonly reason: DispatchFailure,
     options?: { readonly cause?: unknown },
   ) {
-    super(sentence(reason), options)
+    super(describeFailure(reason), options)
     this.mayBeApplied = reason._tag === 'Indeterminate'
   }
 }
 
-const sentence = (reason: DispatchFailure): string => {
+const describeFailure = (reason: DispatchFailure): string => {
   switch (reason._tag) {
     case 'Declined':
       return `The reducer declined, and the state is as it was: ${JSON.stringify(reason.reason)}`
@@ -103,13 +103,13 @@ const dispatchKind: CallKind<DispatchFailure> = { name: 'store.dispatch(…)', E
 
 /**
  * A command that was dispatched: an Observable that emits how it ended, and completes. It replays that to late
- * subscribers. The call dispatches once; subscribing and unsubscribing only watch. It is no promise: await its
+ * subscribers. The call dispatches once; subscribing and unsubscribing only watch. It is not a promise: await its
  * `outcome()`, or its `result()`, which resolves with the command's index in the log and rejects with a `DispatchError`
  * if it was not reduced. A `signal` there acts as one at `dispatch`.
  *
  * @example
  * const dispatched: Dispatched = store.dispatch(counter.added(1))
- * await dispatched.result() // committed, and reduced here
+ * await dispatched.result() // committed, and applied here
  */
 export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEvent<V, E>, number, DispatchFailure> {
   private readonly end$ = new AsyncSubject<DispatchEvent>()

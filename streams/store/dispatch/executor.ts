@@ -12,7 +12,7 @@ import {
   take,
   tap,
 } from 'rxjs'
-import { bytesOfEntry, isReduce, type LoggedReduce, reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry, isReduce, type LoggedReduce, reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { isPaused } from '../../../src/store/versions/rollout.js'
@@ -21,29 +21,33 @@ import { wallNowOf } from '../../base/time/clock.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 
 /** The result of an entry. `mayBeApplied`: an earlier try may have been executed too. */
-export interface Executed<R = StoreResult> {
+export interface ExecutionResult<R = StoreResult> {
   readonly result: R
   readonly mayBeApplied: boolean
 }
 
-/** Is called with false while no log can have the entry, and with true before it is sent. */
-export type Track = (mayBeApplied: boolean) => void
+/** Gets true before each attempt, and false when it is certain that no log has the entry. */
+export type OnAttempt = (mayBeApplied: boolean) => void
 
 /** `isRetry`: another server may have sent it to a leader before. */
 export type SentBatch = LoggedReduce & { readonly isRetry?: boolean }
 
 /** Brings an entry or a batch into the log, and emits its result once. */
-export type Execute<Entry = StoreEntry | SentBatch> = (entry: Entry, track?: Track) => Observable<Executed>
+export type Execute<Entry = StoreEntry | SentBatch> = (entry: Entry, onAttempt?: OnAttempt) => Observable<ExecutionResult>
 
 /** Between two tries, while there is no leader. */
 export const retryMs = 50
 
-/** Proposes until the log has answered. */
-export const untilAnswered = (propose: () => Proposal<StoreResult>, scheduler: SchedulerLike, track?: Track): Observable<Executed> =>
+/** Proposes again after each failure, until the entry is applied here. Emits its result once. */
+export const proposeUntilApplied = (
+  propose: () => Proposal<StoreResult>,
+  scheduler: SchedulerLike,
+  onAttempt?: OnAttempt,
+): Observable<ExecutionResult> =>
   defer(() => {
     let mayBeApplied = false
     return defer(() => {
-      track?.(true)
+      onAttempt?.(true)
       return propose()
     }).pipe(
       mergeMap((event) => {
@@ -51,7 +55,7 @@ export const untilAnswered = (propose: () => Proposal<StoreResult>, scheduler: S
         mayBeApplied ||= event._tag === 'Indeterminate'
         return EMPTY
       }),
-      tap({ complete: () => track?.(mayBeApplied) }),
+      tap({ complete: () => onAttempt?.(mayBeApplied) }),
       repeatAfter(retryMs, scheduler),
       take(1),
     )
@@ -65,26 +69,33 @@ export interface ExecutorOptions {
   readonly scheduler: SchedulerLike
 }
 
-export const executor = ({ propose, submit, store$, scheduler }: ExecutorOptions): Execute => {
+/**
+ * Makes the function that gets entries into the log. From format 4 on, a batch goes to the leader's reducers.
+ * Everything else is proposed as it is.
+ */
+export const createExecutor = ({ propose, submit, store$, scheduler }: ExecutorOptions): Execute => {
   const wallNow = wallNowOf(scheduler)
   /** Up to format 3 the batch itself is the entry. Before that format, a retry with another time was another batch. */
   const entryOf = (batch: SentBatch): Uint8Array =>
-    bytesOfEntry({ ...reduceEntry(batch), ...(supports(store$.value, 'now') && { now: Math.floor(wallNow()) }) })
+    encodeEntry({ ...reduceEntry(batch), ...(supports(store$.value, 'now') && { now: Math.floor(wallNow()) }) })
   const unpaused$ = store$.pipe(first((replica) => !isPaused(replica)))
 
   /** Such an entry may meet a migration, or the next format. Then its batch is sent again. */
-  const sending = (batch: SentBatch, track?: Track): Observable<Executed> =>
+  const sendBatch = (batch: SentBatch, onAttempt?: OnAttempt): Observable<ExecutionResult> =>
     supports(store$.value, 'changes')
-      ? submit(batch, track)
-      : untilAnswered(() => propose(entryOf(batch)), scheduler, track).pipe(
-          concatMap((executed) => (['Paused', 'Stale'].includes(executed.result._tag) ? again(batch, executed, track) : of(executed))),
+      ? submit(batch, onAttempt)
+      : proposeUntilApplied(() => propose(entryOf(batch)), scheduler, onAttempt).pipe(
+          concatMap((executed) =>
+            ['Paused', 'Stale'].includes(executed.result._tag) ? resendBatch(batch, executed, onAttempt) : of(executed),
+          ),
         )
-  const again = (batch: SentBatch, { mayBeApplied: before }: Executed, track?: Track): Observable<Executed> => {
-    track?.(before)
+  const resendBatch = (batch: SentBatch, { mayBeApplied: before }: ExecutionResult, onAttempt?: OnAttempt): Observable<ExecutionResult> => {
+    onAttempt?.(before)
     return unpaused$.pipe(
-      concatMap(() => sending(batch, (now) => track?.(before || now))),
+      concatMap(() => sendBatch(batch, (now) => onAttempt?.(before || now))),
       map(({ result, mayBeApplied }) => ({ result, mayBeApplied: before || mayBeApplied })),
     )
   }
-  return (entry, track) => (isReduce(entry) ? sending(entry, track) : untilAnswered(() => propose(bytesOfEntry(entry)), scheduler, track))
+  return (entry, onAttempt) =>
+    isReduce(entry) ? sendBatch(entry, onAttempt) : proposeUntilApplied(() => propose(encodeEntry(entry)), scheduler, onAttempt)
 }

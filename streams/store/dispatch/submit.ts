@@ -1,6 +1,6 @@
 import { defer, EMPTY, map, merge, Observable, of, type SchedulerLike, type Subscriber, switchMap, take, tap } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
-import { type BatchKey, hashOfBatch, textOfRequest } from '../../../src/store/log/entry.js'
+import { type BatchKey, encodeRequest, hashOfBatch } from '../../../src/store/log/entry.js'
 import type { BatchResult, StoreResult } from '../../../src/store/log/replica.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Execute, SentBatch } from './executor.js'
@@ -19,42 +19,42 @@ export interface SubmitOptions {
   /** The results of the entries that this replica applies. */
   readonly result$: Observable<StoreResult>
   readonly send: (leader: NodeId, text: string) => void
-  /** The first wait for an entry. Each next one is twice as long, three times. */
-  readonly silenceMs: number
+  /** The wait before a batch is sent to the same leader again. It doubles up to three times. */
+  readonly resendMs: number
   readonly scheduler: SchedulerLike
 }
 
 /**
  * Sends a batch to the leader until the log has an entry for it, and emits its result. It is sent again to each new
- * leader, after a snapshot, and after a silence. The session sees to it that only one of these tries counts.
+ * leader, after a snapshot, and after a timeout. Its session drops the duplicates.
  *
  *   leader   --1-------2----
  *   batch    a--------------
  *   sent     --a---a---a----
  *   log      -------------A-
  */
-export const submitter = ({ route$, restored$, result$, send, silenceMs, scheduler }: SubmitOptions): Execute<SentBatch> => {
+export const createSubmitter = ({ route$, restored$, result$, send, resendMs, scheduler }: SubmitOptions): Execute<SentBatch> => {
   const resultOf = resultsByBatch(result$)
-  return (batch, track) =>
+  return (batch, onAttempt) =>
     defer(() => {
       const hash = hashOfBatch(batch)
       let firstTerm: number | null = null
       // This replica sees every entry of the batch, and the first one answers. Only a snapshot can hide one.
       let mayBeApplied = false
-      const sending = ({ leader, term }: Route): Observable<never> => {
+      const sendRepeatedly = ({ leader, term }: Route): Observable<never> => {
         let tries = 0
         return defer(() => {
           firstTerm ??= term
-          track?.(true)
-          send(leader, textOfRequest({ ...batch, hash, isRetry: batch.isRetry === true || term !== firstTerm }))
+          onAttempt?.(true)
+          send(leader, encodeRequest({ ...batch, hash, isRetry: batch.isRetry === true || term !== firstTerm }))
           return EMPTY
-        }).pipe(repeatAfter(() => silenceMs << Math.min(tries++, 3), scheduler))
+        }).pipe(repeatAfter(() => resendMs << Math.min(tries++, 3), scheduler))
       }
       const again$ = restored$.pipe(tap(() => (mayBeApplied ||= firstTerm !== null)))
       const tries$ = merge(again$, of(null)).pipe(
         switchMap(() => route$),
-        tap((route) => route === null && firstTerm === null && track?.(false)),
-        switchMap((route) => (route === null ? EMPTY : sending(route))),
+        tap((route) => route === null && firstTerm === null && onAttempt?.(false)),
+        switchMap((route) => (route === null ? EMPTY : sendRepeatedly(route))),
       )
       return merge(resultOf({ ...batch, hash }), tries$).pipe(
         take(1),
@@ -65,7 +65,7 @@ export const submitter = ({ route$, restored$, result$, send, silenceMs, schedul
 
 const nameOf = ({ session, serial, hash }: BatchKey): string => `${session} ${serial} ${hash}`
 
-/** A filter for each batch would cost as much as there are pages. */
+/** Routes each result to those who wait for its batch. A `filter` for each would take time in the number of pages. */
 const resultsByBatch = (result$: Observable<StoreResult>): ((batch: BatchKey) => Observable<BatchResult>) => {
   const waiting = new Map<string, Set<Subscriber<BatchResult>>>()
   result$.subscribe((answered) => {

@@ -7,7 +7,7 @@ import { LeadershipTransfer, transferKind } from '../../raft/sinks/leadershipTra
 import type { Runs } from './runs.js'
 
 /** The same server, which lets runs end before it closes or hands over. `resign` stops all jobs for good. */
-export const draining = <C, R>(raft: Raft<C, R>, runs: Runs, resign: () => void): Raft<C, R> => {
+export const withDrain = <C, R>(raft: Raft<C, R>, runs: Runs, resign: () => void): Raft<C, R> => {
   const closeNow: Raft['close'] = () => {
     resign()
     return raft.close()

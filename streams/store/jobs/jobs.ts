@@ -29,18 +29,18 @@ import type { Filled } from '../../../src/filled.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { DispatchError } from '../dispatch/dispatch.js'
 import type { Execute } from '../dispatch/executor.js'
-import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
-import { draining } from './draining.js'
-import { type DueParts, dueRuns, indexIn } from './due/due.js'
+import { withDrain } from './draining.js'
+import { type DueContext, dueRuns, indexIn } from './due/due.js'
 import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
 import { DueReport } from './due/report.js'
 import { checkJobName, jobLog, type ProposeJob, runLog } from './log.js'
 import { failureText, Runs } from './runs.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, Ticking, tunedSchedule } from './schedule.js'
 import { type Holder, type Holding, type JobOptions, Singletons, type Work } from './singleton.js'
-import { unheld } from './unheld.js'
+import { warnIfUnheld } from './unheld.js'
 
 /** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
 export interface StoreJobs<S = unknown, Type extends string = string> {
@@ -69,11 +69,11 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
   claimTick(name: string, at: number | { getTime(): number }, options?: WaitOptions): Promise<boolean>
 }
 
-interface Parts {
+interface JobsContext {
   readonly raft: Raft<Uint8Array, StoreResult>
   readonly execute: Execute
-  readonly dispatch: DueParts['dispatch']
-  readonly reducing: Reducing
+  readonly dispatch: DueContext['dispatch']
+  readonly rootReducer: RootReducer
   readonly store$: BehaviorSubject<ReplicaState>
   readonly isStopped$: BehaviorSubject<boolean>
   /** Emits once, when no activation is in progress. */
@@ -89,17 +89,17 @@ interface Parts {
 interface Jobs {
   readonly jobs: StoreJobs<State>
   /** The server that programs get: it lets runs end before it closes or hands over. */
-  readonly raft: Parts['raft']
+  readonly raft: JobsContext['raft']
   /** One for each `due` that is subscribed. */
   readonly dueReports: ReadonlySet<DueReport>
 }
 
-export const jobsOf = (parts: Parts): Jobs => {
-  const { raft, execute, store$, isStopped$, version, scheduler, onTrouble } = parts
+export const jobsOf = (context: JobsContext): Jobs => {
+  const { raft, execute, store$, isStopped$, version, scheduler, onTrouble } = context
   const propose = jobLog(execute, store$, version)
-  const warnings = (name: string): Observable<unknown> => unheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
+  const warnings = (name: string): Observable<unknown> => warnIfUnheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
   const singletons = new Singletons(raft, propose, wallNowOf(scheduler), () => store$.value.version, warnings, isStopped$)
-  const runs = new Runs(parts.drainMs, scheduler)
+  const runs = new Runs(context.drainMs, scheduler)
   const dueReports = new Set<DueReport>()
   const explain = once(warnOfFailure)
   /** A singleton that can still emit while it is stopped. A new version cuts no run off. */
@@ -116,7 +116,7 @@ export const jobsOf = (parts: Parts): Jobs => {
     singleton: (name, work, options = {}) => {
       checkJobName(name)
       fn('work', work)
-      const turn$ = combineLatest([versionsFor(options, parts), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
+      const turn$ = combineLatest([versionsFor(options, context), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
       return singletons.run(
         name,
         ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(tap({ error: (error: unknown) => explain(name, error) })),
@@ -127,7 +127,7 @@ export const jobsOf = (parts: Parts): Jobs => {
       checkJobName(name)
       const tuned = tunedSchedule(options)
       fn('work', work)
-      return reporting<ScheduleEvent>(name, versionsFor(options, parts), (holding, emit) => {
+      return reporting<ScheduleEvent>(name, versionsFor(options, context), (holding, emit) => {
         const onCutOff = (at: number): void => {
           onTrouble(`The run of the schedule ${JSON.stringify(name)} for the time ${at} was cut off.`)
           emit({ _tag: 'CutOff', at })
@@ -137,8 +137,8 @@ export const jobsOf = (parts: Parts): Jobs => {
     },
     due: (name, options) => {
       checkJobName(name)
-      const tuned = tunedDue(options as unknown as AnyDueOptions, parts.reducing, parts.maxPending)
-      const version$ = versionsFor(options, parts)
+      const tuned = tunedDue(options as unknown as AnyDueOptions, context.rootReducer, context.maxPending)
+      const version$ = versionsFor(options, context)
       return defer(() => {
         const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
         dueReports.add(report)
@@ -148,15 +148,15 @@ export const jobsOf = (parts: Parts): Jobs => {
             emit(event)
           }
           const log = runLog(name, holding.term, propose, store$)
-          return dueRuns(name, tuned, { ...parts, holder: holding.holder, runs, log, onCutOff, onOddTime: report.oddTime }).pipe(
+          return dueRuns(name, tuned, { ...context, holder: holding.holder, runs, log, onCutOff, onOddTime: report.oddTime }).pipe(
             tap((event) => report.add(event)),
           )
         }).pipe(finalize(() => dueReports.delete(report)))
       })
     },
-    claimTick: claiming(parts, propose),
+    claimTick: claiming(context, propose),
   }
-  return { jobs, dueReports, raft: draining(raft, runs, () => singletons.resign()) }
+  return { jobs, dueReports, raft: withDrain(raft, runs, () => singletons.resign()) }
 }
 
 /** Says what the error of a singleton leads to. The process may end before a log is written. */
@@ -166,7 +166,7 @@ const warnOfFailure = (name: string, error: unknown): void =>
   )
 
 /** Emits each active version under which a job may run. Throws `InvalidOption`. */
-const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Parts): Observable<number> => {
+const versionsFor = (options: JobOptions, { settled$, store$, version: own }: JobsContext): Observable<number> => {
   const { since } = withDefaults({ since: 1 }, options)
   whole(1, own)('since', since)
   return settled$.pipe(
@@ -177,7 +177,7 @@ const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Pa
   )
 }
 
-const claiming = ({ raft, maxPending, scheduler, random = Math.random }: Parts, propose: ProposeJob): StoreJobs['claimTick'] => {
+const claiming = ({ raft, maxPending, scheduler, random = Math.random }: JobsContext, propose: ProposeJob): StoreJobs['claimTick'] => {
   const wallNow = wallNowOf(scheduler)
   const unsure = (cause: unknown): never => {
     throw new DispatchError({ _tag: 'Indeterminate' }, { cause })

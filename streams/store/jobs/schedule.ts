@@ -14,7 +14,7 @@ import {
   type SchedulerLike,
   timer,
 } from 'rxjs'
-import type { Claimed } from '../../../src/store/log/jobs.js'
+import type { TickClaim } from '../../../src/store/log/jobs.js'
 import { check, fn, oneOf, optional, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -59,7 +59,7 @@ export type ScheduleEvent =
   | { readonly _tag: 'Failed'; readonly at: number; readonly error: unknown }
   /** This replica has lost the job during the run. Only with `atLeastOnce` does the next holder repeat it. */
   | { readonly _tag: 'CutOff'; readonly at: number }
-  /** So many ticks up to `at` do not run. */
+  /** This many ticks up to `at` do not run. */
   | { readonly _tag: 'Missed'; readonly at: number; readonly count: number }
   /** A tick in the future is claimed, because a clock was wrong or was set back. Nothing runs until then. */
   | { readonly _tag: 'Ahead'; readonly at: number }
@@ -95,7 +95,7 @@ const maxSteps = 10_000
 const maxSkewMs = 5_000
 
 /** True, with a warning, if the last claim keeps the schedule from running. */
-export const isAhead = (last: Pick<Claimed, 'name' | 'at'> | null, nowMs: number): boolean => {
+export const isAhead = (last: Pick<TickClaim, 'name' | 'at'> | null, nowMs: number): boolean => {
   if (last === null || last.at <= nowMs + maxSkewMs) return false
   const seconds = Math.round((last.at - nowMs) / 1_000)
   warn(
@@ -169,7 +169,7 @@ export class Ticking {
     )
   }
 
-  private goOnAfter(last: Claimed | null): Observable<never> {
+  private goOnAfter(last: TickClaim | null): Observable<never> {
     this.cursor = Math.max(this.cursor, last?.at ?? 0)
     return EMPTY
   }

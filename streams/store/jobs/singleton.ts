@@ -18,7 +18,7 @@ import {
   tap,
 } from 'rxjs'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Claimed } from '../../../src/store/log/jobs.js'
+import type { TickClaim } from '../../../src/store/log/jobs.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { once } from '../../base/once.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -54,7 +54,7 @@ export interface Holding extends Omit<Holder, 'version'> {
   readonly holder: () => Required<Holder>
   readonly term: number
   /** The last claimed tick of the schedule with this name. */
-  readonly last: Claimed | null
+  readonly last: TickClaim | null
 }
 
 /** The term in which this server leads and does not hand over; else null. */

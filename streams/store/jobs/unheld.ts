@@ -20,7 +20,7 @@ import { present } from '../../base/rx/present.js'
 const graceMs = 30_000
 
 /** Emits a warning, once, if another replica has led for a while, and has not held the job. */
-export const unheld = (
+export const warnIfUnheld = (
   name: string,
   server$: Observable<Server>,
   store$: BehaviorSubject<ReplicaState>,

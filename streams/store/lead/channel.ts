@@ -3,8 +3,8 @@ import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
-import type { Request } from '../../../src/store/lead/inflight.js'
-import { requestIn } from '../../../src/store/log/entry.js'
+import type { ReceivedBatch } from '../../../src/store/lead/inflight.js'
+import { decodeRequest } from '../../../src/store/log/entry.js'
 import type { Beside } from '../../raft/loop/sources.js'
 import { isMember } from '../../raft/server/asks.js'
 
@@ -13,21 +13,21 @@ import { isMember } from '../../raft/server/asks.js'
  * first command is empty, because every network carries that message. Nothing answers: the dispatcher reads the log. So
  * a message may be lost, or come twice.
  */
-export interface Channel extends Beside {
+export interface BatchChannel extends Beside {
   /** The batches that reach this server while it leads, also its own. */
-  readonly request$: Observable<Request>
+  readonly request$: Observable<ReceivedBatch>
   /** Sends the JSON of a batch. */
   readonly send: (leader: NodeId, text: string) => void
 }
 
 const mark = new Uint8Array(0)
 
-export const channelOf = (server: () => Server | null): Channel => {
+export const createBatchChannel = (server: () => Server | null): BatchChannel => {
   const message$ = new Subject<Message>()
-  const request$ = new Subject<Request>()
+  const request$ = new Subject<ReceivedBatch>()
   const receive = (from: NodeId, text: string): void => {
     // The text becomes one line of an entry.
-    const batch = text.includes('\n') ? null : requestIn(text)
+    const batch = text.includes('\n') ? null : decodeRequest(text)
     if (batch !== null) request$.next({ from, batch, text })
   }
   return {
@@ -50,8 +50,9 @@ export const channelOf = (server: () => Server | null): Channel => {
     takes: (event) => {
       if (event._tag !== 'Received' || event.message._tag !== 'Propose' || event.message.commands[0]?.length !== 0) return false
       const { from, term, commands } = event.message
-      const now = server()
-      const isWanted = now !== null && leads(now) && now.currentTerm === term && isMember(now, from, event.incarnation ?? null)
+      const current = server()
+      const isWanted =
+        current !== null && leads(current) && current.currentTerm === term && isMember(current, from, event.incarnation ?? null)
       if (isWanted) for (const command of commands.slice(1)) receive(from, decodeUtf8(command))
       return true
     },

@@ -19,23 +19,23 @@ import { membersOf, stateMachineVersionOf, versionOf } from '../../../src/raft/s
 import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
-import { bytesOfEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry } from '../../../src/store/log/entry.js'
 import { present } from '../../base/rx/present.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 import { expiry } from '../../service/expiry.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { initialTooLarge } from '../../../src/store/versions/migration.js'
-import { lacksTime } from '../../../src/store/reduce/context.js'
+import { missingTimeProblem } from '../../../src/store/reduce/context.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { afterReplay } from '../log/warnings.js'
 import { formatOf, supports } from '../../../src/store/format/formats.js'
-import { causesOf, type Duty, dutyOf, type Known, type Owing } from '../../../src/store/lead/duties.js'
+import { type ClusterSupport, type Duty, dutyInputsOf, type LeaderConfig, nextDuty } from '../../../src/store/lead/duties.js'
 import { checkOf } from '../../service/hashCheck/checking.js'
 import { isTable } from '../../../src/store/values/tableInternals.js'
 import { partAt } from '../../../src/store/values/state.js'
 
-export interface UpkeepOptions extends Owing {
+export interface UpkeepOptions extends LeaderConfig {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while this server leads, and its replica has the entries of all former terms. */
@@ -49,36 +49,36 @@ export interface UpkeepOptions extends Owing {
 const retryMs = 100
 
 /** The versions rise a moment after all members have come. Only a longer wait is reported. */
-const patienceMs = 5_000
+const warnAfterMs = 5_000
 
 /** The leader's background work. It performs its duties, and ends unused sessions. Emits nothing. */
-export const upkeep = (options: UpkeepOptions): Observable<never> => {
+export const performDuties = (options: UpkeepOptions): Observable<never> => {
   const { raft, store$, isCurrent$, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
-  const known$ = raft.state$.pipe(
+  const cluster$ = raft.state$.pipe(
     distinctUntilChanged(Object.is, ({ log, commitIndex }) => log.configurationAt(commitIndex)),
-    map((server) => knownOf(server, store$.value)),
+    map((server) => clusterSupportOf(server, store$.value)),
   )
   const perform = (duty: Duty): Observable<unknown> => {
     if (duty._tag === 'None') return EMPTY
-    if (duty._tag === 'AwaitTables') return reporting(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!)}`)
-    if (duty._tag === 'AwaitHashes') return reporting(() => awaitsHashes(duty.members))
-    const bytes = bytesOfEntry(duty.entry)
-    return bytes.length > maxCommandBytes ? reporting(() => initialTooLarge(bytes.length), 0) : raft.propose(bytes)
+    if (duty._tag === 'AwaitTables') return warnRepeatedly(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!)}`)
+    if (duty._tag === 'AwaitHashes') return warnRepeatedly(() => awaitsHashes(duty.members))
+    const bytes = encodeEntry(duty.entry)
+    return bytes.length > maxCommandBytes ? warnRepeatedly(() => initialTooLarge(bytes.length), 0) : raft.propose(bytes)
   }
   /** Says why the work stands still, at once or after some time, and again each minute. */
-  const reporting = (why: () => string, afterMs = patienceMs): Observable<unknown> =>
+  const warnRepeatedly = (why: () => string, afterMs = warnAfterMs): Observable<unknown> =>
     timer(afterMs, 60_000, scheduler).pipe(map(() => onTrouble(why())))
-  const duties$ = combineLatest([known$, causes(store$)]).pipe(
-    switchMap(([known]) => {
-      const duty = (): Duty => dutyOf(options, store$.value, known)
+  const duties$ = combineLatest([cluster$, dutyTriggers(store$)]).pipe(
+    switchMap(([cluster]) => {
+      const duty = (): Duty => nextDuty(options, store$.value, cluster)
       return defer(() => perform(duty())).pipe(repeatWhile(() => duty()._tag !== 'None', retryMs, scheduler))
     }),
   )
-  const lacking$ = store$.pipe(
+  const missingTable$ = store$.pipe(
     filter(({ version }) => version === options.version),
     take(1),
     mergeMap(({ state }) =>
-      options.reducing.tables.filter(({ path }) => partAt(state, path) !== undefined && !isTable(partAt(state, path))),
+      options.rootReducer.tables.filter(({ path }) => partAt(state, path) !== undefined && !isTable(partAt(state, path))),
     ),
     map(({ path }) =>
       onTrouble(`\`initial\` has a table at ${path.join('.')}, and the state has another value: raise \`version\`, and migrate it.`),
@@ -86,25 +86,25 @@ export const upkeep = (options: UpkeepOptions): Observable<never> => {
   )
   const expired$ = expiry({ role$: raft.role$, store: () => store$.value, scheduler, ttlMs: sessionTtlMs })
   return merge(
-    isCurrent$.pipe(switchMap((isCurrent) => (isCurrent ? merge(duties$, lacking$) : EMPTY))),
+    isCurrent$.pipe(switchMap((isCurrent) => (isCurrent ? merge(duties$, missingTable$) : EMPTY))),
     expired$.pipe(mergeMap((entry) => perform({ _tag: 'Propose', entry }))),
   ).pipe(ignoreElements())
 }
 
 /** Emits when the replica may have another duty. It keeps no former state alive. */
-export const causes = (store$: Observable<ReplicaState>): Observable<unknown> =>
+export const dutyTriggers = (store$: Observable<ReplicaState>): Observable<unknown> =>
   store$.pipe(
-    map(causesOf),
+    map(dutyInputsOf),
     distinctUntilChanged((a, b) => a.every((cause, i) => cause === b[i])),
   )
 
-const knownOf = ({ log, commitIndex }: Server, { appliedIndex }: ReplicaState): Known => {
-  const all = log.configurationAt(commitIndex)
+const clusterSupportOf = ({ log, commitIndex }: Server, { appliedIndex }: ReplicaState): ClusterSupport => {
+  const configuration = log.configurationAt(commitIndex)
   const isCompacted = log.base.index > 0
   return {
-    version: stateMachineVersionOf(all),
-    logFormat: newestFormatAt(versionOf(all)),
-    check: checkOf(all),
+    version: stateMachineVersionOf(configuration),
+    logFormat: newestFormatAt(versionOf(configuration)),
+    check: checkOf(configuration),
     since: appliedIndex,
     isCompacted,
   }
@@ -127,9 +127,9 @@ export const timeWarnings = (raft: UpkeepOptions['raft'], store$: Observable<Rep
   whileLeading(
     raft.role$,
     afterReplay(raft, store$).pipe(
-      filter((replica) => !supports(replica, 'now') && replica.changes.some(({ problem }) => problem === lacksTime)),
+      filter((replica) => !supports(replica, 'now') && replica.changes.some(({ problem }) => problem === missingTimeProblem)),
       take(1),
-      map(() => `${lacksTime} ${formatAdvice(present(raft.state$)!)}`),
+      map(() => `${missingTimeProblem} ${formatAdvice(present(raft.state$)!)}`),
     ),
   )
 

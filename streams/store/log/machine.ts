@@ -2,7 +2,7 @@ import { concatMap, exhaustMap, filter, from, ignoreElements, type Observable, t
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -11,9 +11,9 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
-import { emptyReplica, type ReplicaState, type Rules, type StoreResult } from '../../../src/store/log/replica.js'
+import { emptyReplica, type MachineConfig, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
-import { applyingEntries } from '../../../src/store/log/apply.js'
+import { applyEntriesSliced } from '../../../src/store/log/apply.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 
@@ -28,12 +28,12 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
   /** The result of each entry, after `store$` has emitted the replica that has it. */
   readonly result$: Observable<StoreResult>
   /** A leader applies its own entries without work. So it takes the time of a replay from that of its reducers. */
-  readonly countedAsReplay: (reduce: Reducing['reduce']) => Reducing['reduce']
+  readonly countAsReplay: (reduce: RootReducer['reduce']) => RootReducer['reduce']
   /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
   readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'snapshot'>) => Observable<never>
 }
 
-/** The replay that a restart may take. */
+/** A snapshot is taken when a restart would need this long to replay the log. */
 const replayMs = 5_000
 
 /** A larger state waits longer, so that its snapshots cost a fixed part of the work. */
@@ -43,14 +43,14 @@ const bytesPerReplayMs = 36_000
 const replayPerReducerMs = 0.5
 
 /** Between two tries of a snapshot that must be taken. */
-const againMs = 1_000
+const snapshotRetryMs = 1_000
 
 /** The state machine of a store. */
-export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine => {
+export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLike): StoreMachine => {
   const now = wallNowOf(scheduler)
   /** The time that the entries since the last snapshot took. */
   let appliedMs = 0
-  const counted =
+  const countTime =
     <Args extends unknown[], T>(work: (...args: Args) => T, share = 1) =>
     (...args: Args): T => {
       const begunAt = now()
@@ -58,17 +58,17 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
       appliedMs += share * (now() - begunAt)
       return result
     }
-  const timing = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: counted(() => work.next()) })
+  const countSteps = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: countTime(() => work.next()) })
   const machine = timeSlicedMachine({
-    initial: emptyReplica(rules.reducing),
-    applying: (replica, msgs) => timing(byTime(scheduler, applyingEntries(rules, replica, msgs))),
+    initial: emptyReplica(config.rootReducer),
+    applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs))),
     write: (replica) => {
       appliedMs = 0
       return streamedSnapshotOf(replica, scheduler)
     },
     read: (snapshot) => {
       appliedMs = 0
-      return replicaOf(snapshot, rules, scheduler)
+      return replicaOf(snapshot, config, scheduler)
     },
     scheduler,
     maxAppliesPerSlice: 256,
@@ -87,18 +87,18 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
     const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
     return machine.store$.pipe(
       filter((replica) => (isLong(replica) && !feedsLateFollower(present(raft.state$)!)) || needsCode(replica)),
-      exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), againMs, scheduler))),
+      exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), snapshotRetryMs, scheduler))),
       ignoreElements(),
     )
   }
   const readIndexOf: StoreMachine['readIndexOf'] = (raft) => () =>
     raft.readIndex().pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
-  const countedAsReplay: StoreMachine['countedAsReplay'] = (reduce) => counted(reduce, replayPerReducerMs)
+  const countAsReplay: StoreMachine['countAsReplay'] = (reduce) => countTime(reduce, replayPerReducerMs)
   const result$ = new Subject<StoreResult>()
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
   const check: StoreMachine['check'] = (snapshot) => checkSnapshot(snapshot, scheduler)
-  return { ...machine, stateMachine, result$, readIndexOf, check, countedAsReplay, boundReplay }
+  return { ...machine, stateMachine, result$, readIndexOf, check, countAsReplay, boundReplay }
 }
 
 /**

@@ -16,17 +16,17 @@ import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import type { Snapshot } from '../../raft/stateMachine/stateMachine.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import { CannotApply, checkFormat, checkVersion } from '../../../src/store/format/cannotApply.js'
-import { measuring } from '../../../src/store/values/measure.js'
-import { withOwnIndexes } from '../../../src/store/versions/migration.js'
+import { measureSliced } from '../../../src/store/values/measure.js'
+import { buildOwnIndexes } from '../../../src/store/versions/migration.js'
 import type { State } from '../../../src/store/values/state.js'
 import { digestOf } from '../../../src/store/values/digest.js'
-import { type BatchAnswer, emptyClients, replaced, type ReplicaState, type Rules } from '../../../src/store/log/replica.js'
-import { linesOfState, readingState } from '../../../src/store/log/stateLines.js'
+import { type BatchAnswer, emptyClients, type MachineConfig, type ReplicaState, wholeStateChange } from '../../../src/store/log/replica.js'
+import { parseState, serializeState } from '../../../src/store/log/stateLines.js'
 import { indexesOf } from '../../../src/store/table/counted.js'
-import { joined, piecesOf, valueOf, withoutBareMarks } from '../../../src/store/values/json.js'
+import { fromJson, joinIntoChunks, jsonPieces, withoutBareMarks } from '../../../src/store/values/json.js'
 import { firstLogFormat, supports } from '../../../src/store/format/formats.js'
 import { CodeInLogs } from '../../../src/store/versions/formerCode.js'
-import { Note } from '../../../src/store/log/attempts.js'
+import { AttemptMarker } from '../../../src/store/log/attempts.js'
 import { base64Of, bytesOfBase64 } from '../../../src/base64.js'
 import { lineFeed } from '../../../src/store/rows/byteLines.js'
 
@@ -67,7 +67,7 @@ const Header = t.type({
   stateId: t.union([t.string, t.undefined]),
   parts: t.union([t.type({ id: t.string, term: t.number, count: t.number }), t.undefined]),
   codeInLogs: t.union([CodeInLogs, t.undefined]),
-  notes: t.union([t.readonlyArray(Note), t.undefined]),
+  notes: t.union([t.readonlyArray(AttemptMarker), t.undefined]),
   paths: t.union([t.readonlyArray(t.string), t.undefined]),
   state: t.union([t.UnknownRecord, t.undefined]),
 })
@@ -90,7 +90,7 @@ const pause = new Uint8Array(0)
  * Many short texts as pieces of UTF-8, without joining them first. Null stands for much work. The pieces grow to the
  * size that the storage takes without a copy: each 64 MiB of new buffers cost a full garbage collection.
  */
-function* encoded(texts: Iterable<string | null>): Generator<Uint8Array, void> {
+function* encodeInPieces(texts: Iterable<string | null>): Generator<Uint8Array, void> {
   let piece = pause
   let length = 0
   let pausedAt = 0
@@ -115,19 +115,20 @@ const inPieces = (replica: ReplicaState): StateInPieces => ({
   *pieces() {
     const header = headerOf(replica)
     if (!supports(replica, 'tables')) {
-      for (const text of joined(piecesOf({ format: 1, ...header, state: replica.state }, 4))) yield utf8.encode(withoutBareMarks(text))
+      for (const text of joinIntoChunks(jsonPieces({ format: 1, ...header, state: replica.state }, 4)))
+        yield utf8.encode(withoutBareMarks(text))
       return
     }
-    for (const text of joined(piecesOf({ format: 2, ...header }, 4))) yield utf8.encode(text)
+    for (const text of joinIntoChunks(jsonPieces({ format: 2, ...header }, 4))) yield utf8.encode(text)
     yield utf8.encode('\n')
-    for (const body of replica.parts?.bodies ?? []) yield utf8.encode(`${base64Of(body)}\n`)
-    yield* encoded(linesOfState(replica.state))
+    for (const body of replica.pendingParts?.bodies ?? []) yield utf8.encode(`${base64Of(body)}\n`)
+    yield* encodeInPieces(serializeState(replica.state))
   },
 })
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
   const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
-  const { stateId, parts, notes, paths, codeInLogs } = replica
+  const { stateId, pendingParts, attemptMarkers, paths, codeInLogs } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -150,28 +151,28 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     ...(rollout !== noRollout && { rollout }),
     ...(conversions.length > 0 && { conversions }),
     ...(hashCheck && { hashCheck, isChecked }),
-    ...(supports(replica, 'changes') && { stateId, notes, paths: [...paths] }),
+    ...(supports(replica, 'changes') && { stateId, notes: attemptMarkers, paths: [...paths] }),
     ...(codeInLogs && { codeInLogs }),
-    ...(parts && { parts: { id: parts.id, term: parts.term, count: parts.bodies.length } }),
+    ...(pendingParts && { parts: { id: pendingParts.id, term: pendingParts.term, count: pendingParts.bodies.length } }),
   }
 }
 
 /**
  * The replica in a snapshot, some of it a turn. Fails with a `StateMachineError` if this server cannot begin with it.
  */
-export const replicaOf = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<ReplicaState> =>
-  inTimeSlices(scheduler, () => byTime(scheduler, restoring(snapshot, rules)))
+export const replicaOf = (snapshot: Snapshot, config: MachineConfig, scheduler: SchedulerLike): Observable<ReplicaState> =>
+  inTimeSlices(scheduler, () => byTime(scheduler, restoreReplica(snapshot, config)))
 
 /**
  * Fails if the snapshot holds no store. It builds no index. One for newer code passes, so that this server stops at it,
  * and says what it needs.
  */
 export const checkSnapshot = (snapshot: Snapshot, scheduler: SchedulerLike): Observable<unknown> =>
-  inTimeSlices(scheduler, () => byTime(scheduler, readingSnapshot(snapshot, { version: Infinity })))
+  inTimeSlices(scheduler, () => byTime(scheduler, parseSnapshot(snapshot, { version: Infinity })))
 
 /** The work of `replicaOf`. */
-export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<ReplicaState> {
-  const [header, read, bodies] = yield* readingSnapshot(snapshot, rules)
+export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): TimeSliced<ReplicaState> {
+  const [header, read, bodies] = yield* parseSnapshot(snapshot, config)
   const {
     appliedIndex,
     version,
@@ -181,19 +182,19 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     jobs = noJobs,
     hashCheck = null,
   } = header
-  if (rules.heap !== undefined) yield* rules.heap.checkingRoom(indexesOf(rules.reducing.tables), read, maxStateBytes)
-  const state = yield* withOwnIndexes(rules.reducing, read)
+  if (config.heap !== undefined) yield* config.heap.checkRoomForSnapshot(indexesOf(config.rootReducer.tables), read, maxStateBytes)
+  const state = yield* buildOwnIndexes(config.rootReducer, read)
   const isChecked = header.isChecked === true
   return {
     appliedIndex,
     version,
     logFormat,
     state,
-    stateBytes: (yield* measuring(state)).bytes,
+    stateBytes: (yield* measureSliced(state)).bytes,
     maxStateBytes,
     stateId: header.stateId ?? '',
-    parts: header.parts === undefined ? null : { id: header.parts.id, term: header.parts.term, bodies },
-    notes: header.notes ?? [],
+    pendingParts: header.parts === undefined ? null : { id: header.parts.id, term: header.parts.term, bodies },
+    attemptMarkers: header.notes ?? [],
     codeInLogs: header.codeInLogs ?? null,
     paths: new Set(header.paths),
     clients: clientsOf(header),
@@ -205,27 +206,27 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     checkedState: isChecked ? digestOf(state) : null,
     isChecked,
     codeIndex: 0,
-    misfit: null,
-    anachronism: null,
-    changes: [replaced(appliedIndex, null, state)],
+    mismatch: null,
+    codeSkew: null,
+    changes: [wholeStateChange(appliedIndex, null, state)],
   }
 }
 
 const format2 = '{"format":2,'
 
 /** The first line of a snapshot, its state, whose tables have no indexes, and its parts. Throws `CannotApply`. */
-export function* readingSnapshot(
+export function* parseSnapshot(
   { index, data }: Snapshot,
-  rules: Pick<Rules, 'version'>,
+  config: Pick<MachineConfig, 'version'>,
 ): TimeSliced<readonly [Header, State, ReadonlyArray<Uint8Array>]> {
   const unfit = (cause?: unknown): CannotApply =>
     new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
   const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2
   let end = hasLines ? data.indexOf(lineFeed) + 1 : data.length
-  const decoded = Header.decode(parsed(utf8.decode(data.subarray(0, end))))
+  const decoded = Header.decode(tryParse(utf8.decode(data.subarray(0, end))))
   if (either.isLeft(decoded) || decoded.right.appliedIndex > index) throw unfit()
   const header = decoded.right
-  checkVersion(rules, header.version)
+  checkVersion(config, header.version)
   checkFormat(index, header.logFormat)
   try {
     const bodies: Uint8Array[] = []
@@ -233,7 +234,7 @@ export function* readingSnapshot(
       bodies.push(bytesOfBase64(utf8.decode(data.subarray(end, (end = data.indexOf(lineFeed, end) + 1)))))
       yield
     }
-    return [header, header.state ?? (yield* readingState(data.subarray(end))), bodies]
+    return [header, header.state ?? (yield* parseState(data.subarray(end))), bodies]
   } catch (cause) {
     throw unfit(cause)
   }
@@ -255,9 +256,9 @@ const clientsOf = ({ sessions }: Header): ReplicaState['clients'] => {
   return clients
 }
 
-const parsed = (text: string): unknown => {
+const tryParse = (text: string): unknown => {
   try {
-    return valueOf(text)
+    return fromJson(text)
   } catch {
     return null
   }

@@ -1,8 +1,8 @@
 import { BehaviorSubject, skip } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import { bytesOfEntry, hashEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry, hashEntry } from '../../../src/store/log/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../../service/hashCheck/hashChecks.js'
-import { type ReplicaState, replaced } from '../../../src/store/log/replica.js'
+import { type ReplicaState, wholeStateChange } from '../../../src/store/log/replica.js'
 import { hashOfDigest } from '../../../src/store/values/digest.js'
 import { encodeUtf8 } from '../../../src/platform.js'
 import { crc32 } from '../../../src/crc32.js'
@@ -30,28 +30,28 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
     },
     mayCheck: () => store$.value.version > 0,
     hasChanged: ({ isChecked }) => !isChecked,
-    hashing: (replica) => hashing(options.raft.id, replica),
-    encode: (command) => bytesOfEntry(hashEntry(command)),
+    hashing: (replica) => hashCheckedState(options.raft.id, replica),
+    encode: (command) => encodeEntry(hashEntry(command)),
   })
-  return { ...checks, served$: stopIfOutvoted ? served(store$, checks) : store$ }
+  return { ...checks, served$: stopIfOutvoted ? pauseWhileOutvoted(store$, checks) : store$ }
 }
 
 const advice = 'A program may have written to bytes of the state, or replicas differed before their upgrade (docs/hash-checks.md).'
 
 /** A replica that has left a change out agrees with no other, so the check raises the alarm. */
-function* hashing(id: string, { checkedState, misfit }: ReplicaState): TimeSliced<number | null> {
+function* hashCheckedState(id: string, { checkedState, mismatch }: ReplicaState): TimeSliced<number | null> {
   if (checkedState === null) return null
   const hash = yield* hashOfDigest(checkedState)
-  return misfit === null ? hash : crc32(encodeUtf8(id), hash)
+  return mismatch === null ? hash : crc32(encodeUtf8(id), hash)
 }
 
-const served = (store$: BehaviorSubject<ReplicaState>, { isStopped$ }: HashChecks): BehaviorSubject<ReplicaState> => {
+const pauseWhileOutvoted = (store$: BehaviorSubject<ReplicaState>, { isStopped$ }: HashChecks): BehaviorSubject<ReplicaState> => {
   const served$ = new BehaviorSubject(store$.value)
   let wasStopped = false
   store$.pipe(skip(1)).subscribe((replica) => {
     const hasGap = wasStopped
     wasStopped = isStopped$.value
-    if (!wasStopped) served$.next(hasGap ? { ...replica, changes: [replaced(replica.appliedIndex, null, replica.state)] } : replica)
+    if (!wasStopped) served$.next(hasGap ? { ...replica, changes: [wholeStateChange(replica.appliedIndex, null, replica.state)] } : replica)
   })
   return served$
 }

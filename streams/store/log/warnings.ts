@@ -15,16 +15,16 @@ import {
 import { inMiB, stateIsFull } from '../../../src/store/format/size.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { anachronismWarning } from '../../../src/store/log/former/codeSkew.js'
+import { codeSkewWarning } from '../../../src/store/log/former/codeSkew.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { Heap } from '../../../src/store/log/heap.js'
 
 /* The warnings of a store about its own state, size and speed. */
 
 /** The limit of a store whose program names none. */
-export const firstLimitOf = (heap: Heap | undefined): number => Math.min(512 << 20, heap?.maxStateBytes ?? Infinity)
+export const defaultStateLimit = (heap: Heap | undefined): number => Math.min(512 << 20, heap?.maxStateBytes ?? Infinity)
 
 /** Leaves out the entries that a restart replays, which say nothing about today. */
 export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<ReplicaState>): Observable<ReplicaState> =>
@@ -35,11 +35,11 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
   )
 
 /** Emits a warning, and again each minute, if this replica keeps the log in a former format. */
-export const anachronismWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
+export const codeSkewWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
   store$.pipe(
-    map((replica) => (supports(replica, 'changes') ? null : replica.anachronism)),
+    map((replica) => (supports(replica, 'changes') ? null : replica.codeSkew)),
     distinctUntilChanged(),
-    switchMap((found) => (found === null ? EMPTY : timer(0, 60_000, scheduler).pipe(map(() => anachronismWarning(found))))),
+    switchMap((found) => (found === null ? EMPTY : timer(0, 60_000, scheduler).pipe(map(() => codeSkewWarning(found))))),
   )
 
 const nearlyFull = 0.8
@@ -57,17 +57,17 @@ export const sizeWarnings = (
   const replica$ = afterReplay(raft, store$)
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
-  const misfit$ = store$.pipe(
-    map(({ misfit }) => misfit),
+  const mismatch$ = store$.pipe(
+    map(({ mismatch }) => mismatch),
     distinctUntilChanged(),
-    filter((misfit) => misfit !== null),
+    filter((mismatch) => mismatch !== null),
     map(
       ({ type, index }) =>
         `A change of ${type} (entry ${index}) does not fit the state of this server, and is left out (docs/hash-checks.md).`,
     ),
   )
   return merge(
-    misfit$,
+    mismatch$,
     when(
       ({ stateBytes, maxStateBytes }) => stateBytes >= nearlyFull * (maxStateBytes ?? Infinity),
       ({ stateBytes, maxStateBytes }) =>
@@ -89,22 +89,26 @@ export const sizeWarnings = (
 const slowMs = 15
 const slowTogetherMs = 300
 
-/** A run that takes so long has come near an election timeout. */
+/** A run of this length comes close to an election timeout. */
 const blockingMs = 150
 
-export interface Timed {
-  /** `reducing.reduce`, with a warning for each reducer that is slow. */
-  readonly reduce: Reducing['reduce']
+export interface TimedReducer {
+  /** `rootReducer.reduce`, with a warning for each reducer that is slow. */
+  readonly reduce: RootReducer['reduce']
   /** True if the last run of this reducer here has blocked its server. */
   readonly isSlow: (type: string) => boolean
 }
 
-export const timed = (reduce: Reducing['reduce'], scheduler: SchedulerLike, onTrouble: (warning: string) => void): Timed => {
+export const timeReducers = (
+  reduce: RootReducer['reduce'],
+  scheduler: SchedulerLike,
+  onTrouble: (warning: string) => void,
+): TimedReducer => {
   const now = wallNowOf(scheduler)
   /** By the type of the command. Infinity: it was reported. */
   const slowRunsMs = new Map<string, number>()
   const blocking = new Set<string>()
-  const note = (type: string, ms: number): void => {
+  const recordRun = (type: string, ms: number): void => {
     if (ms >= blockingMs) blocking.add(type)
     else blocking.delete(type)
     const before = slowRunsMs.get(type) ?? 0
@@ -117,10 +121,10 @@ export const timed = (reduce: Reducing['reduce'], scheduler: SchedulerLike, onTr
   }
   return {
     isSlow: (type) => blocking.has(type),
-    reduce: (state, command, ...terms) => {
+    reduce: (state, command, ...rest) => {
       const begunAt = now()
-      const reduced = reduce(state, command, ...terms)
-      note(command.type, now() - begunAt)
+      const reduced = reduce(state, command, ...rest)
+      recordRun(command.type, now() - begunAt)
       return reduced
     },
   }

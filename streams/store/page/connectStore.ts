@@ -6,30 +6,30 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { Dispatched, DispatchOptions } from '../dispatch/dispatch.js'
 import type { Batch } from '../../../src/store/dispatch/outbox.js'
-import { Outbox, type Pending } from '../dispatch/outbox.js'
-import { type ExternalStore, externalStore, untilStopped, type Reading, readingOf } from '../read/stateReader.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
+import { createStateReader, type ExternalStore, externalStore, type StateReader, untilStopped } from '../read/stateReader.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { Command, CommandTypeOf, StateOf } from '../define/slice.js'
-import { type PageState, hasBatch, loading } from './pageState.js'
-import { type Connection, PageConnection } from './connection.js'
-import type { RestoredCommand, PageJournal } from './offline/types.js'
+import { hasBatch, loadingState, type PageState } from './pageState.js'
+import { type Connection, ServerConnection } from './connection.js'
+import type { PageJournal, RestoredCommand } from './offline/types.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
 import type { Querying } from './queries/types.js'
 import type { Queries } from '../../../src/store/query/query.js'
-import { Cut } from './socket.js'
+import { ConnectionLost } from './socket.js'
 import { type PageStatus, statusOf } from './status.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
 /**
- * The store of a cluster, as a page sees it. It is no member of the cluster.
+ * The store of a cluster, as a page sees it. It is not a member of the cluster.
  *
  * @example
  * const banner = ({ connection$ }: ConnectedStore<{ readonly counter: number }>) =>
  *   connection$.subscribe(({ _tag }) => console.log(_tag === 'Following' ? 'online' : 'offline'))
  */
-export interface ConnectedStore<S, Type extends string = string> extends Reading<S>, Disposing {
+export interface ConnectedStore<S, Type extends string = string> extends StateReader<S>, Disposing {
   /** How this page stands with the servers; replays the last. */
   readonly connection$: IterableObservable<Connection>
   /** The same for React. */
@@ -61,7 +61,7 @@ export interface ConnectedStore<S, Type extends string = string> extends Reading
  * @example
  * const store = connectStore({ url: 'wss://example.org/store', slices: { counter } })
  * store.select((state) => state.counter).subscribe((sum) => console.log(sum))
- * await store.dispatch(counter.added(2)).result() // committed, and reduced here
+ * await store.dispatch(counter.added(2)).result() // committed, and applied here
  */
 export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, Q extends Queries = never>(
   options: ConnectOptions<Slices, Q>,
@@ -69,15 +69,18 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
   const { slices, maxPending, offline, queries: remote, ...tuned } = tunedConnect(options)
   record('slices', slices)
   const { scheduler, builtFor } = tuned
-  const reducing = new Reducing(slices)
-  const page$ = new BehaviorSubject<PageState>(loading(reducing.initial, offline?.user))
+  const rootReducer = new RootReducer(slices)
+  const page$ = new BehaviorSubject<PageState>(loadingState(rootReducer.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
-  const page = { page$, reducing, scheduler, builtFor }
+  const page = { page$, rootReducer, scheduler, builtFor }
   const isStoring = offline !== undefined
   const queries = remote?.attach({ ...page, stopped$, isStoring })
   const onOtherUser = (user: string | null): void => {
     if (offline === undefined) return outbox.event$.next({ _tag: 'UserChanged' })
-    throw new Cut(`The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`, true)
+    throw new ConnectionLost(
+      `The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`,
+      true,
+    )
   }
   const close = async (): Promise<void> => {
     stopped$.next()
@@ -86,8 +89,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     outbox.stop('The page was closed.')
     await closing
   }
-  const store = (batch: Batch<Pending>): Observable<unknown> => journal?.store(batch) ?? of(null)
-  const connection = new PageConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, store })
+  const persistBatch = (batch: Batch<PendingCommand>): Observable<unknown> => journal?.store(batch) ?? of(null)
+  const connection = new ServerConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, persistBatch })
   const { connection$, execute } = connection
   const journal: PageJournal | undefined = offline?.visit({ ...page, maxPending, results: queries, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
@@ -95,13 +98,13 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     execute,
     journal,
     replica$: page$,
-    isReduced: hasBatch,
-    reducing,
+    hasAppliedBatch: hasBatch,
+    rootReducer,
     scheduler,
     maxPending,
     maxCommandBytes,
   })
-  const reading = readingOf({ store$: queries?.page$ ?? page$, stopped$, outbox, reducing, scheduler, builtFor })
+  const reader = createStateReader({ store$: queries?.page$ ?? page$, stopped$, outbox, rootReducer, scheduler, builtFor })
   const status = statusOf({ page$, outbox, builtFor, unsaved$: journal?.unsaved$ })
   const ready$: Observable<unknown> = journal?.ready$ ?? of(null)
   const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }
@@ -112,15 +115,18 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     )
     .subscribe()
   return {
-    ...(reading as Reading<StateOf<Slices>>),
-    ...((queries?.querying(reading) ?? withoutQueries) as unknown as QueryingIf<Q> & object),
+    ...(reader as StateReader<StateOf<Slices>>),
+    ...((queries?.createApi(reader) ?? withoutQueries) as unknown as QueryingIf<Q> & object),
     connection$: untilStopped(connection$, stopped$),
     connection: externalStore(connection$, () => connection$.value, initialConnection),
     status$: untilStopped(status.status$, stopped$),
     status: status.store,
     restored$: untilStopped(journal?.restored$ ?? EMPTY, stopped$),
     dispatch: (command: Command, how?: WaitOptions) =>
-      outbox.add(reducing.checkedAtPage(command, maxCommandBytes()), signalAtPage(how), undefined, builtFor) as Dispatched<never, never>,
+      outbox.add(rootReducer.validateAtPage(command, maxCommandBytes()), signalAtPage(how), undefined, builtFor) as Dispatched<
+        never,
+        never
+      >,
     close: () => void close(),
     ...disposing(close),
   }

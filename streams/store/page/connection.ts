@@ -20,21 +20,21 @@ import {
   type ClientEffect,
   type ClientEvent,
   type Greet,
+  initialClientState,
   stepClient,
-  unconnected,
   type WholeSnapshot,
 } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
-import type { Pending, Send } from '../dispatch/outbox.js'
-import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
-import { textOf } from '../../../src/store/values/json.js'
-import { reader } from './framing.js'
+import type { PendingCommand, Send } from '../dispatch/outbox.js'
+import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
+import { toJson } from '../../../src/store/values/json.js'
+import { createMessageReader } from './framing.js'
 import type { ConnectTuning } from './options.js'
-import { changed, fits, holdsOf, loading, type PageState, received } from './pageState.js'
-import type { AskingConnection } from './queries/types.js'
-import { Cut, textsFrom, WrongState } from './socket.js'
+import { hashSlices, loadingState, matchesVersion, type PageState, receiveChanges, receiveSnapshot } from './pageState.js'
+import type { QueryConnectionHooks } from './queries/types.js'
+import { ConnectionLost, textsFrom, WrongState } from './socket.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
 
 /**
@@ -50,26 +50,24 @@ export type Connection =
   /** There will be another try. */
   | { readonly _tag: 'Waiting'; readonly reason: string }
 
-export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'> {
+export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending'> {
   /**
    * Is called if a server names another user than the page had, before the state is dropped. It throws to refuse that.
    */
   readonly onOtherUser: (user: string | null) => void
-  /** Emits when the batch may be sent. */
-  readonly store: (batch: Batch<Pending>) => Observable<unknown>
+  /** Writes the serials of a batch to offline storage, if there is any. Emits when the batch may be sent. */
+  readonly persistBatch: (batch: Batch<PendingCommand>) => Observable<unknown>
   readonly builtFor?: number | undefined
   readonly urls: ReadonlyArray<string>
   readonly page$: BehaviorSubject<PageState>
-  readonly reducing: Reducing
+  readonly rootReducer: RootReducer
   /** True if the page takes the commands of closed pages. */
   readonly inherits: boolean
-  readonly queries?: AskingConnection | undefined
+  readonly queries?: QueryConnectionHooks | undefined
 }
 
-/**
- * The page's way to the servers: it runs `stepClient` with one connection at a time, and after each cut with another.
- */
-export class PageConnection {
+/** A page's connection to the cluster. It runs `stepClient` on one WebSocket, and reconnects to the next server. */
+export class ServerConnection {
   readonly connection$: BehaviorSubject<Connection>
   /** The longest entry that the last server takes. */
   maxCommandBytes = Number.MAX_SAFE_INTEGER
@@ -77,33 +75,33 @@ export class PageConnection {
   private readonly answer$ = new Subject<Answer>()
   private readonly backoff: Backoff
   private readonly timeoutMs$ = new Subject<number>()
-  private state = unconnected
-  private turn: number
+  private state = initialClientState
+  private urlIndex: number
 
-  constructor(private readonly options: PageConnectionOptions) {
+  constructor(private readonly options: ServerConnectionOptions) {
     const { urls, random, reconnectMs } = options
     // Pages begin with any server, so that no server has them all.
-    this.turn = Math.floor(random() * urls.length)
-    this.connection$ = new BehaviorSubject<Connection>({ _tag: 'Connecting', url: urls[this.turn]! })
+    this.urlIndex = Math.floor(random() * urls.length)
+    this.connection$ = new BehaviorSubject<Connection>({ _tag: 'Connecting', url: urls[this.urlIndex]! })
     this.backoff = new Backoff({ ...reconnectMs, random })
-    options.queries?.message$.subscribe((message) => this.outgoing$.next(textOf(message)))
+    options.queries?.message$.subscribe((message) => this.outgoing$.next(toJson(message)))
   }
 
   /** Follows the servers until it is unsubscribed. Emits nothing. */
-  readonly run$: Observable<never> = defer(() => this.follow(this.options.urls[this.turn]!)).pipe(
-    catchError((error: unknown) => this.lost(error)),
+  readonly run$: Observable<never> = defer(() => this.follow(this.options.urls[this.urlIndex]!)).pipe(
+    catchError((error: unknown) => this.onDisconnect(error)),
     repeatAfter(() => this.backoff.nextMs(), this.options.scheduler),
   )
 
   /** Sends an entry over each connection, until one has answered. */
-  readonly execute: Send = (entry, track, batch) =>
+  readonly execute: Send = (entry, onAttempt, batch) =>
     defer(() => {
       this.step({ _tag: 'Requested', batch })
-      track?.(this.state.tries > 0)
-      const persisted$ = batch === undefined ? of(null) : defer(() => this.options.store(batch))
+      onAttempt?.(this.state.tries > 0)
+      const persisted$ = batch === undefined ? of(null) : defer(() => this.options.persistBatch(batch))
       const sending$ = this.connection$.pipe(
         switchMap(({ _tag }) => (_tag === 'Following' ? persisted$ : EMPTY)),
-        tap(() => track?.(true)),
+        tap(() => onAttempt?.(true)),
         tap(() => this.step({ _tag: 'Sendable', entry })),
         ignoreElements(),
       )
@@ -130,9 +128,9 @@ export class PageConnection {
           this.outgoing$,
         ),
       ),
-      catchError(asCut),
+      catchError(throwAsConnectionLost),
       tap(() => this.connection$.value._tag === 'Following' && this.backoff.reset()),
-      map(reader()),
+      map(createMessageReader()),
     )
     return merge(timedOut$, message$).pipe(
       tap((event) => this.step(event)),
@@ -147,46 +145,46 @@ export class PageConnection {
   }
 
   private perform(effect: ClientEffect): void {
-    const { page$, reducing, builtFor, urls } = this.options
+    const { page$, rootReducer, builtFor, urls } = this.options
     switch (effect._tag) {
       case 'Greet':
-        return this.outgoing$.next(textOf(this.hello(effect)))
+        return this.outgoing$.next(toJson(this.hello(effect)))
       case 'Propose':
-        return this.outgoing$.next(textOf(effect))
+        return this.outgoing$.next(toJson(effect))
       case 'Welcome':
         return this.welcome(effect)
       case 'Snapshot':
         return this.receive(effect, effect.session)
       case 'Changes':
-        if (!fits(page$.value.version, builtFor)) return
-        return page$.next(changed(page$.value, effect.changes, effect.session, reducing.tables))
+        if (!matchesVersion(page$.value.version, builtFor)) return
+        return page$.next(receiveChanges(page$.value, effect.changes, effect.session, rootReducer.tables))
       case 'Answer':
         return this.answer$.next(effect)
       case 'ArmTimer':
         return this.timeoutMs$.next(effect.ms)
       case 'Follow':
-        return this.connection$.next({ _tag: 'Following', url: urls[this.turn]! })
+        return this.connection$.next({ _tag: 'Following', url: urls[this.urlIndex]! })
       case 'Leave':
-        throw new Cut(effect.reason)
+        throw new ConnectionLost(effect.reason)
     }
   }
 
   private welcome({ maxCommandBytes, user = null, queries: limits }: Welcome): void {
-    const { page$, reducing, onOtherUser, queries } = this.options
+    const { page$, rootReducer, onOtherUser, queries } = this.options
     const known = page$.value
     if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
     this.maxCommandBytes = maxCommandBytes
-    if (known.user !== user || known.phase === 'Unidentified') page$.next(loading(reducing.initial, user))
-    queries?.welcomed(limits)
+    if (known.user !== user || known.phase === 'Unidentified') page$.next(loadingState(rootReducer.initial, user))
+    queries?.onWelcome(limits)
   }
 
   private receive(snapshot: WholeSnapshot, session: number | null): void {
-    const { page$, reducing, builtFor, queries } = this.options
+    const { page$, rootReducer, builtFor, queries } = this.options
     this.backoff.reset()
     // Without a place, each connection begins with a snapshot.
-    if (!fits(snapshot.version, builtFor)) return page$.next({ ...page$.value, version: snapshot.version, place: null })
+    if (!matchesVersion(snapshot.version, builtFor)) return page$.next({ ...page$.value, version: snapshot.version, place: null })
     const state = { ...page$.value.state, ...queries?.held() }
-    page$.next(received({ ...page$.value, state }, snapshot, session, reducing.tables))
+    page$.next(receiveSnapshot({ ...page$.value, state }, snapshot, session, rootReducer.tables))
   }
 
   private token(): Observable<string | null> {
@@ -201,7 +199,7 @@ export class PageConnection {
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */
   private hello({ token, session, proof }: Greet): Hello {
-    const { page$, reducing, builtFor: version, queries, inherits } = this.options
+    const { page$, rootReducer, builtFor: version, queries, inherits } = this.options
     const { history, place, appliedIndex } = page$.value
     const has = history === null ? null : { history, place: place ?? { index: appliedIndex, term: 0 } }
     return {
@@ -211,21 +209,21 @@ export class PageConnection {
       session,
       has,
       proof,
-      slices: Object.keys(reducing.initial),
+      slices: Object.keys(rootReducer.initial),
       logFormat: newestLogFormat,
       version,
-      holds: holdsOf(page$.value),
+      holds: hashSlices(page$.value),
       asks: queries && true,
       inherits,
     }
   }
 
-  private lost(error: unknown): Observable<never> {
+  private onDisconnect(error: unknown): Observable<never> {
     const { page$, urls, queries } = this.options
-    queries?.lost()
-    this.turn = (this.turn + 1) % urls.length
+    queries?.onDisconnect()
+    this.urlIndex = (this.urlIndex + 1) % urls.length
     // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
-    if (!(error instanceof Cut) || error instanceof WrongState) page$.next({ ...page$.value, place: null })
+    if (!(error instanceof ConnectionLost) || error instanceof WrongState) page$.next({ ...page$.value, place: null })
     else if (error.isRefused) this.backoff.exhaust()
     this.connection$.next({ _tag: 'Waiting', reason: reasonOf(error) })
     return EMPTY
@@ -234,6 +232,6 @@ export class PageConnection {
 
 const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-const asCut = (error: unknown): never => {
-  throw error instanceof Cut ? error : new Cut(reasonOf(error))
+const throwAsConnectionLost = (error: unknown): never => {
+  throw error instanceof ConnectionLost ? error : new ConnectionLost(reasonOf(error))
 }

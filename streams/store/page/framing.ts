@@ -1,13 +1,13 @@
-import type { ServerSaid } from '../../../src/store/page/client.js'
+import type { IncomingMessage } from '../../../src/store/page/client.js'
 import { outvoted, outvotedText, ServerMessage } from '../../../src/store/page/messages.js'
 import type { Shape } from '../../../src/store/page/shape.js'
-import { valueOf } from '../../../src/store/values/json.js'
+import { fromJson } from '../../../src/store/values/json.js'
 import { WrongState } from './socket.js'
 
 /** The message in a text; null if it is none. */
-export const messageIn = <M>(shape: Shape<M>, text: string): M | null => {
+export const parseMessage = <M>(shape: Shape<M>, text: string): M | null => {
   try {
-    const value = valueOf(text)
+    const value = fromJson(text)
     return shape.is(value) ? value : null
   } catch {
     return null // Not JSON, or nested too deeply.
@@ -17,14 +17,14 @@ export const messageIn = <M>(shape: Shape<M>, text: string): M | null => {
 /** Servers of older releases send this in place of `outvotedText`. */
 const formerOutvotedText = '{"_tag":"Outvoted"}'
 
-/** Makes a function that reads the texts of one connection, and joins parts. It throws if a text is no message. */
-export const reader = (): ((text: string) => ServerSaid) => {
+/** Makes a function that reads the texts of one connection, and joins parts. It throws if a text is not a message. */
+export const createMessageReader = (): ((text: string) => IncomingMessage) => {
   let open: { readonly header: Extract<ServerMessage, { readonly parts: number }>; readonly parts: string[] } | null = null
-  const read = (text: string): ServerSaid => {
+  const read = (text: string): IncomingMessage => {
     const isLast = open === null || open.parts.length + 1 >= open.header.parts
     if (isLast && (text === outvotedText || text === formerOutvotedText)) throw new WrongState(outvoted)
     if (open === null) {
-      const message = messageIn(ServerMessage, text)
+      const message = parseMessage(ServerMessage, text)
       if (message === null) throw new Error('The server sent what this page cannot read: load the page again.')
       if (message._tag !== 'Snapshot' && message._tag !== 'Long') return message
       open = { header: message, parts: [] }

@@ -1,11 +1,11 @@
 import { freeze } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { hashing } from '../../../src/store/page/hash.js'
+import { hashPart } from '../../../src/store/page/hash.js'
 import { slicesIn } from '../../../src/store/query/results.js'
 import type { SessionId } from '../../../src/service/ids.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { type PlacedTable, type State, withTables } from '../../../src/store/values/state.js'
-import { valueOf } from '../../../src/store/values/json.js'
+import { fromJson } from '../../../src/store/values/json.js'
 import type { WholeSnapshot } from '../../../src/store/page/client.js'
 import type { BatchName, BatchPatches, Hello, LogPosition } from '../../../src/store/page/messages.js'
 
@@ -32,7 +32,7 @@ export interface PageState {
 
 const maxRecent = 128
 
-export const loading = (initial: State, user?: string | null): PageState => ({
+export const loadingState = (initial: State, user?: string | null): PageState => ({
   phase: user === undefined ? 'Unidentified' : 'Loading',
   user: user ?? null,
   history: null,
@@ -45,21 +45,21 @@ export const loading = (initial: State, user?: string | null): PageState => ({
 })
 
 /** After a snapshot, which replaces all. The parts that the server has left out stay as they are. */
-export const received = (
+export const receiveSnapshot = (
   { user, state: held }: PageState,
   { history, appliedIndex, version, place, text, kept = [], ...snapshot }: WholeSnapshot,
   session: number | null,
   tables: ReadonlyArray<PlacedTable> = [],
 ): PageState => {
   if (!kept.every((name) => Object.hasOwn(held, name))) throw new Error('A snapshot does not fit the state.')
-  const parts = { ...Object.fromEntries(kept.map((name) => [name, held[name]])), ...freeze(valueOf(text) as State, true) }
+  const parts = { ...Object.fromEntries(kept.map((name) => [name, held[name]])), ...freeze(fromJson(text) as State, true) }
   const state = withTables(Object.freeze(parts), tables)
   const reduced = snapshot.reduced ?? (session === null ? null : { session, serial: -1 })
   return { phase: 'Received', user, history, appliedIndex, version, place, reduced, state, recent: { after: appliedIndex, batches: [] } }
 }
 
 /** After some changes, which become one new state. */
-export const changed = (
+export const receiveChanges = (
   before: PageState,
   changes: ReadonlyArray<BatchPatches>,
   session: number | null,
@@ -80,13 +80,13 @@ export const changed = (
 }
 
 /** The hashes of the slices that a server has sent. A server without a view goes on from the place, and needs none. */
-export const holdsOf = ({ history, place, user, state }: PageState): Hello['holds'] => {
+export const hashSlices = ({ history, place, user, state }: PageState): Hello['holds'] => {
   if (history === null || (place !== null && place.term > 0)) return undefined
-  return { user, hashes: Object.fromEntries(Object.entries(slicesIn(state)).map(([name, slice]) => [name, atOnce(hashing(slice))])) }
+  return { user, hashes: Object.fromEntries(Object.entries(slicesIn(state)).map(([name, slice]) => [name, atOnce(hashPart(slice))])) }
 }
 
 /** True unless the page was built for another version than this one. */
-export const fits = (version: number, builtFor = version): boolean => version === builtFor
+export const matchesVersion = (version: number, builtFor = version): boolean => version === builtFor
 
 /** True if the state has the batch that begins with this serial. */
 export const hasBatch = ({ reduced }: PageState, session: SessionId, first: number): boolean =>

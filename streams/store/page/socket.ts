@@ -3,7 +3,7 @@ import { closeCodes } from '../../../src/store/page/messages.js'
 import type { PageSocket } from './options.js'
 
 /** A connection that has ended, with a sentence that says why. */
-export class Cut extends Error {
+export class ConnectionLost extends Error {
   constructor(
     reason: string,
     readonly isRefused = false,
@@ -13,10 +13,11 @@ export class Cut extends Error {
 }
 
 /** The server has found that the state which it has sent is wrong. */
-export class WrongState extends Cut {}
+export class WrongState extends ConnectionLost {}
 
 /**
- * The texts that arrive. Subscribing connects, unsubscribing closes. It fails with a `Cut` when the connection ends.
+ * The texts that arrive. Subscribing connects, unsubscribing closes. It fails with a `ConnectionLost` when the
+ * connection ends.
  */
 export const textsFrom = (connect: () => PageSocket, onOpen: () => void, outgoing$: Observable<string>): Observable<string> =>
   new Observable((subscriber) => {
@@ -24,7 +25,7 @@ export const textsFrom = (connect: () => PageSocket, onOpen: () => void, outgoin
     const cut = (code: number, reason = ''): void => {
       if (code === closeCodes.outvoted) return subscriber.error(new WrongState(reason))
       const isRefused = code === closeCodes.tokenRefused || code === closeCodes.pageRefused
-      subscriber.error(new Cut(reason === '' ? `The connection was cut (${code}).` : reason, isRefused))
+      subscriber.error(new ConnectionLost(reason === '' ? `The connection was cut (${code}).` : reason, isRefused))
     }
     subscriber.add(outgoing$.subscribe((text) => socket.send(text)))
     socket.addEventListener('open', () => subscriber.closed || onOpen())

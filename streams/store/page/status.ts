@@ -2,7 +2,7 @@ import { type BehaviorSubject, distinctUntilChanged, EMPTY, map, merge, type Obs
 import type { Outbox } from '../dispatch/outbox.js'
 import { type ExternalStore, externalStore } from '../read/stateReader.js'
 import { shallow } from '../read/shallow.js'
-import { fits, type PageState } from './pageState.js'
+import { matchesVersion, type PageState } from './pageState.js'
 
 /**
  * The phase, the user and the pending commands of a page.
@@ -65,6 +65,6 @@ export const statusOf = ({
 }
 
 const compareVersions = (active: number, builtFor: number | undefined): Required<PageStatus>['fit'] => {
-  if (active === 0 || fits(active, builtFor)) return 'Current'
+  if (active === 0 || matchesVersion(active, builtFor)) return 'Current'
   return active > builtFor! ? 'Outdated' : 'Early'
 }

@@ -8,12 +8,12 @@ import { type Change, ChangesError, type ChangesOptions, changesOptions, type Re
 import { isAfter, type Position, positionIn, positionText } from '../../raft/server/position.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
-import { declined } from '../../../src/store/reduce/rootReducer.js'
+import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
-import { emptyReplica, type ReplicaState, type Rules } from '../../../src/store/log/replica.js'
-import { restoring } from '../log/snapshots.js'
-import { type AppliedEntries, applyingEntries } from '../../../src/store/log/apply.js'
-import { completed } from '../../../src/store/values/initialPaths.js'
+import { emptyReplica, type MachineConfig, type ReplicaState } from '../../../src/store/log/replica.js'
+import { restoreReplica } from '../log/snapshots.js'
+import { type AppliedEntries, applyEntriesSliced } from '../../../src/store/log/apply.js'
+import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
 
 /**
  * A value of `changes`: a command, or a whole state that replaces all that came before. `state` is the state after it.
@@ -36,9 +36,9 @@ export type StateChange<S> = { readonly position: string; readonly index: number
     }
 )
 
-interface Parts {
+interface ChangesContext {
   readonly raft: Pick<Raft, 'changes' | 'stopped$'>
-  readonly rules: Rules
+  readonly code: MachineConfig
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while this server must not serve its state. */
   readonly isStopped$: BehaviorSubject<boolean>
@@ -50,12 +50,12 @@ interface Parts {
  * from the last snapshot on, with a replica of its own. One that has caught up takes the server's replica and its
  * changes.
  */
-export const stateChanges = (parts: Parts, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
+export const stateChanges = (context: ChangesContext, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
   const { after, signal } = changesOptions(options)
   const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
   // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- `createRaft` makes one
-  const { cursor } = parts.raft.changes(replay) as CursorObservable<Change>
-  return new CursorObservable(whileServed(replaying(cursor, parts, after), parts, signal), parts.scheduler)
+  const { cursor } = context.raft.changes(replay) as CursorObservable<Change>
+  return new CursorObservable(whileServed(replayChanges(cursor, context, after), context, signal), context.scheduler)
 }
 
 /** The server's latest replicas that are kept for a reader. Each may have a copy of a large record. */
@@ -67,15 +67,15 @@ interface Recent {
   readonly replica: ReplicaState
 }
 
-const replaying =
-  (entries: Cursor<Change>, { rules, store$ }: Parts, after: Position | null): Cursor<StateChange<State>> =>
+const replayChanges =
+  (entries: Cursor<Change>, { code, store$ }: ChangesContext, after: Position | null): Cursor<StateChange<State>> =>
   (reader) => {
     const step = entries(reader)
-    const complete = completed(rules.reducing.initial, rules.version)
+    const complete = createStateCompleter(code.rootReducer.initial, code.version)
     const recent: Recent[] = []
-    let replica = emptyReplica(rules.reducing)
+    let replica = emptyReplica(code.rootReducer)
     let work: Iterator<StateChange<State> | undefined, void> | null = null
-    let kept = after
+    let skipUpTo = after
 
     reader.lifetime.add(
       store$.pipe(pairwise()).subscribe(([{ appliedIndex: since }, next]) => {
@@ -87,7 +87,7 @@ const replaying =
       const { index, position } = entry
       if (index <= replica.appliedIndex) return
       if (entry._tag === 'State') {
-        replica = yield* restoring(entry, rules) as Generator<undefined, ReplicaState>
+        replica = yield* restoreReplica(entry, code) as Generator<undefined, ReplicaState>
         yield { _tag: 'State', position, index, state: replica.state }
         return
       }
@@ -96,7 +96,7 @@ const replaying =
       const isRecent = recent.length > 0 && recent[0]!.since < index
       replica = isRecent
         ? recent[0]!.replica
-        : (yield* applyingEntries(rules, replica, [entry]) as Generator<undefined, AppliedEntries>).store
+        : (yield* applyEntriesSliced(code, replica, [entry]) as Generator<undefined, AppliedEntries>).store
       yield* changesIn(replica, state, index)
     }
     return (): Step<StateChange<State>> => {
@@ -107,8 +107,8 @@ const replaying =
       }
       const { done, value: change } = work.next()
       if (done === true) work = null
-      if (change === undefined || (kept !== null && !isAfter(positionIn(change.position), kept))) return 'skipped'
-      kept = null
+      if (change === undefined || (skipUpTo !== null && !isAfter(positionIn(change.position), skipUpTo))) return 'skipped'
+      skipUpTo = null
       const state = complete({ ...replica, state: change.state })
       return { value: state === change.state ? change : { ...change, state } }
     }
@@ -134,12 +134,12 @@ function* changesIn({ changes, state: last }: ReplicaState, before: State, from:
 
 const outcomeOf = (problem: string | null): 'Reduced' | 'Declined' | 'Threw' => {
   if (problem === null) return 'Reduced'
-  return problem === declined ? 'Declined' : 'Threw'
+  return problem === declinedProblem ? 'Declined' : 'Threw'
 }
 
 /** The stream stands still while the state of the server does. The signal ends it then too, and within a batch. */
 const whileServed =
-  <T>(cursor: Cursor<T>, { raft, isStopped$ }: Parts, signal: Signal | undefined): Cursor<T> =>
+  <T>(cursor: Cursor<T>, { raft, isStopped$ }: ChangesContext, signal: Signal | undefined): Cursor<T> =>
   (reader) => {
     const step = cursor(reader)
     reader.lifetime.add(isStopped$.subscribe(reader.wake))

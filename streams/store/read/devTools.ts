@@ -20,7 +20,7 @@ import type { ConnectedStore } from '../page/connectStore.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { untilStopped } from './stateReader.js'
 import { type State, tablesIn, withTables } from '../../../src/store/values/state.js'
-import { textOf, valueOf } from '../../../src/store/values/json.js'
+import { fromJson, toJson } from '../../../src/store/values/json.js'
 
 /**
  * A message from the Redux DevTools extension: a button was pressed. `state` is a state that it was sent, as
@@ -130,8 +130,8 @@ export const devTools = <S extends object>(store: Store<S> | ConnectedStore<S>, 
 
   /** With the last state in the list, the view follows the store again. */
   const travel = (text: string): void => {
-    const chosen = withTables(freeze(valueOf(text) as State, true), tablesIn(store.getInitialState() as State)) as S
-    past$.next(textOf(chosen) === textOf(latest) ? null : chosen)
+    const chosen = withTables(freeze(fromJson(text) as State, true), tablesIn(store.getInitialState() as State)) as S
+    past$.next(toJson(chosen) === toJson(latest) ? null : chosen)
   }
   const beginAnew = (): void => {
     connection.init(shown(latest))
@@ -167,7 +167,7 @@ const askedBy = ({ type, payload }: DevToolsMessage): string | null => {
 }
 
 /** As plain JSON: the extension would show a `Uint8Array` as an object with a key for each byte. */
-const shown = (value: unknown): unknown => JSON.parse(textOf(value)) as unknown
+const shown = (value: unknown): unknown => JSON.parse(toJson(value)) as unknown
 
 interface Shown<S> {
   readonly action: { readonly type: string }

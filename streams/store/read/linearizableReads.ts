@@ -17,7 +17,7 @@ export interface LinearizableReads<S> {
   read$<T = S>(select?: (state: S) => T): Observable<T>
 }
 
-interface Parts<S> {
+interface ReadOptions<S> {
   readonly raft: { readonly readIndex: () => Observable<ReadEvent<unknown>> }
   /** Null while this server must not serve its state. */
   readonly state: () => S | null
@@ -25,7 +25,7 @@ interface Parts<S> {
   readonly maxReads: number
 }
 
-export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: Parts<S>): LinearizableReads<S> => {
+export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: ReadOptions<S>): LinearizableReads<S> => {
   let waiting = 0
   /** One subscriber does it all: a pipe of operators for each read would cost more than the read itself. */
   const read$ = <T>(select: (state: S) => T = (all) => all as unknown as T): Observable<T> => {
@@ -63,7 +63,10 @@ export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: Parts
 }
 
 /** Emits once, when this server has all that was committed at the subscription (thesis §6.4). */
-export const fresh = ({ readIndex, scheduler }: Parts<unknown>['raft'] & { readonly scheduler: SchedulerLike }): Observable<unknown> =>
+export const awaitReadIndex = ({
+  readIndex,
+  scheduler,
+}: ReadOptions<unknown>['raft'] & { readonly scheduler: SchedulerLike }): Observable<unknown> =>
   defer(readIndex).pipe(
     filter(({ _tag }) => _tag === 'Read'),
     repeatAfter(retryMs, scheduler),

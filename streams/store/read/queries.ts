@@ -47,18 +47,18 @@ export interface QueriedStore {
 }
 
 /** The key under which a query brings the code that answers it. So a store without queries loads none of that. */
-export const answeredBy: unique symbol = Symbol.for('rxraft.query')
+export const queryEngine: unique symbol = Symbol.for('rxraft.query')
 
-type Answerable = AnyQuery & { readonly [answeredBy]: (store: QueriedStore) => StoreQueries<State> }
+type QueryWithEngine = AnyQuery & { readonly [queryEngine]: (store: QueriedStore) => StoreQueries<State> }
 
 export const storeQueries = (store: QueriedStore): StoreQueries<State> => {
   let queries: StoreQueries<State> | undefined
-  const answering = (query: AnyQuery): StoreQueries<State> => {
+  const engineOf = (query: AnyQuery): StoreQueries<State> => {
     checkQuery('query', query)
-    return (queries ??= (query as Answerable)[answeredBy](store))
+    return (queries ??= (query as QueryWithEngine)[queryEngine](store))
   }
   return {
-    query$: (query, ...args) => answering(query).query$(query, ...args),
-    query: async (query, ...args) => answering(query).query(query, ...args),
+    query$: (query, ...args) => engineOf(query).query$(query, ...args),
+    query: async (query, ...args) => engineOf(query).query(query, ...args),
   }
 }

@@ -1,8 +1,8 @@
 import { defaultIfEmpty, filter, firstValueFrom, map, merge, type Observable } from 'rxjs'
 import { text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { inOrder, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/query/results.js'
-import { flawOf } from '../../../src/store/values/plain.js'
+import { canonicalize, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/query/results.js'
+import { findFlaw } from '../../../src/store/values/plain.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { stopped, type Stopped } from '../../raft/sinks/stopped.js'
 
@@ -26,7 +26,7 @@ export class QueryError extends Error {
 }
 
 /** The first value that is live. */
-export const liveValue = <T>(result$: Observable<QueryResult<T>>, options: WaitOptions | undefined): Promise<T> => {
+export const firstLiveValue = <T>(result$: Observable<QueryResult<T>>, options: WaitOptions | undefined): Promise<T> => {
   const aborted$ = whenAborted(signalIn(options)).pipe(
     map((cause) => {
       throw new QueryError(aborted, { cause })
@@ -44,9 +44,9 @@ export const liveValue = <T>(result$: Observable<QueryResult<T>>, options: WaitO
 }
 
 /** The key of a query that a program asks for. Throws `InvalidOption`. */
-export const checkedKey = (name: string, args: unknown): string => {
+export const validQueryKey = (name: string, args: unknown): string => {
   text('name', name)
-  const flaw = args === undefined ? null : flawOf(inOrder(args), 'args')
+  const flaw = args === undefined ? null : findFlaw(canonicalize(args), 'args')
   if (flaw !== null) throw new InvalidOption(flaw.path, `is ${flaw.what}, and the arguments of a query must be JSON`)
   return queryKey(name, args)
 }

@@ -16,12 +16,12 @@ import { fn } from '../../../src/options/checks.js'
 import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { optimisticOf } from '../dispatch/optimistic.js'
+import { createPredictor } from '../dispatch/optimistic.js'
 import type { Outbox } from '../dispatch/outbox.js'
-import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import { shallow } from './shallow.js'
-import { completed } from '../../../src/store/values/initialPaths.js'
+import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
 
 /**
  * A value that changes, in the form that React takes. `getState` returns the same object until the value changes.
@@ -50,8 +50,8 @@ export const externalStore = <T>(value$: Observable<T>, getState: () => T, initi
 })
 
 /** The state as a server or a page has it. Subscribing only watches. */
-export interface Reading<S> extends ExternalStore<S> {
-  /** The state that is committed and reduced here; replays the last. Emits the initial one at first. */
+export interface StateReader<S> extends ExternalStore<S> {
+  /** The state that is committed and applied here; replays the last. Emits the initial one at first. */
   readonly state$: IterableObservable<S>
   /**
    * The version that is active in the cluster, as far as it is known here. Null at first, while the state is the
@@ -72,11 +72,11 @@ export interface Reading<S> extends ExternalStore<S> {
   readonly optimistic: ExternalStore<S>
 }
 
-export interface ReadingOptions<R> {
+export interface StateReaderOptions<R> {
   readonly store$: BehaviorSubject<R>
   readonly stopped$: Observable<unknown>
-  readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unsettled'>
-  readonly reducing: Reducing
+  readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unapplied'>
+  readonly rootReducer: RootReducer
   /** At a page that names its version. Its state never has another one. */
   readonly builtFor?: number | undefined
   /** At a server: the version of its code. */
@@ -93,28 +93,28 @@ interface VersionedState {
   readonly user?: string | null | undefined
 }
 
-export const readingOf = <R extends VersionedState>({
+export const createStateReader = <R extends VersionedState>({
   store$,
   stopped$,
   outbox,
-  reducing,
+  rootReducer,
   scheduler,
   builtFor,
   version: ownVersion,
-}: ReadingOptions<R>): Reading<State> => {
-  const { initial } = reducing
-  const complete = completed(initial, ownVersion)
+}: StateReaderOptions<R>): StateReader<State> => {
+  const { initial } = rootReducer
+  const complete = createStateCompleter(initial, ownVersion)
   const state$ = store$.pipe(
     map((replica) => complete(replica)),
     distinctUntilChanged(),
   )
-  const predict = optimisticOf(reducing, wallNowOf(scheduler))
+  const predict = createPredictor(rootReducer, wallNowOf(scheduler))
   const getOptimistic = (): State => {
     const replica = store$.value
     const { user = null } = replica
     const version = builtFor ?? replica.version
     const logFormat = version > 0 ? replica.logFormat : undefined
-    return predict({ state: complete(replica), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
+    return predict({ state: complete(replica), version, user, logFormat }, (skipped) => outbox.unapplied(replica, skipped))
   }
   // `store$` comes last, because it emits at once, and its subscriber may dispatch.
   const optimistic$ = merge(outbox.changed$, store$).pipe(map(getOptimistic), distinctUntilChanged())

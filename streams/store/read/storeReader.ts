@@ -1,6 +1,6 @@
 import { BehaviorSubject, filter, map, mergeMap, type Observable, scan, skip } from 'rxjs'
 import type { IterableObservable } from '../../base/rx/iterable.js'
-import { type Reading, readingOf, type ReadingOptions, untilStopped } from './stateReader.js'
+import { createStateReader, type StateReader, type StateReaderOptions, untilStopped } from './stateReader.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
 import type { Patch } from 'immer'
@@ -33,29 +33,29 @@ export interface StoreChange {
   readonly problem: string | null
 }
 
-/** The views of a store. Subscribing only watches. */
-export interface Views<S> extends Reading<S> {
+/** The state of a server, and its changes. Subscribing only watches. */
+export interface StoreReader<S> extends StateReader<S> {
   /** The change that each command made, with immer's patches (hot). Applied in order they give each next state. */
   readonly patches$: IterableObservable<StoreChange>
   /** The last changes, at most `maxHistory`; replays the last list. */
   readonly history$: IterableObservable<ReadonlyArray<StoreChange>>
 }
 
-export interface ViewsOptions extends ReadingOptions<ReplicaState> {
+export interface StoreReaderOptions extends StateReaderOptions<ReplicaState> {
   readonly maxHistory: number
 }
 
 /** Each reader gets the same object for a change. */
-const shown = new WeakMap<ReplicaChange, StoreChange>()
+const publicChanges = new WeakMap<ReplicaChange, StoreChange>()
 
-const withPatches = (change: ReplicaChange): StoreChange => {
+const toPublicChange = (change: ReplicaChange): StoreChange => {
   const { index, term, command, session, serial, problem } = change
-  if (!shown.has(change))
-    shown.set(change, { index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem })
-  return shown.get(change)!
+  if (!publicChanges.has(change))
+    publicChanges.set(change, { index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem })
+  return publicChanges.get(change)!
 }
 
-export const viewsOf = (options: ViewsOptions): Views<State> => {
+export const createStoreReader = (options: StoreReaderOptions): StoreReader<State> => {
   const { store$, stopped$, maxHistory } = options
   const kept$ = new BehaviorSubject<ReadonlyArray<ReplicaChange>>([])
   store$
@@ -64,10 +64,10 @@ export const viewsOf = (options: ViewsOptions): Views<State> => {
       scan((kept: ReadonlyArray<ReplicaChange>, { changes }) => [...kept, ...changes].slice(-maxHistory), []),
     )
     .subscribe(kept$)
-  const history$ = kept$.pipe(map((kept) => kept.map(withPatches)))
+  const history$ = kept$.pipe(map((kept) => kept.map(toPublicChange)))
   const change$: Observable<StoreChange> = store$.pipe(
     skip(1),
-    mergeMap(({ changes }) => changes.map(withPatches)),
+    mergeMap(({ changes }) => changes.map(toPublicChange)),
   )
-  return { ...readingOf(options), patches$: untilStopped(change$, stopped$), history$: untilStopped(history$, stopped$) }
+  return { ...createStateReader(options), patches$: untilStopped(change$, stopped$), history$: untilStopped(history$, stopped$) }
 }

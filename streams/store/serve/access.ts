@@ -18,7 +18,7 @@ import type { StoreCommand } from '../../../src/store/format/command.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { checkUser } from '../../../src/store/format/users.js'
-import { unawaited } from '../../../src/store/values/ignoreRejection.js'
+import { ignoreRejection } from '../../../src/store/values/ignoreRejection.js'
 import type { TunedServeStore, User } from './options.js'
 
 /** Reports that a function of the program has failed. */
@@ -85,7 +85,7 @@ export class Access {
   whyNot(command: StoreCommand, user: User | null): string | null {
     const { mayDispatch } = this.options
     try {
-      const verdict: unknown = mayDispatch === undefined ? true : unawaited(mayDispatch(command, user))
+      const verdict: unknown = mayDispatch === undefined ? true : ignoreRejection(mayDispatch(command, user))
       if (verdict === true) return null
       if (typeof verdict === 'string' && verdict !== '') return verdict.slice(0, 1_000)
       if (typeof verdict === 'object' && verdict !== null) throw new TypeError('It must return true, false or a string, not a promise.')
@@ -140,12 +140,14 @@ export class Access {
 }
 
 const teardownIn = (returned: unknown): TeardownLogic => {
-  const given = unawaited(returned) as { readonly unsubscribe?: unknown } | undefined
+  const given = ignoreRejection(returned) as { readonly unsubscribe?: unknown } | undefined
   if (given === undefined || typeof given === 'function' || typeof given.unsubscribe === 'function') return given as TeardownLogic
   throw new TypeError('It must return nothing, a function or a subscription, not a promise.')
 }
 
-/** An error may quote the token, which must stay out of logs. A short one is no secret, and may be part of any word. */
+/**
+ * An error may quote the token, which must stay out of logs. A short one is not a secret, and may be part of any word.
+ */
 const withoutToken = (error: unknown, token: string | null): string => {
   const text = typeof error === 'string' ? error : inspect(error, { maxStringLength: null })
   return token === null || token.length < 8 ? text : text.replaceAll(token, '(the token)')

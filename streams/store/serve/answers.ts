@@ -3,17 +3,17 @@ import { serial, sessionId } from '../../../src/service/ids.js'
 import type { Answer, BatchName, Propose } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
 import { isPaused } from '../../../src/store/versions/rollout.js'
-import type { Execute, Executed } from '../dispatch/executor.js'
+import type { Execute, ExecutionResult } from '../dispatch/executor.js'
 import type { BatchAnswer, ReplicaState } from '../../../src/store/log/replica.js'
 import type { PagesContext } from './context.js'
 import type { Feed } from './feed.js'
 import { majorityMs } from './freshness.js'
 import type { User } from './options.js'
-import { isLogged, proposalOf } from './proposals.js'
+import { isLogged, validateBatch } from './proposals.js'
 import { isProof, proofOf } from './signing.js'
 import { reduceEntry } from '../../../src/store/log/entry.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { isOfStore } from '../../../src/store/format/problems.js'
+import { isBuiltInProblem } from '../../../src/store/format/problems.js'
 
 /**
  * Answers the proposal of a page, and notes its session in `page`.
@@ -21,7 +21,7 @@ import { isOfStore } from '../../../src/store/format/problems.js'
  * A refusal cannot answer a retry: another server may have taken an earlier try, which may reach the log at any time.
  * So the server proposes a fence, an empty batch under the same serial. The log reduces only the first of the two.
  */
-export const answerTo = (
+export const answerProposal = (
   { entry, proof, isRetry }: Propose,
   user: User | null,
   page: { session: number | null; readonly feed: Pick<Feed, 'confirm'> | null },
@@ -35,7 +35,7 @@ export const answerTo = (
     take(1),
     map(() => failed('noMajority')),
   )
-  const execute = (proposed: Parameters<Execute>[0], answerOf: (executed: Executed) => Answer): Observable<Answer | Failed> =>
+  const execute = (proposed: Parameters<Execute>[0], answerOf: (executed: ExecutionResult) => Answer): Observable<Answer | Failed> =>
     race(store.execute(proposed).pipe(map(answerOf)), tooLate$)
 
   if (entry._tag === 'Register')
@@ -50,7 +50,7 @@ export const answerTo = (
   // The log has a batch of this name before its first try: after a rollback, another page has got the session.
   if (isRetry === false && rememberedAnswer(replica$.value, batch) !== undefined) return of(unknownSession(batch.session, true))
   page.session = batch.session
-  const proposal = proposalOf(entry, user, context)
+  const proposal = validateBatch(entry, user, context)
   if (proposal._tag === 'Unfit') return of(failed('badBatch'))
   if (proposal._tag === 'Refused' && !isRetry) return of(answer(proposal, false))
   return execute(
@@ -61,7 +61,7 @@ export const answerTo = (
       if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
       if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
       const { index, replies } = first
-      const problems = options.view === undefined ? first.problems : withheld(first, entry.commands, context)
+      const problems = options.view === undefined ? first.problems : redactProblems(first, entry.commands, context)
       page.feed!.confirm(batch, index)
       return answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, mayBeApplied)
     },
@@ -78,13 +78,13 @@ const answer = (result: Answer['result'], mayBeApplied: boolean): Answer => ({ _
 const unknownSession = (session: number, mayBeApplied: boolean): Answer => answer({ _tag: 'UnknownSession', session }, mayBeApplied)
 
 /** The message of an error may quote any part of the state. So only the server's log gets it. */
-const withheld = (
+const redactProblems = (
   { problems, replies }: BatchAnswer,
   commands: ReadonlyArray<StoreCommand>,
   { report }: PagesContext,
 ): BatchAnswer['problems'] =>
   problems.map((problem, at) => {
-    if (problem === null || isOfStore(problem)) return problem
+    if (problem === null || isBuiltInProblem(problem)) return problem
     if (replies?.[at]?.isDeclined !== true) report(`The reducer ${commands[at]?.type} has thrown at the command of a page`, problem)
     return 'The server keeps the message to itself, and logs it. A reducer gives a page a reason with `decline`.'
   })

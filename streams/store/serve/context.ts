@@ -1,14 +1,14 @@
 import type { Observable } from 'rxjs'
 import type { Failed } from '../../../src/store/page/server.js'
 import type { ReportBug } from '../../base/http/bugs.js'
-import type { StoreParts } from '../internals.js'
+import type { StoreInternals } from '../internals.js'
 import type { Access, ReportError } from './access.js'
 import type { Feeds } from './feed.js'
 import type { TunedServeStore } from './options.js'
 
 /** What the pages of one server share. */
 export interface PagesContext {
-  readonly store: StoreParts
+  readonly store: StoreInternals
   readonly options: TunedServeStore
   readonly feeds: Feeds
   readonly access: Access

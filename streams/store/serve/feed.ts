@@ -1,40 +1,42 @@
 import type { Patch } from 'immer'
 import type { Observable } from 'rxjs'
 import type { Ask, BatchName, Hello, LogPosition, QueryLimits, Ready } from '../../../src/store/page/messages.js'
-import type { CaughtUp, Closing } from '../../../src/store/page/server.js'
+import type { CaughtUp, CloseReason } from '../../../src/store/page/server.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { User } from './user.js'
+
+/* A feed produces the snapshots and patches that keep one page up to date. */
 
 /** The feeds of a server: those of the whole state, or those of views and queries. */
 export interface Feeds {
   /** Undefined if pages cannot ask for queries. */
   readonly limits: QueryLimits | undefined
-  join(page: Follower, user: User | null, log: CaughtUp['log']): Feed
+  join(page: PageConnection, user: User | null, log: CaughtUp['log']): Feed
   /** Takes the next replica, and wakes the pages that it concerns. */
   update(replica: ReplicaState): void
 }
 
-/** A page, as its feed sees it. */
-export interface Follower {
+/** The connection to a page, as its feed sees it. */
+export interface PageConnection {
   readonly hello: Hello
   /** The session that the page has proved to be its own. */
   readonly session: number | null
-  /** There may be something new to send. */
+  /** Tells the connection that the feed may have something new to send. */
   pump(): void
-  close(why: Closing): void
+  close(why: CloseReason): void
 }
 
-/** What one page gets. The page takes the next text when its connection has room, so nothing queues up. */
+/** The messages for one page. The connection pulls the next one when it has room: backpressure, without a queue. */
 export interface Feed {
   /** True if changes lead on from the state with which the page came. */
   readonly isResumed: boolean
-  /** A message, or the work on a text, which emits at most one. Null: there is nothing to say. */
+  /** The next message, or time-sliced work that emits at most one. Null if the page is up to date. */
   next(): string | Observable<FeedText> | null
-  /** Makes sure that the feed says that it has this batch, which the replica has from `index` on. */
+  /** Makes sure that the page learns that its state includes this batch, which was applied at `index`. */
   confirm(batch: BatchName, index: number): void
-  /** Takes the user of a token that was checked again. Returns true if a text in the works may be for other rights. */
-  renew(user: User | null): boolean
+  /** Takes the user after a reauthentication. Returns true if a message in progress may be for other permissions. */
+  updateUser(user: User | null): boolean
   ask(message: Ask | Ready): void
   leave(): void
 }
@@ -86,7 +88,7 @@ const noBatch: BatchName = { session: 0, serial: 0 }
 export const messageOf = (changes: ReadonlyArray<ChangeText>): string =>
   `{"_tag":"Changes","changes":[${changes.map(({ head, slices }) => `${head}${slices.map(({ text }) => text).join()}]}`).join()}]}`
 
-/** A page of an older release names no slices. It applies a snapshot faster than so many patches of a list. */
+/** A page of an older release names no slices. It applies a snapshot faster than this many patches of a list. */
 const manyPatches = 100
 
 /** True if a page of an older release needs a snapshot in place of this change. */

@@ -15,8 +15,8 @@ import {
 } from 'rxjs'
 import type { Hello } from '../../../src/store/page/messages.js'
 import { type CaughtUp, failed, type Failed } from '../../../src/store/page/server.js'
-import { fresh } from '../read/linearizableReads.js'
-import type { StoreParts } from '../internals.js'
+import { awaitReadIndex } from '../read/linearizableReads.js'
+import type { StoreInternals } from '../internals.js'
 
 /** How long a majority may take to answer. Then the page is sent to another server, which may reach one. */
 export const majorityMs = 10_000
@@ -30,9 +30,12 @@ const probeMs = 2_000
 /**
  * Emits each time that no majority has answered for too long. One probe runs while there are pages.
  */
-export const cutOff = (store: Pick<StoreParts, 'readIndex' | 'scheduler'>): Observable<Failed> => {
+export const watchMajority = (store: Pick<StoreInternals, 'readIndex' | 'scheduler'>): Observable<Failed> => {
   const { scheduler } = store
-  const probe$ = fresh(store).pipe(ignoreElements(), timeout({ first: majorityMs, scheduler, with: () => of(failed('noMajority')) }))
+  const probe$ = awaitReadIndex(store).pipe(
+    ignoreElements(),
+    timeout({ first: majorityMs, scheduler, with: () => of(failed('noMajority')) }),
+  )
   return timer(probeMs, scheduler).pipe(
     concatMap(() => probe$),
     repeat(),
@@ -41,10 +44,15 @@ export const cutOff = (store: Pick<StoreParts, 'readIndex' | 'scheduler'>): Obse
 }
 
 /** Waits until this server has what a page has. If it lacks that with a fresh state, no server has it. */
-export const catchUp = (has: Hello['has'], history: string, store: StoreParts, scheduler: SchedulerLike): Observable<CaughtUp | Failed> => {
+export const catchUp = (
+  has: Hello['has'],
+  history: string,
+  store: StoreInternals,
+  scheduler: SchedulerLike,
+): Observable<CaughtUp | Failed> => {
   if (has?.history !== history) return of({ _tag: 'CaughtUp', log: 'Other' })
   const hasAll = (): boolean => store.replica$.value.appliedIndex >= has.place.index
-  const fresh$ = timer(probeMs, scheduler).pipe(concatMap(() => fresh(store)))
+  const fresh$ = timer(probeMs, scheduler).pipe(concatMap(() => awaitReadIndex(store)))
   return merge(store.replica$.pipe(filter(hasAll)), fresh$).pipe(
     take(1),
     map((): CaughtUp => ({ _tag: 'CaughtUp', log: hasAll() ? 'Same' : 'RolledBack' })),

@@ -21,10 +21,10 @@ import {
 } from 'rxjs'
 import type { WebSocket } from 'ws'
 import { PageMessage } from '../../../src/store/page/messages.js'
-import { failed, opened, type ServerEffect, type ServerEvent, stepServer } from '../../../src/store/page/server.js'
+import { failed, initialServerState, type ServerEffect, type ServerEvent, stepServer } from '../../../src/store/page/server.js'
 import { transitions } from '../../base/rx/transitions.js'
-import { messageIn } from '../page/framing.js'
-import { answerTo } from './answers.js'
+import { parseMessage } from '../page/framing.js'
+import { answerProposal } from './answers.js'
 import type { PagesContext } from './context.js'
 import { catchUp } from './freshness.js'
 import type { User } from './options.js'
@@ -54,7 +54,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
         // Without a majority each server sends its pages on, again and again. A long snapshot must still arrive.
         return merge(failed$.pipe(filter(({ why }) => why !== 'noMajority' || !sender!.isInTransfer)), access.visit(effect.user))
       case 'Propose':
-        return answerTo(effect.propose, effect.user, sender!, context)
+        return answerProposal(effect.propose, effect.user, sender!, context)
       case 'Renew':
         sender!.renew(effect.user)
         return EMPTY
@@ -84,7 +84,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
   const heard$ = signsOfLife(socket, wire).pipe(map((): Event => ({ _tag: 'Heard' })))
   const heartbeat$ = interval(options.heartbeatMs, options.scheduler).pipe(map((): Event => ({ _tag: 'HeartbeatDue' })))
   return merge(outcome$, messagesFrom(socket), heard$, heartbeat$).pipe(
-    transitions(stepServer<User | null>, opened),
+    transitions(stepServer<User | null>, initialServerState),
     mergeMap(([, effects]) => effects),
     mergeMap((effect) => defer(() => perform(effect)).pipe(catchError(onBug))),
     tap((event) => outcome$.next(event)),
@@ -107,6 +107,6 @@ const messagesFrom = (socket: WebSocket): Observable<Event> =>
   new Observable((subscriber) => {
     socket.on('error', () => undefined) // `close` follows.
     socket.on('message', (data: Buffer, isBinary) =>
-      subscriber.next((isBinary ? null : messageIn(PageMessage, data.toString())) ?? failed('badMessage')),
+      subscriber.next((isBinary ? null : parseMessage(PageMessage, data.toString())) ?? failed('badMessage')),
     )
   })

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { concatMap, filter, map, type Observable, take } from 'rxjs'
 import type { Server } from '../../../src/raft/state/server.js'
 import { isInFormerHistory } from '../../raft/storage/recoveredTerm.js'
-import type { StoreParts } from '../internals.js'
+import type { StoreInternals } from '../internals.js'
 
 /** The key that signs the sessions of pages. The log has it, so it is the same on all servers. */
 export interface PagesKey {
@@ -12,7 +12,7 @@ export interface PagesKey {
   readonly key$: Observable<string>
 }
 
-export const pagesKey = ({ replica$, execute }: StoreParts, server$: Observable<Server>): PagesKey => {
+export const pagesKey = ({ replica$, execute }: StoreInternals, server$: Observable<Server>): PagesKey => {
   const keyOrNull$ = replica$.pipe(
     filter(({ version }) => version > 0),
     map((replica) => replica.pagesKey),

@@ -5,56 +5,61 @@ import { defaultClientLimits } from '../../../src/service/limits.js'
 import { whyNoUsers } from '../../../src/store/format/users.js'
 import type { Refused } from '../../../src/store/dispatch/outbox.js'
 import type { PageMessage } from '../../../src/store/page/messages.js'
-import { admitted } from '../../../src/store/reduce/rootReducer.js'
-import { isReduced } from '../../../src/store/log/replica.js'
-import { textOf } from '../../../src/store/values/json.js'
+import { validatePageCommand } from '../../../src/store/reduce/rootReducer.js'
+import { hasAppliedBatch } from '../../../src/store/log/replica.js'
+import { toJson } from '../../../src/store/values/json.js'
 import { isOutdated } from '../../../src/store/reduce/conversions.js'
 import type { PagesContext } from './context.js'
 import type { User } from './options.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { hashOfBatch, type LoggedReduce, reduceEntry } from '../../../src/store/log/entry.js'
-import { loggedCommand, type LoggedCommand } from '../../../src/store/format/command.js'
-import { outdated } from '../../../src/store/format/problems.js'
+import { type LoggedCommand, normalizeCommand } from '../../../src/store/format/command.js'
+import { outdatedProblem } from '../../../src/store/format/problems.js'
 
 type Batch = Extract<Extract<PageMessage, { readonly _tag: 'Propose' }>['entry'], { readonly _tag: 'Reduce' }>
 
-export type Proposal = { readonly _tag: 'Entry'; readonly entry: LoggedReduce } | Refused | { readonly _tag: 'Unfit' }
+export type BatchVerdict = { readonly _tag: 'Entry'; readonly entry: LoggedReduce } | Refused | { readonly _tag: 'Unfit' }
 
 /**
- * The batch of a page as an entry of the log: with the outputs of its schemas, and with the user that the server knows.
+ * Validates and authorizes the commands of a page. The accepted batch has the outputs of their schemas, and the
+ * authenticated user. `Unfit`: the page has violated the protocol.
  */
-export const proposalOf = ({ session, serial, commands }: Batch, user: User | null, { store, access, options }: PagesContext): Proposal => {
+export const validateBatch = (
+  { session, serial, commands }: Batch,
+  user: User | null,
+  { store, access, options }: PagesContext,
+): BatchVerdict => {
   if (!Serial.is(serial) || commands.length > defaultClientLimits.maxUnanswered) return { _tag: 'Unfit' }
-  const { reducing, replica$, maxCommandBytes } = store
+  const { rootReducer, replica$, maxCommandBytes } = store
   const replica = replica$.value
   const noUsers = user === null ? null : whyNoUsers(replica)
   // The retry of a batch that was reduced only fetches its answer, whatever the user may do by now.
-  const isRetry = isReduced(replica, sessionId(session), serial)
-  const taken: LoggedCommand[] = []
+  const isRetry = hasAppliedBatch(replica, sessionId(session), serial)
+  const accepted: LoggedCommand[] = []
   let bytes = envelopeBytes
   for (const [at, command] of commands.entries()) {
     const { version = options.defaultVersion } = command
     if (version !== undefined && !KnownVersion.is(version)) return { _tag: 'Refused', at, message: 'A version is a whole number from 1.' }
-    if (!isRetry && isOutdated(store, version, replica)) return { _tag: 'Refused', at, message: outdated }
+    if (!isRetry && isOutdated(store, version, replica)) return { _tag: 'Refused', at, message: outdatedProblem }
     if (version !== undefined && version > replica.version) return { _tag: 'Refused', at, message: `Version ${version} is not active yet.` }
-    const logged = admitted(reducing, command, replica.version)
+    const logged = validatePageCommand(rootReducer, command, replica.version)
     if (logged._tag === 'Left') return { _tag: 'Refused', at, message: logged.left }
-    const next = loggedCommand({ ...logged.right, user: user?.id, version: supports(replica, 'commandVersions') ? version : undefined })
+    const next = normalizeCommand({ ...logged.right, user: user?.id, version: supports(replica, 'commandVersions') ? version : undefined })
     const message = noUsers ?? (isRetry ? null : access.whyNot({ ...logged.right, ...(version !== undefined && { version }) }, user))
     if (message !== null) return { _tag: 'Refused', at, message }
-    bytes += Buffer.byteLength(textOf(next)) + 1
+    bytes += Buffer.byteLength(toJson(next)) + 1
     if (bytes > maxCommandBytes)
       return { _tag: 'Refused', at, message: `${command.type}: with it, the batch is longer than maxCommandBytes`, isFull: at > 0 }
-    taken.push(next)
+    accepted.push(next)
   }
-  const hasSchema = commands.some(({ type }) => reducing.reducerOf(type)!.schema !== undefined)
+  const hasSchema = commands.some(({ type }) => rootReducer.reducerOf(type)!.schema !== undefined)
   // Versions are no part of what makes a retry the same batch: another server may log none, or have another default.
-  const hasVersions = taken.some(({ version }) => version !== undefined)
-  const bare = (): LoggedReduce => reduceEntry({ session, serial, commands: taken.map(({ version: _, ...command }) => command) })
+  const hasVersions = accepted.some(({ version }) => version !== undefined)
+  const bare = (): LoggedReduce => reduceEntry({ session, serial, commands: accepted.map(({ version: _, ...command }) => command) })
   let hash: number | undefined
   if (hasSchema) hash = hashOf(commands, supports(replica, 'usersInHashes') ? user : null)
   else if (hasVersions) hash = hashOfBatch(bare())
-  return { _tag: 'Entry', entry: reduceEntry({ session, serial, commands: taken, ...(hash !== undefined && { hash }) }) }
+  return { _tag: 'Entry', entry: reduceEntry({ session, serial, commands: accepted, ...(hash !== undefined && { hash }) }) }
 }
 
 /** True if the log has reduced this very batch under its name. After a rollback, two pages may have one session. */
@@ -66,15 +71,15 @@ export const isLogged = (batch: Batch, user: User | null, context: PagesContext)
   // The first try may have come before the format in which a hash covers the user.
   if ([batch.commands, bare].some((commands) => hash === hashOf(commands, user) || hash === hashOf(commands, null))) return true
   // This server may lack a reducer of the one that took the first try.
-  const asGiven = bare.map(({ type, payload }) => loggedCommand({ type, payload, user: user?.id }))
+  const asGiven = bare.map(({ type, payload }) => normalizeCommand({ type, payload, user: user?.id }))
   if (hash === hashOfBatch(reduceEntry({ session: batch.session, serial: batch.serial, commands: asGiven }))) return true
-  const proposal = proposalOf(batch, user, context)
+  const proposal = validateBatch(batch, user, context)
   return proposal._tag === 'Entry' && hash === hashOfBatch(proposal.entry)
 }
 
 /** Names a batch as it was before its schemas ran. */
 const hashOf = (commands: Batch['commands'], user: User | null): number =>
-  crc32(Buffer.from(textOf(user === null ? commands : [user.id, commands])))
+  crc32(Buffer.from(toJson(user === null ? commands : [user.id, commands])))
 
 /** The most bytes that an entry has beside its commands, with its stamp. */
 const envelopeBytes = 128

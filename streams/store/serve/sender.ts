@@ -2,13 +2,13 @@ import { defaultIfEmpty, type Observable, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
 import { sessionId } from '../../../src/service/ids.js'
 import type { BatchName, Hello, ServerMessage, Snapshot } from '../../../src/store/page/messages.js'
-import type { CaughtUp, Closing } from '../../../src/store/page/server.js'
-import { fits } from '../page/pageState.js'
+import type { CaughtUp, CloseReason } from '../../../src/store/page/server.js'
+import { matchesVersion } from '../page/pageState.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { textOf, withoutBareMarks } from '../../../src/store/values/json.js'
+import { toJson, withoutBareMarks } from '../../../src/store/values/json.js'
 import { isFence, rememberedAnswer } from './answers.js'
 import type { PagesContext } from './context.js'
-import type { Feed, FeedText, Follower, SnapshotText } from './feed.js'
+import type { Feed, FeedText, PageConnection, SnapshotText } from './feed.js'
 import { inParts, partLength } from './framing.js'
 import type { User } from './options.js'
 import { historyOf, isProof } from './signing.js'
@@ -17,11 +17,8 @@ import { supports } from '../../../src/store/format/formats.js'
 /** The bytes that a message needs in addition to its entry. */
 const envelopeBytes = 256
 
-/**
- * Writes to a page that is let in. It has no queue: it takes the next text of its feed whenever its connection has
- * room.
- */
-export class Sender implements Follower {
+/** Writes to the WebSocket of an admitted page. It pulls from its feed only while the socket's buffer has room. */
+export class Sender implements PageConnection {
   /** A snapshot names the last batch of this session. */
   session: number | null = null
   feed: Feed | null = null
@@ -41,7 +38,7 @@ export class Sender implements Follower {
     private readonly socket: WebSocket,
     readonly hello: Hello,
     private readonly context: PagesContext,
-    readonly close: (why: Closing) => void,
+    readonly close: (why: CloseReason) => void,
   ) {
     this.isLegacy = !supports(hello, 'tables')
   }
@@ -73,12 +70,12 @@ export class Sender implements Follower {
   /** A text that was begun for the former rights cannot be broken off. */
   renew(user: User | null): void {
     const isBusy = this.transfer !== null
-    if (this.feed!.renew(user) && isBusy) this.close('rightsChanged')
+    if (this.feed!.updateUser(user) && isBusy) this.close('rightsChanged')
   }
 
   send(message: ServerMessage): void {
     const queue = message._tag === 'Answer' ? this.answers : this.messages
-    queue.push(textOf(message))
+    queue.push(toJson(message))
     this.pump()
   }
 
@@ -148,7 +145,7 @@ export class Sender implements Follower {
   }
 
   private mayGet({ version }: ReplicaState): boolean {
-    return this.hello.version !== undefined || fits(version, this.context.options.defaultVersion)
+    return this.hello.version !== undefined || matchesVersion(version, this.context.options.defaultVersion)
   }
 
   private *partsOf(text: FeedText): Generator<string, void> {

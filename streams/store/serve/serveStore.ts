@@ -10,17 +10,17 @@ import { inTurn } from '../../base/rx/inTurn.js'
 import type { Store } from '../createStore.js'
 import { closeCodes, outvoted, outvotedText } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
-import { partsOfStore, type StoreParts } from '../internals.js'
+import { internalsOfStore, type StoreInternals } from '../internals.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { Access, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'
 import type { PagesContext } from './context.js'
-import { cutOff } from './freshness.js'
+import { watchMajority } from './freshness.js'
 import { servePage } from './page.js'
 import { SocketServer } from '../../raft/network/ws/socketServer.js'
-import { Views } from './views/viewFeeds.js'
-import { WholeState } from './wholeState.js'
+import { ViewFeeds } from './views/viewFeeds.js'
+import { WholeStateFeeds } from './wholeState.js'
 
 /**
  * Where pages can connect.
@@ -48,12 +48,12 @@ export const serveStore = <S, Type extends string = string, Result extends Authe
   options: ServeStoreOptions<NoInfer<S>, NoInfer<Type>, Result>,
 ): Observable<StoreListening> => {
   const tuned = tunedServeStore(options as unknown as AnyServeStoreOptions)
-  const parts = partsOfStore(store)
-  return new Observable((subscriber) => subscriber.add(listen(parts, pagesKey(parts, store.raft.state$), tuned, subscriber)))
+  const internals = internalsOfStore(store)
+  return new Observable((subscriber) => subscriber.add(listen(internals, pagesKey(internals, store.raft.state$), tuned, subscriber)))
 }
 
 const listen = (
-  store: StoreParts,
+  store: StoreInternals,
   { key$, give$ }: PagesKey,
   options: TunedServeStore,
   subscriber: Subscriber<StoreListening>,
@@ -61,9 +61,9 @@ const listen = (
   const { host, port, path, maxConnections, maxMessageBytes } = options
   const lifetime = new Subscription()
   const report = errorReporter(options.onTrouble)
-  const feeds = options.view === undefined ? new WholeState(store, options) : new Views(store, options, report)
+  const feeds = options.view === undefined ? new WholeStateFeeds(store, options) : new ViewFeeds(store, options, report)
   const bug$ = new Subject<Failed>()
-  const failed$ = merge(bug$, cutOff(store))
+  const failed$ = merge(bug$, watchMajority(store))
   const turn$ = inTurn(options.scheduler, enterAtOnce)
   const access = new Access(options, report)
   const context = { store, options, feeds, key$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }

@@ -1,5 +1,5 @@
 import { createCipheriv, createHmac, timingSafeEqual } from 'node:crypto'
-import type { Cursors } from '../../../src/store/query/pageResult.js'
+import type { CursorCipher } from '../../../src/store/query/pageResult.js'
 
 const sign = (key: string, text: string): string => createHmac('sha256', key).update(text).digest('base64url')
 
@@ -22,7 +22,7 @@ export const historyOf = (key: string): string => sign(key, 'history').slice(0, 
  * Seals cursors, which show the values of an index. A cursor's signature is the nonce of its encryption. So every
  * server seals it alike, and opens it only in the same scope.
  */
-export const cursorsOf = (key: string): Cursors => {
+export const createCursorCipher = (key: string): CursorCipher => {
   const mac = (...parts: ReadonlyArray<string>): Buffer => createHmac('sha256', key).update(JSON.stringify(parts)).digest()
   const nonceOf = (scope: string, cursor: string): Buffer => mac('cursor', scope, cursor).subarray(0, nonceBytes)
   const crypt = (nonce: Buffer, bytes: Buffer): Buffer => createCipheriv('aes-256-ctr', mac('cursors'), nonce).update(bytes)

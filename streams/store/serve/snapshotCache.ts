@@ -2,7 +2,7 @@ import { concat, defer, finalize, map, NEVER, type Observable, type SchedulerLik
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { LogPosition } from '../../../src/store/page/messages.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { partsOf } from '../../../src/store/values/json.js'
+import { toJsonChunks } from '../../../src/store/values/json.js'
 import type { Ring } from './ring.js'
 
 /** A state as text, and where it stands. */
@@ -14,26 +14,26 @@ export interface StateText {
   readonly parts: ReadonlyArray<string>
 }
 
-export interface StateTextsOptions {
+export interface SnapshotCacheOptions {
   readonly replica: () => ReplicaState
   readonly ring: Ring<unknown>
   readonly scheduler: SchedulerLike
 }
 
-interface Writing {
+interface CacheEntry {
   readonly appliedIndex: number
   readonly position: number
   readonly text$: Observable<StateText>
 }
 
 /**
- * Writes the state for pages. Pages that need the same slices at the same time share a text, if the ring leads on from
- * there.
+ * Serializes the state for pages. Pages that need the same slices at the same time share one snapshot, as long as the
+ * ring buffer still has all changes after it.
  */
-export class StateTexts {
-  private readonly latest = new Map<string, Writing>()
+export class SnapshotCache {
+  private readonly latest = new Map<string, CacheEntry>()
 
-  constructor(private readonly options: StateTextsOptions) {}
+  constructor(private readonly options: SnapshotCacheOptions) {}
 
   /**
    * Emits the text of these slices (null: of all), some turns later. If `isPresent`, it is not that of an earlier
@@ -45,26 +45,28 @@ export class StateTexts {
       const replica = this.options.replica()
       const slices = Object.entries(replica.state).filter(([name]) => names?.has(name) !== false)
       const key = JSON.stringify(slices.map(([name]) => name))
-      const known = this.latest.get(key)
+      const cached = this.latest.get(key)
       const isUsable =
-        known !== undefined && known.appliedIndex >= minIndex && (isPresent ? known.position === ring.end : ring.has(known.position))
-      return (isUsable ? known : this.write(key, { ...replica, state: Object.fromEntries(slices) })).text$
+        cached !== undefined && cached.appliedIndex >= minIndex && (isPresent ? cached.position === ring.end : ring.has(cached.position))
+      return (isUsable ? cached : this.write(key, { ...replica, state: Object.fromEntries(slices) })).text$
     })
   }
 
-  private write(key: string, replica: ReplicaState): Writing {
+  private write(key: string, replica: ReplicaState): CacheEntry {
     const { ring, scheduler } = this.options
     const { end: position, place } = ring
-    const written$ = inTimeSlices(scheduler, () => partsOf(replica.state, 4)).pipe(map((parts) => ({ replica, position, place, parts })))
+    const written$ = inTimeSlices(scheduler, () => toJsonChunks(replica.state, 4)).pipe(
+      map((parts) => ({ replica, position, place, parts })),
+    )
     const forget = (): void => {
-      if (this.latest.get(key) === writing) this.latest.delete(key)
+      if (this.latest.get(key) === entry) this.latest.delete(key)
     }
-    const writing = {
+    const entry = {
       appliedIndex: replica.appliedIndex,
       position,
       text$: concat(written$, NEVER).pipe(finalize(forget), shareReplay({ bufferSize: 1, refCount: true })),
     }
-    this.latest.set(key, writing)
-    return writing
+    this.latest.set(key, entry)
+    return entry
   }
 }

@@ -1,28 +1,28 @@
 import { map, type Observable } from 'rxjs'
 import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
-import { completed } from '../../../src/store/values/initialPaths.js'
+import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
 import type { CaughtUp } from '../../../src/store/page/server.js'
 import type { State } from '../../../src/store/values/state.js'
 import { diff } from '../../../src/store/values/diff.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
-import { stateTextOf } from '../../../src/store/values/json.js'
-import type { StoreParts } from '../internals.js'
+import { stateToJson } from '../../../src/store/values/json.js'
+import type { StoreInternals } from '../internals.js'
 import {
   type ChangeText,
   changeText,
   type Feed,
   type Feeds,
   type FeedText,
-  type Follower,
   messageOf,
   needsSnapshot,
+  type PageConnection,
   sliceText,
 } from './feed.js'
 import type { TunedServeStore } from './options.js'
 import { Ring } from './ring.js'
-import { StateTexts } from './snapshotCache.js'
+import { SnapshotCache } from './snapshotCache.js'
 
 /** A message holds more than one change, up to this size. */
 const messageBytes = 1 << 16
@@ -34,15 +34,15 @@ const beforeAll = -1
  * The feeds of a server without a `view`. They share a ring with a change for each entry of the log, as the rings of
  * the other servers have. So a page goes on at any of them.
  */
-export class WholeState implements Feeds {
+export class WholeStateFeeds implements Feeds {
   readonly limits = undefined
-  private readonly pages = new Set<Follower>()
+  private readonly pages = new Set<PageConnection>()
   private readonly ring: Ring<ChangeText>
-  private readonly texts: StateTexts
+  private readonly snapshots: SnapshotCache
   private state: State
 
   constructor(
-    private readonly store: Pick<StoreParts, 'replica$' | 'reducing' | 'version'>,
+    private readonly store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version'>,
     { maxRingBytes, scheduler }: TunedServeStore,
   ) {
     const { changes, state } = store.replica$.value
@@ -50,20 +50,20 @@ export class WholeState implements Feeds {
     this.state = state
     this.ring = new Ring(maxRingBytes, last === undefined || last.command === null ? null : { index: last.index, term: last.term! })
     // Only snapshots get what is new in this code. The changes stay those of every server, and add it again.
-    const complete = completed(store.reducing.initial, store.version)
+    const complete = createStateCompleter(store.rootReducer.initial, store.version)
     const replica = (): ReplicaState => ({ ...store.replica$.value, state: complete({ ...store.replica$.value, state: this.state }) })
-    this.texts = new StateTexts({ replica, ring: this.ring, scheduler })
+    this.snapshots = new SnapshotCache({ replica, ring: this.ring, scheduler })
   }
 
-  join(page: Follower, _: unknown, log: CaughtUp['log']): Feed {
-    const { ring, texts, pages } = this
+  join(page: PageConnection, _: unknown, log: CaughtUp['log']): Feed {
+    const { ring, snapshots, pages } = this
     const { hello } = page
     const names = hello.slices === undefined ? null : new Set(hello.slices)
     // No snapshot may be older than the state with which the page came.
     const has = log === 'Same' ? hello.has!.place : null
     let position = has === null || isAlarmed(this.store.replica$.value.hashCheck) ? beforeAll : (ring.after(has) ?? beforeAll)
     const snapshot = (isPresent: boolean): Observable<FeedText> =>
-      texts.textOf(names, isPresent, has?.index).pipe(
+      snapshots.textOf(names, isPresent, has?.index).pipe(
         map((text) => {
           position = text.position
           return { ...text, _tag: 'Snapshot' }
@@ -81,7 +81,7 @@ export class WholeState implements Feeds {
         return changes.length === 0 ? null : messageOf(changes.map(named))
       },
       confirm: () => undefined,
-      renew: () => false,
+      updateUser: () => false,
       ask: () => page.close('badMessage'),
       leave: () => void pages.delete(page),
     }
@@ -116,7 +116,7 @@ export class WholeState implements Feeds {
   private add(next: State, place: LogPosition, batch: BatchName): void {
     const slices = Object.keys({ ...this.state, ...next }).flatMap((name) => {
       const patches = diff(this.state[name], next[name], [name])
-      return patches.length === 0 ? [] : [sliceText(name, patches, stateTextOf(patches))]
+      return patches.length === 0 ? [] : [sliceText(name, patches, stateToJson(patches))]
     })
     const change = changeText(place, [batch], slices)
     const bytes = slices.reduce((sum, { text }) => sum + Buffer.byteLength(text), change.head.length)

@@ -14,7 +14,7 @@ import {
 import { members } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
 import { rolloutEntry } from '../../../src/store/log/entry.js'
-import { isInProgress, leaderLast, sentenceOf, type Stage } from '../../../src/store/versions/rollout.js'
+import { describeStage, isInProgress, leaderLast, type Stage } from '../../../src/store/versions/rollout.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { optional, whole } from '../../../src/options/checks.js'
 import { present } from '../../base/rx/present.js'
@@ -22,14 +22,14 @@ import { type Stopped, stopped } from '../../raft/sinks/stopped.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { type FormerCode, formerCodeOf } from './formerCode.js'
 import { noticedWithinMs } from './coordinator.js'
-import type { VersionParts } from './context.js'
+import type { VersionContext } from './context.js'
 import { supports } from '../../../src/store/format/formats.js'
 
 /** How far the activation of the next version is, or what holds it up. `message` says the same for people. */
 export type Activation = Stage & { readonly message: string }
 
 /** The means by which an operator brings a new version into force (docs/versions.md). */
-export interface Activating {
+export interface ActivationApi {
   /** The activation of the next version, as far as this server has the log. Null if no member has newer code. */
   activation(): Activation | null
   /**
@@ -65,19 +65,19 @@ export class ActivationError extends Error {
 }
 
 export const activationOf = ({ rollout: { stage }, version }: ReplicaState): Activation | null =>
-  stage && { ...stage, message: sentenceOf(stage, version) }
+  stage && { ...stage, message: describeStage(stage, version) }
 
-export const activatingOf = (parts: VersionParts): Activating => ({
-  activation: () => activationOf(parts.store$.value),
-  formerCode: () => formerCodeOf(parts),
+export const createActivationApi = (context: VersionContext): ActivationApi => ({
+  activation: () => activationOf(context.store$.value),
+  formerCode: () => formerCodeOf(context),
   activate: async (version, options) => {
     optional(whole())('version', version)
     const goesOn = 'An activation that has begun goes on.'
     const end = await firstValueFrom(
       merge(
         whenAborted(signalIn(options)).pipe(map((cause) => new ActivationError(aborted, `Aborted. ${goesOn}`, { cause }))),
-        parts.raft.stopped$.pipe(map(() => new ActivationError(stopped, `This store has stopped. ${goesOn}`))),
-        parts.caughtUp$.pipe(concatMap(() => activating(parts, version ?? parts.version))),
+        context.raft.stopped$.pipe(map(() => new ActivationError(stopped, `This store has stopped. ${goesOn}`))),
+        context.caughtUp$.pipe(concatMap(() => activateVersion(context, version ?? context.version))),
       ),
     )
     if (typeof end !== 'number') throw end
@@ -88,15 +88,19 @@ export const activatingOf = (parts: VersionParts): Activating => ({
 /**
  * Begins the trial, and waits for its end. `given` is the stage at the call: only a failure before it is tried again.
  */
-const activating = (parts: VersionParts, version: number, given = parts.store$.value.rollout): Observable<number | ActivationError> => {
-  const { raft, store$, execute, scheduler } = parts
+const activateVersion = (
+  context: VersionContext,
+  version: number,
+  given = context.store$.value.rollout,
+): Observable<number | ActivationError> => {
+  const { raft, store$, execute, scheduler } = context
   const endIn = ({ rollout: { stage, since }, version: active, logFormat }: ReplicaState): Observable<number | ActivationError> => {
     // The leader's news of a member that has just started may be on its way.
     const unlessNews = (error: ActivationError): Observable<ActivationError> => timer(noticedWithinMs, scheduler).pipe(map(() => error))
     if (active >= version) return of(active)
     if (isInProgress(stage)) return NEVER
     if (stage?.version !== version) return unlessNews(notDeployed(version, active))
-    const heldUp = new ActivationError(stage, sentenceOf(stage, active))
+    const heldUp = new ActivationError(stage, describeStage(stage, active))
     if (stage._tag === 'Waiting') return unlessNews(heldUp)
     if (stage._tag === 'Failed' && since !== given.since) return of(heldUp)
     // A member with the snapshot of an older release does not know the stage, and would never answer.

@@ -1,30 +1,30 @@
 import { supports } from '../../../src/store/format/formats.js'
-import { isMigrated, partsBetween } from '../../../src/store/versions/migratedFields.js'
-import type { Code } from '../../../src/store/versions/migration.js'
-import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { changedFields, isChangedByMigration } from '../../../src/store/versions/migratedFields.js'
+import type { AppCode } from '../../../src/store/versions/migration.js'
+import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 
 /**
- * `reducing.reduce`, with one warning for each reducer that may have forgotten the former version. Until the
+ * `rootReducer.reduce`, with one warning for each reducer that may have forgotten the former version. Until the
  * activation, a leader with the new code reduces the former state, and the migration converts all that it has written.
  */
-export const watchingBranches = (code: Code, onTrouble: (warning: string) => void): Reducing['reduce'] => {
-  const { reduce, initial } = code.reducing
+export const warnOfMissingBranches = (code: AppCode, onTrouble: (warning: string) => void): RootReducer['reduce'] => {
+  const { reduce, initial } = code.rootReducer
   const warned = new Set<string>()
   /** By the version and the part. A migration may leave a 0 as it is, so it runs after the part was written. */
   const answers = new Map<string, boolean>()
   const isChanged = (part: string, version: number, state: State): boolean => {
     const key = `${version} ${part}`
-    if (!answers.has(key)) answers.set(key, isMigrated(code, part, version, state))
+    if (!answers.has(key)) answers.set(key, isChangedByMigration(code, part, version, state))
     return answers.get(key)!
   }
-  return (state, command, version, terms, now) => {
-    if (version >= code.version || !supports(terms ?? {}, 'changes') || warned.has(command.type))
-      return reduce(state, command, version, terms, now)
+  return (state, command, version, rules, now) => {
+    if (version >= code.version || !supports(rules ?? {}, 'changes') || warned.has(command.type))
+      return reduce(state, command, version, rules, now)
     const read = { hasVersion: false }
-    const reduced = reduce(state, command, version, terms, now, () => (read.hasVersion = true))
+    const reduced = reduce(state, command, version, rules, now, () => (read.hasVersion = true))
     if (read.hasVersion || reduced.state === state) return reduced
-    const part = partsBetween(initial, state, reduced.state).find((one) => isChanged(one, version, reduced.state))
+    const part = changedFields(initial, state, reduced.state).find((one) => isChanged(one, version, reduced.state))
     if (part === undefined) return reduced
     warned.add(command.type)
     onTrouble(

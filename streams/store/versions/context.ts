@@ -1,11 +1,11 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { Execute } from '../dispatch/executor.js'
-import type { Code } from '../../../src/store/versions/migration.js'
+import type { AppCode } from '../../../src/store/versions/migration.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 
-/** The parts of a store with which it changes its version. */
-export interface VersionParts extends Code {
+/** What the rollout of a new version needs from its store. */
+export interface VersionContext extends AppCode {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'role$' | 'state$' | 'stopped$' | 'propose' | 'changeMembership'>
   readonly store$: BehaviorSubject<ReplicaState>
   /**

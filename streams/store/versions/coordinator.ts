@@ -3,34 +3,34 @@ import { isVoter, membersOf, stateMachineVersionOf, versionOf } from '../../../s
 import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../../../src/raft/state/version.js'
-import { bytesOfEntry, rolloutEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
 import { nextMove } from '../../../src/store/versions/rollout.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
-import { versionedOf } from '../../../src/store/versions/migration.js'
+import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
-import type { VersionParts } from './context.js'
+import type { VersionContext } from './context.js'
 import { supports } from '../../../src/store/format/formats.js'
 
-/** A member is absent after so long without an answer. A restart takes less. */
+/** A member is absent after this long without an answer. A restart takes less. */
 const absentAfterMs = 10_000
 
 /** The time in which the leader sees that a member has come with other code, and writes that into the log. */
 export const noticedWithinMs = 1_000
 
 /** The leader's part in an activation. It looks for work with each heartbeat, which also repeats what was lost. */
-export const leading = (parts: VersionParts): Observable<never> => {
-  const { raft, scheduler } = parts
+export const coordinateRollout = (context: VersionContext): Observable<never> => {
+  const { raft, scheduler } = context
   const work$ = raft.state$.pipe(
     distinctUntilChanged((a, b) => a.counters.heartbeat === b.counters.heartbeat),
     exhaustMap((server) => {
-      const members = countedMembers(server, parts)
-      return (raising(parts, server, members) ?? moving(parts, members))?.pipe(subscribeOn(scheduler)) ?? EMPTY
+      const members = countedMembers(server, context)
+      return (raiseConfiguration(context, server, members) ?? proposeNextMove(context, members))?.pipe(subscribeOn(scheduler)) ?? EMPTY
     }),
   )
   return whileLeading(raft.role$, work$).pipe(ignoreElements())
 }
 
-interface Counted extends Required<Versions> {
+interface MemberStatus extends Required<Versions> {
   readonly id: string
   readonly isAbsent: boolean
 }
@@ -39,7 +39,7 @@ interface Counted extends Required<Versions> {
  * All members but absent learners, such as replicas that were scaled away. Storages without incarnations have no runs
  * to report: then all count as the leader's code, and an older one says so when it should try the migration.
  */
-const countedMembers = (server: Server, { version: own, heartbeatMs }: VersionParts): ReadonlyArray<Counted> => {
+const countedMembers = (server: Server, { version: own, heartbeatMs }: VersionContext): ReadonlyArray<MemberStatus> => {
   const { role, log, lastRuns } = server
   return membersOf(log.configuration).flatMap((member) => {
     const { id, incarnation } = member
@@ -55,7 +55,11 @@ const countedMembers = (server: Server, { version: own, heartbeatMs }: VersionPa
  * The configuration follows the active version, so that older code stops at once. The core raises the cluster's version
  * by itself, unless an absent learner holds it up.
  */
-const raising = ({ raft, store$ }: VersionParts, { log }: Server, members: ReadonlyArray<Counted>): Observable<unknown> | null => {
+const raiseConfiguration = (
+  { raft, store$ }: VersionContext,
+  { log }: Server,
+  members: ReadonlyArray<MemberStatus>,
+): Observable<unknown> | null => {
   const { configuration } = log
   const version = members.length < membersOf(configuration).length ? commonVersions(members).version : versionOf(configuration)
   const stateMachineVersion = allows(version, 'stateMachineVersion') ? Math.max(1, store$.value.version) : 1
@@ -63,11 +67,11 @@ const raising = ({ raft, store$ }: VersionParts, { log }: Server, members: Reado
   return isHigher ? defer(() => raft.changeMembership({ versions: { version, stateMachineVersion } })) : null
 }
 
-const moving = (parts: VersionParts, members: ReadonlyArray<Counted>): Observable<unknown> | null => {
-  const { raft, store$, reducing, activation } = parts
+const proposeNextMove = (context: VersionContext, members: ReadonlyArray<MemberStatus>): Observable<unknown> | null => {
+  const { raft, store$, rootReducer, activation } = context
   const { rollout, version: active } = store$.value
   const hasTrials = supports(store$.value, 'trials')
-  const knowsFormat3 = ({ version }: Counted): boolean => allows(version, 'storeFormat3')
+  const knowsFormat3 = ({ version }: MemberStatus): boolean => allows(version, 'storeFormat3')
   // `Begin` and `Format` go first.
   if (active === 0 || (!hasTrials && members.every(knowsFormat3))) return null
   const move = nextMove(rollout, {
@@ -77,7 +81,7 @@ const moving = (parts: VersionParts, members: ReadonlyArray<Counted>): Observabl
     members: members.map((member) => ({
       id: member.id,
       version: member.stateMachineVersion,
-      isAble: !member.isAbsent && (knowsFormat3(member) || reducing.tables.length === 0),
+      isAble: !member.isAbsent && (knowsFormat3(member) || rootReducer.tables.length === 0),
       canTry: hasTrials || knowsFormat3(member),
     })),
     triers: hasTrials ? members.map(({ id }) => id) : [raft.id],
@@ -85,7 +89,7 @@ const moving = (parts: VersionParts, members: ReadonlyArray<Counted>): Observabl
   if (move === null) return null
   const entry =
     move._tag === 'Raise'
-      ? { ...move, ...versionedOf(reducing, move.version, supports(store$.value, 'tables')), ...conversionsOf(parts) }
+      ? { ...move, ...makeVersionSpec(rootReducer, move.version, supports(store$.value, 'tables')), ...conversionsOf(context) }
       : rolloutEntry(move)
-  return defer(() => raft.propose(bytesOfEntry(entry)))
+  return defer(() => raft.propose(encodeEntry(entry)))
 }

@@ -15,7 +15,7 @@ import { supports } from '../../../src/store/format/formats.js'
 import { ofFormerFormat, reportOf } from '../../../src/store/versions/formerCode.js'
 import { present } from '../../base/rx/present.js'
 import { afterReplay } from '../log/warnings.js'
-import type { VersionParts } from './context.js'
+import type { VersionContext } from './context.js'
 
 /** Code of the application that has written entries of the log, and who still needs it to start. */
 export interface FormerCode {
@@ -32,7 +32,7 @@ export interface FormerCode {
 /** A member with an empty disk is another one: it may have got the entries again. */
 const nameOf = ({ id, incarnation }: Pick<Member, 'id' | 'incarnation'>): string => `${id} ${incarnation ?? ''}`
 
-export const formerCodeOf = ({ raft, store$, migrations: own }: VersionParts): FormerCode | null => {
+export const formerCodeOf = ({ raft, store$, migrations: own }: VersionContext): FormerCode | null => {
   const replica = store$.value
   const server = present(raft.state$)
   if (server === null || replica.version === 0) return null
@@ -59,7 +59,7 @@ const sentenceOf = (what: string, members: ReadonlyArray<string>, isFormer: bool
 }
 
 /** Tells the log when this server's snapshot has replaced the entries that need code. Emits nothing. */
-export const tellingSaved = ({ raft, store$, caughtUp$, execute }: VersionParts): Observable<never> => {
+export const reportSnapshots = ({ raft, store$, caughtUp$, execute }: VersionContext): Observable<never> => {
   const log$ = raft.state$.pipe(
     map(({ log }) => log),
     distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
@@ -81,11 +81,11 @@ export const tellingSaved = ({ raft, store$, caughtUp$, execute }: VersionParts)
 }
 
 /** Emits the sentence when the last member has told that. */
-export const noLongerNeeded = (parts: VersionParts): Observable<string> =>
-  afterReplay(parts.raft, parts.store$).pipe(
+export const noLongerNeeded = (context: VersionContext): Observable<string> =>
+  afterReplay(context.raft, context.store$).pipe(
     map(({ codeInLogs }) => codeInLogs?.saved === null),
     distinctUntilChanged(),
     pairwise(),
     filter(([, isOver]) => isOver),
-    mergeMap(() => [formerCodeOf(parts)?.message ?? []].flat()),
+    mergeMap(() => [formerCodeOf(context)?.message ?? []].flat()),
   )

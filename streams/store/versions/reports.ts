@@ -14,16 +14,16 @@ import {
   timer,
 } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
-import { sentenceOf, type Stage } from '../../../src/store/versions/rollout.js'
+import { describeStage, type Stage } from '../../../src/store/versions/rollout.js'
 import { afterReplay } from '../log/warnings.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import { noLongerNeeded } from './formerCode.js'
-import type { VersionParts } from './context.js'
+import type { VersionContext } from './context.js'
 import { supports } from '../../../src/store/format/formats.js'
-import { isIn, newPathsOf, placeOf } from '../../../src/store/values/initialPaths.js'
+import { hasPath, newPathsOf, parsePath } from '../../../src/store/values/initialPaths.js'
 
 /** A deployment takes a while. Only a longer wait is reported. */
-const patienceMs = 5_000
+const warnAfterMs = 5_000
 const repeatMs = 60_000
 
 const levels: Readonly<Record<Stage['_tag'], ReplicaEvent['level']>> = {
@@ -35,8 +35,8 @@ const levels: Readonly<Record<Stage['_tag'], ReplicaEvent['level']>> = {
 }
 
 /** Emits each stage of an activation, again each minute while it lasts, and the end. */
-export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
-  const { raft, store$, caughtUp$, scheduler } = parts
+export const reportActivation = (context: VersionContext): Observable<ReplicaEvent> => {
+  const { raft, store$, caughtUp$, scheduler } = context
   const event = (level: ReplicaEvent['level'], message: string): ReplicaEvent => ({ _tag: 'Notice', level, message })
   const stage$ = store$.pipe(
     distinctUntilChanged(
@@ -47,8 +47,8 @@ export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
       stage === null
         ? EMPTY
         : caughtUp$.pipe(
-            mergeMap(() => timer(stage._tag === 'Waiting' ? patienceMs : 0, repeatMs, scheduler)),
-            map(() => event(levels[stage._tag], sentenceOf(store$.value.rollout.stage ?? stage, version))),
+            mergeMap(() => timer(stage._tag === 'Waiting' ? warnAfterMs : 0, repeatMs, scheduler)),
+            map(() => event(levels[stage._tag], describeStage(store$.value.rollout.stage ?? stage, version))),
           ),
     ),
   )
@@ -62,10 +62,10 @@ export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
   )
   return merge(
     stage$,
-    from(idleMigrations(parts)).pipe(
-      map((name) => event('warn', `${name} has no effect, because \`version\` is ${parts.version}: raise that option.`)),
+    from(idleMigrations(context)).pipe(
+      map((name) => event('warn', `${name} has no effect, because \`version\` is ${context.version}: raise that option.`)),
     ),
-    unmigrated(parts).pipe(
+    unmigrated(context).pipe(
       map((to) =>
         event(
           'warn',
@@ -73,29 +73,29 @@ export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
         ),
       ),
     ),
-    lateConversions(parts).pipe(
+    lateConversions(context).pipe(
       map((to) => event('warn', `commandMigrations[${to}] came after the activation, and has no effect: raise \`version\`.`)),
     ),
-    leftOut(parts).pipe(
+    leftOut(context).pipe(
       map((path) => event('warn', `The migration gave no ${path}, which is new in \`initial\`. It stays absent until a command sets it.`)),
     ),
-    noLongerNeeded(parts).pipe(map((message) => event('info', message))),
+    noLongerNeeded(context).pipe(map((message) => event('info', message))),
     afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
   )
 }
 
 /** The options refuse a migration beyond the version, but for version 1: one program may run as both versions. */
-const idleMigrations = ({ version, migrations, commandMigrations = {} }: VersionParts): ReadonlyArray<string> =>
+const idleMigrations = ({ version, migrations, commandMigrations = {} }: VersionContext): ReadonlyArray<string> =>
   Object.entries({ migrations, commandMigrations }).flatMap(([name, all]) => (version + 1 in all ? `${name}[${version + 1}]` : []))
 
 /** Emits this code's version if the store will go there without a migration, which may have been deleted too early. */
-const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionParts): Observable<number> =>
+const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionContext): Observable<number> =>
   version === 1 || version in migrations
     ? EMPTY
     : caughtUp$.pipe(mergeMap(() => (store$.value.version > 0 && store$.value.version < version ? [version] : [])))
 
 /** Emits the first fields that are new in this code's version, if its migration has not made them. */
-const leftOut = ({ store$, reducing, version }: VersionParts): Observable<string> =>
+const leftOut = ({ store$, rootReducer, version }: VersionContext): Observable<string> =>
   store$.pipe(
     pairwise(),
     filter(([before, after]) => supports(before, 'changes') && before.version < version && after.version === version),
@@ -103,18 +103,18 @@ const leftOut = ({ store$, reducing, version }: VersionParts): Observable<string
     // A snapshot may hide that a command has deleted them.
     filter(([, after]) => after.codeIndex > 0),
     mergeMap(([before, { state }]) =>
-      newPathsOf(reducing.initial, before.paths)
-        .filter((path) => !isIn(state, path))
+      newPathsOf(rootReducer.initial, before.paths)
+        .filter((path) => !hasPath(state, path))
         .slice(0, 5),
     ),
-    map((path) => placeOf(path).join('.')),
+    map((path) => parsePath(path).join('.')),
   )
 
 /** Emits the keys of `commandMigrations` that no activation has brought into force. Only format 3 needs that. */
-const lateConversions = (parts: VersionParts): Observable<number> =>
-  parts.store$.pipe(
-    filter((replica) => replica.version === parts.version && supports(replica, 'commandVersions')),
+const lateConversions = (context: VersionContext): Observable<number> =>
+  context.store$.pipe(
+    filter((replica) => replica.version === context.version && supports(replica, 'commandVersions')),
     take(1),
     filter((replica) => !supports(replica, 'changes')),
-    mergeMap(({ conversions }) => conversionsOf(parts).conversions?.filter((to) => !conversions.includes(to)) ?? []),
+    mergeMap(({ conversions }) => conversionsOf(context).conversions?.filter((to) => !conversions.includes(to)) ?? []),
   )

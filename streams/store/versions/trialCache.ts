@@ -1,41 +1,41 @@
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import type { Versioned } from '../../../src/store/format/versioned.js'
-import { type Code, migrating, withOwnIndexes } from '../../../src/store/versions/migration.js'
-import { type Trial, trialRun, type Tried } from '../../../src/store/versions/trial.js'
+import type { VersionSpec } from '../../../src/store/format/versioned.js'
+import { type AppCode, buildOwnIndexes, migrateState } from '../../../src/store/versions/migration.js'
+import { runTrial, type Trial, type TrialResult } from '../../../src/store/versions/trial.js'
 import type { State } from '../../../src/store/values/state.js'
-import { stateTextOf } from '../../../src/store/values/json.js'
+import { stateToJson } from '../../../src/store/values/json.js'
 
-/** The last trial of a migration has the very state that `Raise` will find. So `Raise` takes its work over. */
-export interface HeadStart {
+/** The last trial of a migration runs on the very state that `Raise` will find. So `Raise` reuses its result. */
+export interface TrialCache {
   /** A run of the trial, which also builds the indexes. */
-  readonly begin: (code: Code, trial: Trial) => TimeSliced<Tried>
-  /** The same result as `migrating`. */
-  readonly finish: typeof migrating
+  readonly begin: (code: AppCode, trial: Trial) => TimeSliced<TrialResult>
+  /** The same result as `migrateState`. */
+  readonly finish: typeof migrateState
   readonly forget: () => void
 }
 
-export const newHeadStart = (): HeadStart => {
-  let begun: { readonly state: State; readonly target: string; readonly rest: () => TimeSliced<Tried> } | null = null
+export const createTrialCache = (): TrialCache => {
+  let begun: { readonly state: State; readonly target: string; readonly rest: () => TimeSliced<TrialResult> } | null = null
   return {
     begin: (code, trial) => {
-      begun = { state: trial.before.state, target: targetOf(trial.raised), rest: shared(indexedRun(code, trial)) }
+      begun = { state: trial.before.state, target: keyOf(trial.target), rest: shared(indexedRun(code, trial)) }
       return begun.rest()
     },
-    *finish(code, before, raised) {
-      const tried = begun?.state === before.state && begun.target === targetOf(raised) ? yield* begun.rest() : null
-      // With another hash, `migrating` says what this server needs.
-      return tried !== null && tried.hash === (raised.hash ?? tried.hash) ? tried.state : yield* migrating(code, before, raised)
+    *finish(code, before, target) {
+      const tried = begun?.state === before.state && begun.target === keyOf(target) ? yield* begun.rest() : null
+      // With another hash, `migrateState` says what this server needs.
+      return tried !== null && tried.hash === (target.hash ?? tried.hash) ? tried.state : yield* migrateState(code, before, target)
     },
     forget: () => (begun = null),
   }
 }
 
-function* indexedRun({ reducing }: Code, trial: Trial): TimeSliced<Tried> {
-  const { state, hash } = yield* trialRun(trial)
-  return { state: yield* withOwnIndexes(reducing, state, trial.before.state), hash }
+function* indexedRun({ rootReducer }: AppCode, trial: Trial): TimeSliced<TrialResult> {
+  const { state, hash } = yield* runTrial(trial)
+  return { state: yield* buildOwnIndexes(rootReducer, state, trial.before.state), hash }
 }
 
-const targetOf = ({ version, initial, tables = [], indexes = [] }: Versioned): string => stateTextOf([version, initial, tables, indexes])
+const keyOf = ({ version, initial, tables = [], indexes = [] }: VersionSpec): string => stateToJson([version, initial, tables, indexes])
 
 /** Work that several may drive. Each gets its result, or its error. */
 const shared = <T>(work: TimeSliced<T>): (() => TimeSliced<T>) => {

@@ -13,37 +13,37 @@ import {
   switchMap,
 } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import { bytesOfEntry, rolloutEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
 import { supports } from '../../../src/store/format/formats.js'
-import { initialTooLarge, versionedOf } from '../../../src/store/versions/migration.js'
+import { initialTooLarge, makeVersionSpec } from '../../../src/store/versions/migration.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { isPaused, isTurnOf, type RolloutCommand } from '../../../src/store/versions/rollout.js'
-import { firstRun, limitOfMigration, problemOfMigration, secondRun, type Trial } from '../../../src/store/versions/trial.js'
+import { limitOfMigration, problemOfMigration, runFirstTrial, runSecondTrial, type Trial } from '../../../src/store/versions/trial.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import type { State } from '../../../src/store/values/state.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
-import type { HeadStart } from './trialCache.js'
-import type { VersionParts } from './context.js'
+import type { TrialCache } from './trialCache.js'
+import type { VersionContext } from './context.js'
 
 /**
  * Each member's part in an activation: it tries the migration, and tells the log how that ended. The leader's trial
- * alone would not do, because mended code has the same version as the code before it.
+ * alone would not do, because fixed code has the same version as the code before it.
  */
-export const trying = (parts: VersionParts, headStart: HeadStart): Observable<never> => {
-  const { raft, store$, caughtUp$, execute } = parts
+export const runTrials = (context: VersionContext, trialCache: TrialCache): Observable<never> => {
+  const { raft, store$, caughtUp$, execute } = context
   const member = raft.id
   /** True once a failure in the log can be that of this process. */
   let mayHaveFailed = false
   const commandFor = (replica: Pick<ReplicaState, 'rollout' | 'logFormat'>): Observable<RolloutCommand> => {
     const { stage, since } = replica.rollout
-    // An earlier process has failed, and this one may have mended code.
+    // An earlier process has failed, and this one may have fixed code.
     if (stage?._tag === 'Failed' && [stage.member, stage.other].includes(member) && !mayHaveFailed)
       return caughtUp$.pipe(map(() => ({ _tag: 'Enter', since, stage: null })))
     if (stage === null || !isTurnOf(member, replica)) return EMPTY
     const { version } = stage
     return caughtUp$.pipe(
-      mergeMap(() => tried(parts, version, headStart)),
+      mergeMap(() => tryMigration(context, version, trialCache)),
       map((result): RolloutCommand => {
         mayHaveFailed ||= result.hash !== undefined
         return { _tag: 'Passed', since, member, ...result }
@@ -58,7 +58,7 @@ export const trying = (parts: VersionParts, headStart: HeadStart): Observable<ne
     map(({ rollout, logFormat }) => ({ rollout, logFormat })), // A replica would keep its state in memory.
     distinctUntilChanged((a, b) => a.rollout.since === b.rollout.since && (isTurnOf(member, a) || !isTurnOf(member, b))),
     switchMap((replica) => {
-      headStart.forget()
+      trialCache.forget()
       return commandFor(replica).pipe(mergeMap((command) => execute(rolloutEntry(command))))
     }),
     ignoreElements(),
@@ -69,32 +69,34 @@ export const trying = (parts: VersionParts, headStart: HeadStart): Observable<ne
  * Fails with the reason why this server could not apply the `Raise` to this version. The members have the same state
  * only while commands wait, so only then do their hashes say something.
  */
-const tried = (parts: VersionParts, version: number, headStart: HeadStart): Observable<{ readonly hash?: number }> =>
+const tryMigration = (context: VersionContext, version: number, trialCache: TrialCache): Observable<{ readonly hash?: number }> =>
   defer(() => {
-    const { store$, scheduler } = parts
+    const { store$, scheduler } = context
     const replica = store$.value
-    const trial = trialOf(parts, replica, version)
-    if (!isPaused(replica)) return triedTwice(trial, scheduler).pipe(map(() => ({})))
-    return sliced(headStart.begin(parts, trial), scheduler).pipe(map(({ hash }) => (supports(replica, 'agreedMigrations') ? { hash } : {})))
+    const trial = trialOf(context, replica, version)
+    if (!isPaused(replica)) return tryTwice(trial, scheduler).pipe(map(() => ({})))
+    return sliced(trialCache.begin(context, trial), scheduler).pipe(
+      map(({ hash }) => (supports(replica, 'agreedMigrations') ? { hash } : {})),
+    )
   })
 
-const trialOf = (parts: VersionParts, before: ReplicaState, version: number): Trial => {
-  if (version > parts.version) throw new Error(`Its code has version ${parts.version}.`)
-  const raised = versionedOf(parts.reducing, version, supports(before, 'tables'))
+const trialOf = (context: VersionContext, before: ReplicaState, version: number): Trial => {
+  if (version > context.version) throw new Error(`Its code has version ${context.version}.`)
+  const target = makeVersionSpec(context.rootReducer, version, supports(before, 'tables'))
   const longest = Number.MAX_SAFE_INTEGER
-  const { length } = bytesOfEntry({ _tag: 'Raise', since: longest, hash: longest, ...raised, ...conversionsOf(parts) })
-  if (length > parts.maxCommandBytes) throw new Error(initialTooLarge(length))
-  return { code: parts, before, raised, maxBytes: limitOfMigration(before) }
+  const { length } = encodeEntry({ _tag: 'Raise', since: longest, hash: longest, ...target, ...conversionsOf(context) })
+  if (length > context.maxCommandBytes) throw new Error(initialTooLarge(length))
+  return { code: context, before, target, maxBytes: limitOfMigration(before) }
 }
 
 /** A migration that reads the clock must see another time in its second run. */
 const betweenRunsMs = 2
 
 /** Both runs of a trial. Emits the migrated state, without indexes. */
-export const triedTwice = (trial: Trial, scheduler: SchedulerLike): Observable<State> =>
-  defer(() => sliced(firstRun(trial), scheduler)).pipe(
+export const tryTwice = (trial: Trial, scheduler: SchedulerLike): Observable<State> =>
+  defer(() => sliced(runFirstTrial(trial), scheduler)).pipe(
     delay(betweenRunsMs, scheduler),
-    mergeMap((hash) => sliced(secondRun(trial, hash), scheduler)),
+    mergeMap((hash) => sliced(runSecondTrial(trial, hash), scheduler)),
   )
 
 const sliced = <T>(work: TimeSliced<T>, scheduler: SchedulerLike): Observable<T> => inTimeSlices(scheduler, () => byTime(scheduler, work))

@@ -16,19 +16,19 @@ import {
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { isInProgress } from '../../../src/store/versions/rollout.js'
 import { defaultTuning } from '../../raft/server/options.js'
-import { fresh } from '../read/linearizableReads.js'
+import { awaitReadIndex } from '../read/linearizableReads.js'
 import type { ReadIndex } from '../log/machine.js'
-import { type Activating, activatingOf } from './activation.js'
-import { tellingSaved } from './formerCode.js'
-import type { HeadStart } from './trialCache.js'
-import { leading, noticedWithinMs } from './coordinator.js'
-import type { VersionParts } from './context.js'
-import { reports } from './reports.js'
-import { trying } from './trials.js'
+import { type ActivationApi, createActivationApi } from './activation.js'
+import { reportSnapshots } from './formerCode.js'
+import type { TrialCache } from './trialCache.js'
+import { coordinateRollout, noticedWithinMs } from './coordinator.js'
+import type { VersionContext } from './context.js'
+import { reportActivation } from './reports.js'
+import { runTrials } from './trials.js'
 
-interface Options extends Omit<VersionParts, 'caughtUp$' | 'heartbeatMs'> {
+interface Options extends Omit<VersionContext, 'caughtUp$' | 'heartbeatMs'> {
   readonly readIndex: ReadIndex
-  readonly headStart: HeadStart
+  readonly trialCache: TrialCache
   readonly holdsVersion: boolean
   readonly heartbeatMs?: number
   readonly onTrouble: (warning: string) => void
@@ -36,7 +36,7 @@ interface Options extends Omit<VersionParts, 'caughtUp$' | 'heartbeatMs'> {
 }
 
 export interface Versions {
-  readonly activating: Activating
+  readonly api: ActivationApi
   /** Emits once, when jobs and first reads need not wait for an activation any more; replays. */
   readonly settled$: Observable<unknown>
   /** A read that waits for that. */
@@ -45,10 +45,10 @@ export interface Versions {
 }
 
 /** All that a server does for new versions. */
-export const versionsOf = (options: Options): Versions => {
-  const { readIndex, headStart, holdsVersion, onTrouble, version, heartbeatMs = defaultTuning.heartbeatMs } = options
+export const manageVersions = (options: Options): Versions => {
+  const { readIndex, trialCache, holdsVersion, onTrouble, version, heartbeatMs = defaultTuning.heartbeatMs } = options
   const onEvent: Options['onEvent'] = options.onEvent ?? (({ level, message }) => (level === 'info' ? undefined : onTrouble(message)))
-  const parts = { ...options, heartbeatMs, caughtUp$: fresh(options) }
+  const context = { ...options, heartbeatMs, caughtUp$: awaitReadIndex(options) }
   const mayWait = holdsVersion && version > 1
   const settled = new AsyncSubject<unknown>()
   const settled$ = mayWait ? merge(settled, options.raft.stopped$).pipe(take(1)) : of(null)
@@ -58,14 +58,14 @@ export const versionsOf = (options: Options): Versions => {
     settled.complete()
   }
   const work$ = merge(
-    leading(parts),
-    trying(parts, headStart),
-    tellingSaved(parts),
-    reports(parts).pipe(tap(onEvent)),
-    mayWait ? settling(parts).pipe(tap(settle)) : EMPTY,
+    coordinateRollout(context),
+    runTrials(context, trialCache),
+    reportSnapshots(context),
+    reportActivation(context).pipe(tap(onEvent)),
+    mayWait ? awaitActivation(context).pipe(tap(settle)) : EMPTY,
   )
   return {
-    activating: activatingOf(parts),
+    api: createActivationApi(context),
     settled$,
     readIndex: () => (mayWait ? settled$.pipe(switchMap(readIndex)) : readIndex()),
     run$: holdsVersion ? work$.pipe(ignoreElements()) : EMPTY,
@@ -76,7 +76,7 @@ export const versionsOf = (options: Options): Versions => {
 const maxWaitMs = 60_000
 
 /** Emits once, when the version of this code is active, or no activation is in progress. */
-const settling = ({ store$, caughtUp$, version, scheduler }: VersionParts): Observable<unknown> =>
+const awaitActivation = ({ store$, caughtUp$, version, scheduler }: VersionContext): Observable<unknown> =>
   merge(
     store$.pipe(filter((replica) => replica.version === version)),
     caughtUp$.pipe(

@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
 import type { QueryResult } from '../../../src/store/query/results.js'
-import type { Asked, Queries, QueryValue } from '../../../src/store/query/query.js'
+import type { Queries, QueryCallArgs, QueryValue } from '../../../src/store/query/query.js'
 import type { Querying } from '../../store/page/queries/types.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import type { Authenticated, PartOf, UserOf } from '../../store/serve/user.js'
@@ -31,11 +31,14 @@ export interface SimulatedUser<S, Type extends string = any, Q extends Queries =
   /** The state that the user's page shows now. Without `serve`, that of a replica, which may be behind. */
   readonly getState: () => S
   /** Follows one of `serve.queries` at the user's page, and at each page that replaces it. */
-  readonly query$: <Name extends keyof Q & string>(name: Name, ...args: Asked<Q[Name]>) => Observable<QueryResult<QueryValue<Q[Name]>>>
+  readonly query$: <Name extends keyof Q & string>(
+    name: Name,
+    ...args: QueryCallArgs<Q[Name]>
+  ) => Observable<QueryResult<QueryValue<Q[Name]>>>
   /** Its first value that is live. Rejects with a `QueryError`. */
   readonly query: <Name extends keyof Q & string>(
     name: Name,
-    ...args: Asked<Q[Name], [options: WaitOptions]>
+    ...args: QueryCallArgs<Q[Name], [options: WaitOptions]>
   ) => Promise<QueryValue<Q[Name]>>
   /** Runs code at a replica, as a route of your API does. Rejects as `Indeterminate` if the replica dies meanwhile. */
   readonly request: <T>(route: (store: Store<S, Type>) => T | Promise<T>) => Promise<T>

@@ -2,7 +2,7 @@ import { check, type Check, flag, fn, list, oneOf, optional, record, whole } fro
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { AnyApp } from './application.js'
 import { faultNames, lackOf } from './faults/plan.js'
 import { defaults, type SimulateStoreOptions, type TunedOptions } from './options.js'
@@ -60,7 +60,7 @@ const checkFunctions = (release: object, path = ''): void => {
 const checkChangedReducers = (previous: NonNullable<AnyApp['previous']>): void => {
   checkSpelling(previous, ['changedReducers'], 'previous.')
   const isType: Check = (name, type) => {
-    if (typeof type !== 'string' || new Reducing(previous.slices).reducerOf(type) === undefined)
+    if (typeof type !== 'string' || new RootReducer(previous.slices).reducerOf(type) === undefined)
       throw new InvalidOption(
         name,
         `has ${JSON.stringify(type)}, which is no command of \`previous.slices\`: write a type such as 'counter/added'`,

@@ -1,5 +1,5 @@
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { stateTextOf } from '../../../src/store/values/json.js'
+import { stateToJson } from '../../../src/store/values/json.js'
 import type { DispatchEvent } from '../../store/dispatch/dispatch.js'
 import { TraceHash } from '../simulate/traceHash.js'
 import type { StoreRule } from './result.js'
@@ -55,11 +55,11 @@ export const cut = (text: string, length: number): string => (text.length <= len
 export const messageOf = (error: unknown): string => String((error as Partial<Error> | null | undefined)?.message ?? error)
 
 export const commandText = ({ type, payload }: StoreCommand, user: string | null = null): string =>
-  `${type}${payload === undefined ? '' : ` ${stateTextOf(payload)}`}${user === null ? '' : ` of ${user}`}`
+  `${type}${payload === undefined ? '' : ` ${stateToJson(payload)}`}${user === null ? '' : ` of ${user}`}`
 
 export const endText = (end: DispatchEvent): string => {
   if ('reason' in end) return `${end._tag} (${stateText(end.reason ?? null)})`
   return 'message' in end ? `${end._tag} (${end.message})` : end._tag
 }
 
-export const stateText = (state: unknown): string => cut(stateTextOf(state), 500)
+export const stateText = (state: unknown): string => cut(stateToJson(state), 500)

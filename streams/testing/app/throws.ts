@@ -51,7 +51,7 @@ export const watchedServe = ({ app, run, checks }: Cluster): AnyApp['serve'] & {
     onTrouble: (warning) => (isBugReport(warning) ? run.story.fail('no throw', warning) : warn(warning)),
     ...(typeof view === 'function' && {
       view: watched('`view`', (...[state, ...rest]: Parameters<typeof view>) =>
-        view(app.previous ? { ...checks.reducing.initial, ...state } : state, ...rest),
+        view(app.previous ? { ...checks.rootReducer.initial, ...state } : state, ...rest),
       ),
     }),
     ...(typeof mayDispatch === 'function' && { mayDispatch: watched('`mayDispatch`', mayDispatch) }),

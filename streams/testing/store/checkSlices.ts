@@ -2,8 +2,8 @@ import { freeze } from 'immer'
 import type { LoggedCommand, StoreCommand } from '../../../src/store/format/command.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { optional, whole } from '../../../src/options/checks.js'
-import { clonePlain, stateTextOf, valueOf } from '../../../src/store/values/json.js'
-import { newestTerms, type Reduced, Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { clonePlain, fromJson, stateToJson } from '../../../src/store/values/json.js'
+import { newestRules, type ReduceResult, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { type State, withTables } from '../../../src/store/values/state.js'
 import { realClock } from '../../base/time/clock.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
@@ -40,16 +40,19 @@ export const checkSlices = (
 ): ReadonlyArray<SliceFlaw> => {
   whole()('version', version)
   if (commands.length === 0) throw new InvalidOption('commands', 'is empty, so nothing would be checked: give some for each reducer')
-  const reducing = new Reducing(slices)
-  const checked = commands.map((given) => ({ ...reducing.checked(given).command, ...(given.user !== undefined && { user: given.user }) }))
+  const rootReducer = new RootReducer(slices)
+  const checked = commands.map((given) => ({
+    ...rootReducer.validate(given).command,
+    ...(given.user !== undefined && { user: given.user }),
+  }))
   for (const { now } of commands) optional(whole(0))('now', now)
-  const reduce = (before: State, at: number): Reduced =>
-    reducing.reduce(before, clonePlain(checked[at]!), version, newestTerms, commands[at]!.now ?? 0)
+  const reduce = (before: State, at: number): ReduceResult =>
+    rootReducer.reduce(before, clonePlain(checked[at]!), version, newestRules, commands[at]!.now ?? 0)
   const found: SliceFlaw[] = []
   const steps: { readonly before: State; readonly after: string; readonly idle: string | null }[] = []
-  let state = reducing.initial
+  let state = rootReducer.initial
   checked.forEach((_, at) => {
-    const before = withTables(freeze(valueOf(stateTextOf(state)) as State, true), reducing.tables)
+    const before = withTables(freeze(fromJson(stateToJson(state)) as State, true), rootReducer.tables)
     const reduced = reduce(state, at)
     steps.push({ before, after: endOf(reduced), idle: whyIdle(state, reduced) })
     state = reduced.state
@@ -76,13 +79,13 @@ export const checkSlices = (
 }
 
 /** Why a command shows nothing about its reducer. Null if it has changed the state, or has an answer. */
-const whyIdle = (before: State, { state, problem, reply }: Reduced): string | null => {
+const whyIdle = (before: State, { state, problem, reply }: ReduceResult): string | null => {
   if (reply !== undefined) return reply.isDeclined ? 'is declined (does it need a `user`?)' : null
   if (problem !== null) return `throws (${problem})`
   return state === before ? 'changes nothing' : null
 }
 
-const endOf = ({ state, problem, reply }: Reduced): string => stateTextOf({ state, problem, reply })
+const endOf = ({ state, problem, reply }: ReduceResult): string => stateToJson({ state, problem, reply })
 
 /** A reducer that reads a clock must read another time. */
 const letTimePass = (): void => {

@@ -3,16 +3,16 @@ import { atOnce } from '../../../src/service/timeSlices.js'
 import { check, orNull, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { checkUser } from '../../../src/store/format/users.js'
-import { versionedOf, withOwnIndexes } from '../../../src/store/versions/migration.js'
-import { firstRun, secondRun } from '../../../src/store/versions/trial.js'
+import { buildOwnIndexes, makeVersionSpec } from '../../../src/store/versions/migration.js'
+import { runFirstTrial, runSecondTrial } from '../../../src/store/versions/trial.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
 import type { ReducerContext } from '../../../src/store/reduce/reducer.js'
-import { InvalidCommand, newestTerms, Reducing, sliceOf } from '../../../src/store/reduce/rootReducer.js'
+import { InvalidCommand, newestRules, RootReducer, sliceOf } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { Command, CommandTypeOf, StateOf } from '../../store/define/slice.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
-import { editOf } from '../../../src/store/changes/edits.js'
+import { computeEdit } from '../../../src/store/changes/edits.js'
 
 /** The end of a command at a `PureStore`, and the state after it. Only `Reduced` can change the state. */
 export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
@@ -44,20 +44,20 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   app: Pick<StoreOptions<Slices>, 'slices' | 'version' | 'migrations'>,
 ): PureStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
   const { slices, version: newest, migrations } = tunedStore(app as StoreOptions<Slices>)
-  const reducing = new Reducing(slices)
-  const { initial } = reducing
+  const rootReducer = new RootReducer(slices)
+  const { initial } = rootReducer
 
   const reduce = (before: State, given: Command, context: Partial<ReducerContext> = {}): Reduction<State> => {
     const defaults: Required<ReducerContext> = { version: newest, user: null, now: 0 }
     const { version, user, now } = withDefaults(defaults, context)
     check({ state: before, version, user, now }, { state: record, version: whole(1, newest), user: orNull(checkUser), now: whole(0) })
-    const { command } = reducing.checked(given)
-    const { since } = reducing.reducerOf(command.type)!
+    const { command } = rootReducer.validate(given)
+    const { since } = rootReducer.reducerOf(command.type)!
     if (since > version) throw new InvalidCommand(command.type, `it came with version ${since}, and version ${version} is in force`)
-    const indexed = atOnce(withOwnIndexes(reducing, freeze(before, true)))
-    const reduced = reducing.reduce(indexed, { ...command, ...(user !== null && { user }) }, version, newestTerms, now)
+    const indexed = atOnce(buildOwnIndexes(rootReducer, freeze(before, true)))
+    const reduced = rootReducer.reduce(indexed, { ...command, ...(user !== null && { user }) }, version, newestRules, now)
     const { state, problem, reply } = reduced
-    const [, patches] = editOf(indexed, reduced, sliceOf(command.type))
+    const [, patches] = computeEdit(indexed, reduced, sliceOf(command.type))
     if (reply?.isDeclined === true) return { _tag: 'Declined', state, reason: reply.value }
     return problem === null
       ? { _tag: 'Reduced', state, answer: reply?.value, patches: patches() }
@@ -67,8 +67,8 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const migrate = (state: State, from: number): State => {
     check({ state, from }, { state: record, from: whole(1, newest) })
     const before = { version: from, logFormat: newestLogFormat, state: freeze(state, true) }
-    const trial = { code: { migrations }, before, raised: versionedOf(reducing, newest, true), maxBytes: Infinity }
-    return atOnce(withOwnIndexes(reducing, atOnce(secondRun(trial, atOnce(firstRun(trial)))), before.state))
+    const trial = { code: { migrations }, before, target: makeVersionSpec(rootReducer, newest, true), maxBytes: Infinity }
+    return atOnce(buildOwnIndexes(rootReducer, atOnce(runSecondTrial(trial, atOnce(runFirstTrial(trial)))), before.state))
   }
 
   return { initial, reduce, migrate } as PureStore<StateOf<Slices>, CommandTypeOf<Slices>>

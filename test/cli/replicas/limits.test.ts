@@ -14,7 +14,7 @@ import { maxCallers, serveAdmin, stallMs } from '../../../streams/open/admin/ser
 import { showState } from '../../../streams/open/admin/showState.js'
 import { frameOf, frameType } from '../../../streams/raft/network/tcp/frame.js'
 import { tableFrom } from '../../../streams/store.js'
-import { replaced, type ReplicaState } from '../../../src/store/log/replica.js'
+import { type ReplicaState, wholeStateChange } from '../../../src/store/log/replica.js'
 import { closeAll, start as startServer } from '../../raft/network/tcp/cluster.js'
 import { start } from './site.js'
 
@@ -140,7 +140,7 @@ describe('an answer', () => {
   it('keeps only so many commands for a slow reader', async () => {
     const { replica$, ended } = following(null)
     const replica = {
-      changes: [{ ...replaced(1, 1, {}), command: { type: 'a/b', payload: 'x'.repeat(maxWaiting / 2) } }],
+      changes: [{ ...wholeStateChange(1, 1, {}), command: { type: 'a/b', payload: 'x'.repeat(maxWaiting / 2) } }],
     } as unknown as ReplicaState
     replica$.next(replica)
     expect(replica$.observed).toBe(true)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { fromSlice } from '../../../streams/store/define/fromSlice.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 
 interface Action<P> {
   readonly type: string
@@ -28,18 +28,21 @@ const toolkit = {
 describe('a slice of Redux Toolkit', () => {
   it('reduces as it did, with its own `prepare`', () => {
     const basket = fromSlice(toolkit)
-    const reducing = new Reducing({ basket })
+    const rootReducer = new RootReducer({ basket })
     const commands = [basket.emptied(), basket.added('a'), basket.named('Ada', 'Lovelace')]
     expect(commands[2]).toEqual({ type: 'basket/named', payload: { name: 'Ada Lovelace' } })
-    const end = commands.reduce((state, command) => reducing.reduce(state, reducing.checked(command).command, 1).state, reducing.initial)
+    const end = commands.reduce(
+      (state, command) => rootReducer.reduce(state, rootReducer.validate(command).command, 1).state,
+      rootReducer.initial,
+    )
     expect(end).toEqual({ basket: { items: ['a', 'basket/named Ada Lovelace'] } })
   })
 
   it('has its payloads checked: as JSON, or with codecs', () => {
-    const plain = new Reducing({ basket: fromSlice(toolkit) })
-    expect(() => plain.checked({ type: 'basket/added', payload: new Date(0) })).toThrow('payload is an object of the class Date')
-    const typed = new Reducing({ basket: fromSlice(toolkit, { codecs: { added: t.string } }) })
-    expect(() => typed.checked({ type: 'basket/added', payload: 7 })).toThrow('string is 7, not string')
+    const plain = new RootReducer({ basket: fromSlice(toolkit) })
+    expect(() => plain.validate({ type: 'basket/added', payload: new Date(0) })).toThrow('payload is an object of the class Date')
+    const typed = new RootReducer({ basket: fromSlice(toolkit, { codecs: { added: t.string } }) })
+    expect(() => typed.validate({ type: 'basket/added', payload: 7 })).toThrow('string is 7, not string')
     expect(() => fromSlice(toolkit, { codecs: { gone: t.string } })).toThrow('codecs.gone: the slice basket has no such reducer')
   })
 
@@ -48,6 +51,6 @@ describe('a slice of Redux Toolkit', () => {
     expect(() => fromSlice(thunk)).toThrow('basket/fetched: is a thunk, and a reducer cannot wait')
     const basket = fromSlice({ ...toolkit, actions: { ...toolkit.actions, added: (payload: string) => ({ payload, meta: 1 }) } })
     expect(() => basket.added('a')).toThrow('basket/added: has `meta` or `error`, and only the payload is replicated')
-    expect(() => new Reducing({ basket }).checked((() => undefined) as never)).toThrow('thunks cannot be replicated')
+    expect(() => new RootReducer({ basket }).validate((() => undefined) as never)).toThrow('thunks cannot be replicated')
   })
 })

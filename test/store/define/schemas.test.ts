@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { answer, createStore, decline, reducer, slice, type Store } from '../../../streams/store.js'
-import { admitted, Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer, validatePageCommand } from '../../../src/store/reduce/rootReducer.js'
 import { record } from '../../kvService/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
 
@@ -30,17 +30,17 @@ const names = slice({
 })
 
 describe('a payload with a Standard Schema', () => {
-  const reducing = new Reducing({ names })
+  const rootReducer = new RootReducer({ names })
 
   it.each(['zod', 'valibot', 'arktype'] as const)('%s: its output enters the log, and a fault is named with its path', (library) => {
-    expect(reducing.checked(names[library]({ name: ' Zoë ' })).command.payload).toEqual({ name: 'Zoë' })
-    expect(() => reducing.checked(names[library]({ name: 7 as never }))).toThrow(`names/${library}: payload.name: `)
+    expect(rootReducer.validate(names[library]({ name: ' Zoë ' })).command.payload).toEqual({ name: 'Zoë' })
+    expect(() => rootReducer.validate(names[library]({ name: 7 as never }))).toThrow(`names/${library}: payload.name: `)
   })
 
   it('may take any value, but must give a plain one', () => {
-    expect(reducing.checked(names.dated(new Date(0))).command.payload).toBe('1970-01-01T00:00:00.000Z')
-    expect(() => reducing.checked(names.keepsDate(new Date(0)))).toThrow('payload is an object of the class Date')
-    expect(() => reducing.checked(names.waits('a'))).toThrow('its schema is asynchronous')
+    expect(rootReducer.validate(names.dated(new Date(0))).command.payload).toBe('1970-01-01T00:00:00.000Z')
+    expect(() => rootReducer.validate(names.keepsDate(new Date(0)))).toThrow('payload is an object of the class Date')
+    expect(() => rootReducer.validate(names.waits('a'))).toThrow('its schema is asynchronous')
   })
 
   it('runs once, at the server that takes the command', () => {
@@ -56,10 +56,10 @@ describe('a payload with a Standard Schema', () => {
   })
 
   it('is sent by a page as it was given, and its server runs the schema', () => {
-    const { sent, command } = reducing.checkedAtPage(names.zod({ name: ' a ' }))
+    const { sent, command } = rootReducer.validateAtPage(names.zod({ name: ' a ' }))
     expect([sent, command.payload]).toEqual([{ type: 'names/zod', payload: { name: ' a ' } }, { name: 'a' }])
-    expect(admitted(reducing, { type: 'names/zod', payload: { name: ' a ', more: 1 } }, 1)).toMatchObject({ right: command })
-    expect(admitted(reducing, { type: 'names/zod', payload: 7 }, 1)).toMatchObject({
+    expect(validatePageCommand(rootReducer, { type: 'names/zod', payload: { name: ' a ', more: 1 } }, 1)).toMatchObject({ right: command })
+    expect(validatePageCommand(rootReducer, { type: 'names/zod', payload: 7 }, 1)).toMatchObject({
       left: expect.stringMatching(/^names\/zod: payload: /),
     })
   })
@@ -86,7 +86,7 @@ describe('a wrong argument is refused where it is given', () => {
 })
 
 it('`match` recognizes the commands of a reducer, and the compiler knows the output of its schema', () => {
-  const logged = [names.dated(new Date(0)), names.cleared()].map((command) => new Reducing({ names }).checked(command).command)
+  const logged = [names.dated(new Date(0)), names.cleared()].map((command) => new RootReducer({ names }).validate(command).command)
   expect(logged.map((command) => (names.dated.match(command) ? command.payload.slice(0, 4) : null))).toEqual(['1970', null])
   const [command] = logged
   // @ts-expect-error the log has the encoded form of a codec's payload, whose type is unknown

@@ -3,10 +3,10 @@ import * as t from 'io-ts'
 import { BehaviorSubject, defer, Subject, take } from 'rxjs'
 import { sessionId } from '../../../src/service/ids.js'
 import type { StoreEntry } from '../../../src/store/log/entry.js'
-import type { Executed } from '../../../streams/store/dispatch/executor.js'
+import type { ExecutionResult } from '../../../streams/store/dispatch/executor.js'
 import type { Refused } from '../../../src/store/dispatch/outbox.js'
 import { Outbox } from '../../../streams/store/dispatch/outbox.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { StoreResult } from '../../../src/store/log/replica.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
@@ -22,7 +22,7 @@ const list = slice({
   },
 })
 
-const reducing = new Reducing({ list })
+const rootReducer = new RootReducer({ list })
 
 /** Beside its commands, an entry needs so many bytes. */
 const envelopeBytes = 128
@@ -33,7 +33,7 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100, l
   const scheduler = new VirtualScheduler()
   const replica$ = new BehaviorSubject({ version, reduced: -1 })
   const sent: StoreEntry[] = []
-  let answer$ = new Subject<Executed<StoreResult | Refused>>()
+  let answer$ = new Subject<ExecutionResult<StoreResult | Refused>>()
   const outbox = new Outbox({
     execute: (entry) =>
       defer(() => {
@@ -42,8 +42,8 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100, l
         return answer$.pipe(take(1))
       }),
     replica$,
-    isReduced: ({ reduced }, _, first) => reduced >= first,
-    reducing,
+    hasAppliedBatch: ({ reduced }, _, first) => reduced >= first,
+    rootReducer,
     scheduler,
     maxPending,
     lingerMs,
@@ -56,7 +56,7 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100, l
     replica$,
     sent,
     run,
-    add: (...texts: ReadonlyArray<string>) => texts.map((text) => record(outbox.add(reducing.checked(list.added(text)))).values),
+    add: (...texts: ReadonlyArray<string>) => texts.map((text) => record(outbox.add(rootReducer.validate(list.added(text)))).values),
     answer: (result: StoreResult | Refused, mayBeApplied = false): void => {
       answer$.next({ result, mayBeApplied })
       run()
@@ -188,19 +188,19 @@ describe('before the state has begun', () => {
   it('commands wait, and those of a later version end when it is known', () => {
     const { outbox, add, run, replica$, sent } = outboxWith({ version: 0 })
     const [early] = add('a')
-    const { values: later } = record(outbox.add(reducing.checked(list.sorted())))
+    const { values: later } = record(outbox.add(rootReducer.validate(list.sorted())))
     run()
     expect([early, later, sent]).toEqual([[], [], []])
     replica$.next({ version: 1, reduced: -1 })
     run()
     expect([early, later, sent]).toEqual([[], [{ _tag: 'NotInForce', since: 2 }], [{ _tag: 'Register' }]])
-    expect(record(outbox.add(reducing.checked(list.sorted()))).values).toEqual([{ _tag: 'NotInForce', since: 2 }])
+    expect(record(outbox.add(rootReducer.validate(list.sorted()))).values).toEqual([{ _tag: 'NotInForce', since: 2 }])
   })
 })
 
 it('commands are unsettled until the replica has their batch', () => {
   const { outbox, add, run, answer, replica$ } = outboxWith()
-  const unsettled = () => outbox.unsettled(replica$.value).map(({ command }) => command?.payload)
+  const unsettled = () => outbox.unapplied(replica$.value).map(({ command }) => command?.payload)
   add('a', 'b')
   run()
   answer(registered(7))

@@ -5,7 +5,7 @@ import { headOfValue, numberOfHead } from '../../../src/store/rows/order.js'
 import { prometheusText } from '../../../streams/raft/server/prometheusText.js'
 import type { DueEvent, DueRun } from '../../../streams/store.js'
 import { dueFamilies } from '../../../streams/store/jobs/due/metrics.js'
-import { partsOfStore } from '../../../streams/store/internals.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { record } from '../../kvService/cluster.js'
 import { alarms, ofAlarms } from './alarms.js'
 import { storeCluster } from '../cluster.js'
@@ -73,7 +73,7 @@ describe('due', () => {
     const bad = Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [i, 1_500]))
     const { first, ends } = ringing({ ...bad, good: 1_501, later: 9e12 }, (run) => (run.id === 'good' ? rung(run) : broken$))
     expect(ends().at(-1)).toBe('Done good')
-    const text = prometheusText(dueFamilies(partsOfStore(first)))
+    const text = prometheusText(dueFamilies(internalsOfStore(first)))
     for (const line of ['due_rows{name="ring"} 2000', 'due_lag_seconds{name="ring"} 0.5', 'end="Failed"} 2000'])
       expect(text).toContain(line)
   })

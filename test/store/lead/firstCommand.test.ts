@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals'
-import { type Leader, reducingRun } from '../../../src/store/lead/reduce.js'
-import { type BatchRequest, textOfRequest } from '../../../src/store/log/entry.js'
+import { type LeaderContext, reduceBatches } from '../../../src/store/lead/reduce.js'
+import { type BatchRequest, encodeRequest } from '../../../src/store/log/entry.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { isKnown } from '../../../src/store/values/measure.js'
-import { todos, storeCluster } from '../cluster.js'
+import { storeCluster, todos } from '../cluster.js'
 
 /* A reducer needs its slice measured. A new leader that did all of that in one turn would lose its term. */
 
@@ -19,13 +19,13 @@ it('a follower measures the values of a change as they come', () => {
 })
 
 it('a leader measures the rest in time slices, before its first reducer', () => {
-  const reducing = new Reducing({ todos })
+  const rootReducer = new RootReducer({ todos })
   const state = { todos: Array.from({ length: 5_000 }, (_, id) => ({ id: `${id}`, text: '', done: false })) }
-  const replica = { ...emptyReplica(reducing), state, version: 1, logFormat: newestLogFormat }
-  const limits = { maxCommandBytes: 1 << 20, windowBytes: 1 << 20 }
+  const replica = { ...emptyReplica(rootReducer), state, version: 1, logFormat: newestLogFormat }
+  const limits = { maxCommandBytes: 1 << 20, maxInflightBytes: 1 << 20 }
   const sources = { isSlow: () => false, replica: () => replica, now: () => 0, nextNumber: () => 1 }
-  const leader: Leader = { id: 'n1', term: 1, reducing, reduce: reducing.reduce, ...limits, ...sources }
+  const leader: LeaderContext = { id: 'n1', term: 1, rootReducer, reduce: rootReducer.reduce, ...limits, ...sources }
   const batch: BatchRequest = { _tag: 'Reduce', session: 1, serial: 0, hash: 0, commands: [{ type: 'todos/toggled', payload: '1' }] }
-  const turns = [...reducingRun(leader, [{ from: 'n1', batch, text: textOfRequest(batch) }], replica)]
+  const turns = [...reduceBatches(leader, [{ from: 'n1', batch, text: encodeRequest(batch) }], replica)]
   expect(turns.length).toBeGreaterThan(10)
 })

@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { reduceEntry } from '../../../src/store/log/entry.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { applyNote, endsItsLeader, patienceMsOf } from '../../../src/store/log/attempts.js'
+import { applyMarker, electionGraceMs, poisonProblem } from '../../../src/store/log/attempts.js'
 import { slice } from '../../../streams/store.js'
-import { partsOfStore } from '../../../streams/store/internals.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import type { SchedulerAction, SchedulerLike } from 'rxjs'
@@ -48,7 +48,7 @@ const running = (strike: (id: string) => void, options: { readonly maxCommandByt
   cluster.run(3_000)
   /** Sends each command as a page does that has lost its server: in a session of its own, and as a retry. */
   const retried = (commands: ReadonlyArray<StoreCommand>) => {
-    const { execute } = partsOfStore(cluster.store('n3'))
+    const { execute } = internalsOfStore(cluster.store('n3'))
     const registered = commands.map(() => record(execute({ _tag: 'Register' })).values)
     cluster.run(1_000)
     return commands.map(({ type, payload }, i) => {
@@ -74,7 +74,7 @@ describe('a reducer that ends its process', () => {
     const innocent = Array.from({ length: 20 }, () => counter.added(1))
     const ends = retried([...innocent, counter.bad()])
     run(400_000)
-    expect(ends.flat()).toMatchObject([...innocent.map(() => null), endsItsLeader].map((problem) => ({ result: { problems: [problem] } })))
+    expect(ends.flat()).toMatchObject([...innocent.map(() => null), poisonProblem].map((problem) => ({ result: { problems: [problem] } })))
     expect(store('n3').getState().counter).toBe(20)
   })
 
@@ -84,7 +84,7 @@ describe('a reducer that ends its process', () => {
     const { counter, store, run } = cluster
     const ends = [counter.added(1), counter.bad(), counter.added(2)].map((command) => record(store('n3').dispatch(command)).values)
     run(400_000)
-    expect(ends.flat()).toMatchObject([{ _tag: 'Reduced' }, { _tag: 'Threw', message: endsItsLeader }, { _tag: 'Reduced' }])
+    expect(ends.flat()).toMatchObject([{ _tag: 'Reduced' }, { _tag: 'Threw', message: poisonProblem }, { _tag: 'Reduced' }])
     expect([struck.length, store('n3').getState().counter]).toEqual([5, 3])
   })
 })
@@ -134,11 +134,11 @@ it('more retries than one note can name are all reduced', () => {
 
 it('the patience doubles with each term of a note, up to 80 seconds, and is only for the leader of that term', () => {
   const notes = [1, 2, 3, 4, 5].map((terms) =>
-    Array.from({ length: terms }, (_, i) => i + 1).reduce<ReturnType<typeof applyNote>>(
-      (all, term) => applyNote(all, { _tag: 'Note', term, batches: [{ session: 1, serial: 0 }] }),
+    Array.from({ length: terms }, (_, i) => i + 1).reduce<ReturnType<typeof applyMarker>>(
+      (all, term) => applyMarker(all, { _tag: 'Note', term, batches: [{ session: 1, serial: 0 }] }),
       [],
     ),
   )
-  expect(notes.map((all, i) => patienceMsOf(all, i + 1))).toEqual([10_000, 20_000, 40_000, 80_000, 80_000])
-  expect(patienceMsOf(notes[0]!, 2)).toBe(0)
+  expect(notes.map((all, i) => electionGraceMs(all, i + 1))).toEqual([10_000, 20_000, 40_000, 80_000, 80_000])
+  expect(electionGraceMs(notes[0]!, 2)).toBe(0)
 })

@@ -5,21 +5,21 @@ import { logIndex, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { Role } from '../../../src/raft/state/role.js'
 import type { Proposal, ProposalEvent } from '../../../streams/raft/sinks/proposal.js'
-import { untilAnswered } from '../../../streams/store/dispatch/executor.js'
-import { lacksTime } from '../../../src/store/reduce/context.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { proposeUntilApplied } from '../../../streams/store/dispatch/executor.js'
+import { missingTimeProblem } from '../../../src/store/reduce/context.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { emptyReplica, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { table } from '../../../src/store/table/table.js'
-import { valueOf } from '../../../src/store/values/json.js'
-import { timeWarnings, upkeep, type UpkeepOptions } from '../../../streams/store/lead/upkeep.js'
+import { fromJson } from '../../../src/store/values/json.js'
+import { performDuties, timeWarnings, type UpkeepOptions } from '../../../streams/store/lead/upkeep.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { record } from '../../kvService/cluster.js'
 import { counter } from '../cluster.js'
 
-const reducing = new Reducing({ counter })
-const { initial } = reducing
+const rootReducer = new RootReducer({ counter })
+const { initial } = rootReducer
 
 /** The upkeep of a server whose code has version 3, and whose log takes nothing. `proposed` has what it was offered. */
 const raftWith = (version: number, members: number, options: Partial<UpkeepOptions> = {}) => {
@@ -29,19 +29,24 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
   const cluster$ = new BehaviorSubject(2)
   const [proposed, said] = [[] as unknown[], [] as string[]]
   const propose = (bytes: Uint8Array): Proposal<StoreResult> => {
-    proposed.push({ at: scheduler.now(), entry: valueOf(utf8.decode(bytes)) })
+    proposed.push({ at: scheduler.now(), entry: fromJson(utf8.decode(bytes)) })
     return EMPTY as never
   }
-  const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(reducing), version, logFormat: version === 0 ? 1 : 2 })
+  const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(rootReducer), version, logFormat: version === 0 ? 1 : 2 })
   const isCurrent$ = role$.pipe(map((role) => role === 'Leader'))
   const become = (next: Partial<ReplicaState>): void => store$.next({ ...store$.value, ...next })
   const state$ = combineLatest([known$, cluster$], (stateMachineVersion, version) => {
     const configuration = { ...votersOnly([nodeId('n1'), nodeId('n2')]), version, stateMachineVersion }
     return { id: 'n1', lastRuns: [], commitIndex: 1, log: { base: { index: 0 }, configuration, configurationAt: () => configuration } }
   })
-  const limits = { sessionTtlMs: 1_000_000, maxCommandBytes: 1_000, firstLimit: 5_000, onTrouble: (text: string) => said.push(text) }
+  const limits = {
+    sessionTtlMs: 1_000_000,
+    maxCommandBytes: 1_000,
+    defaultMaxStateBytes: 5_000,
+    onTrouble: (text: string) => said.push(text),
+  }
   const raft = { role$, propose, state$ } as never
-  upkeep({ raft, store$, isCurrent$, reducing, version: 3, scheduler, ...limits, ...options }).subscribe()
+  performDuties({ raft, store$, isCurrent$, rootReducer, version: 3, scheduler, ...limits, ...options }).subscribe()
   return {
     raft,
     role$,
@@ -109,7 +114,7 @@ describe('a leader', () => {
     [5_000, []],
     [9_000, [{ at: 0, entry: { _tag: 'Limit', maxStateBytes: 9_000 } }]],
   ])('changes the limit of the log only if its program names another one: %s', (maxStateBytes, entries) => {
-    const { role$, cluster$, proposed, become } = raftWith(3, 3, { maxStateBytes, firstLimit: 7_000 })
+    const { role$, cluster$, proposed, become } = raftWith(3, 3, { maxStateBytes, defaultMaxStateBytes: 7_000 })
     become({ logFormat: 3, maxStateBytes: 5_000 })
     cluster$.next(3)
     role$.next('Leader')
@@ -118,7 +123,7 @@ describe('a leader', () => {
 
   it('waits with tables for an older member, and names it', () => {
     const rows = slice({ name: 'rows', initial: table<number>(), reducers: () => ({}) })
-    const { role$, cluster$, proposed, said, runUntil } = raftWith(0, 1, { reducing: new Reducing({ rows }) })
+    const { role$, cluster$, proposed, said, runUntil } = raftWith(0, 1, { rootReducer: new RootReducer({ rows }) })
     role$.next('Leader')
     runUntil(6_000)
     expect([proposed, said]).toEqual([[], [expect.stringContaining('Upgrade or start n2.')]])
@@ -128,15 +133,15 @@ describe('a leader', () => {
 
   it('names the member for which commands have no time', () => {
     const { raft, role$ } = raftWith(1, 1)
-    const replicas = [null, lacksTime, lacksTime].map((problem) => ({ logFormat: 2, changes: [{ problem }] }) as never)
+    const replicas = [null, missingTimeProblem, missingTimeProblem].map((problem) => ({ logFormat: 2, changes: [{ problem }] }) as never)
     const { values } = record(timeWarnings(raft, from(replicas)))
     role$.next('Leader')
-    expect(values).toEqual([`${lacksTime} Upgrade or start n2.`])
+    expect(values).toEqual([`${missingTimeProblem} Upgrade or start n2.`])
   })
 
   it('says that the initial state is too large for an entry', () => {
     const towns = slice({ name: 'towns', initial: 'x'.repeat(1_000), reducers: {} })
-    const { role$, proposed, said, runUntil } = raftWith(0, 1, { reducing: new Reducing({ towns }) })
+    const { role$, proposed, said, runUntil } = raftWith(0, 1, { rootReducer: new RootReducer({ towns }) })
     role$.next('Leader')
     runUntil(1_000)
     expect([proposed, said]).toEqual([[], [expect.stringContaining('more than maxCommandBytes')]])
@@ -156,7 +161,7 @@ describe('an entry', () => {
   ])('that %s', (_, tries, mayBeApplied) => {
     const scheduler = new VirtualScheduler()
     const left = [...tries]
-    const { values } = record(untilAnswered(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler))
+    const { values } = record(proposeUntilApplied(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler))
     const answerAt = 50 * (tries.length - 1)
     scheduler.runUntil(answerAt - 1)
     expect(values).toEqual([])

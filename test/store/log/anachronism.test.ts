@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
 import { BehaviorSubject } from 'rxjs'
 import { z } from 'zod'
-import { dutyOf } from '../../../src/store/lead/duties.js'
+import { nextDuty } from '../../../src/store/lead/duties.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
-import { bytesOfEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { slice, table } from '../../../streams/store.js'
-import { anachronismWarnings } from '../../../streams/store/log/warnings.js'
+import { codeSkewWarnings } from '../../../streams/store/log/warnings.js'
 import { record } from '../../kvService/cluster.js'
 
 interface Bank {
@@ -26,18 +26,18 @@ const logOfFormat3: ReadonlyArray<StoreEntry> = [
  * What a leader with this slice does about format 4, and what it says in two minutes, after it has replayed that log.
  */
 const upgradedWith = (initial: object, paid: (draft: Bank) => void) => {
-  const reducing = new Reducing({
+  const rootReducer = new RootReducer({
     bank: slice({ name: 'bank', initial: initial as Bank, reducers: (reducer) => ({ paid: reducer(z.undefined(), paid) }) }),
   })
-  const rules = { reducing, version: 1, migrations: {}, commandMigrations: {} }
-  const msgs = logOfFormat3.map((entry, i) => ({ index: i + 1, term: 1, command: bytesOfEntry(entry) }))
-  const { store } = applyEntries(rules, emptyReplica(reducing), msgs)
+  const rules = { rootReducer, version: 1, migrations: {}, commandMigrations: {} }
+  const msgs = logOfFormat3.map((entry, i) => ({ index: i + 1, term: 1, command: encodeEntry(entry) }))
+  const { store } = applyEntries(rules, emptyReplica(rootReducer), msgs)
   const check = { _tag: 'CheckHashes', voters: [], members: [] } as const
   const agreed = { ...store, hashCheck: { index: 9, voters: [], replicas: [] } }
   const known = { version: 1, logFormat: 4, check, since: 3, isCompacted: false }
-  const duty = dutyOf({ ...rules, firstLimit: 1e6, maxCommandBytes: 1e6 }, agreed, known)
+  const duty = nextDuty({ ...rules, defaultMaxStateBytes: 1e6, maxCommandBytes: 1e6 }, agreed, known)
   const scheduler = new VirtualScheduler()
-  const { values: said } = record(anachronismWarnings(new BehaviorSubject(store), scheduler))
+  const { values: said } = record(codeSkewWarnings(new BehaviorSubject(store), scheduler))
   scheduler.runUntil(119_000)
   return { next: duty._tag === 'Propose' ? duty.entry._tag : null, said }
 }

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import * as t from 'io-ts'
-import { stateTextOf, valueOf } from '../../../src/store/values/json.js'
-import { partsOfStore } from '../../../streams/store/internals.js'
+import { fromJson, stateToJson } from '../../../src/store/values/json.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { applyPatches, decline, slice, table, tableFrom } from '../../../streams/store.js'
 import { record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
@@ -87,7 +87,7 @@ const box = slice({
   }),
 })
 
-const copyOf = <T>(value: T): T => valueOf(stateTextOf(value)) as T
+const copyOf = <T>(value: T): T => fromJson(stateToJson(value)) as T
 
 const modelAfter = (before: Parts, { edits, row, rows, declines }: Step): Parts => {
   const model = copyOf(before) as Parts & { rows: Record<string, Parts> }
@@ -125,21 +125,21 @@ const holdsFor = (steps: ReadonlyArray<Step>, maxCommandBytes: number): void => 
     models.push(modelAfter(models.at(-1)!, step))
   }
   cluster.run(5_000)
-  const texts = models.slice(1).map((model) => stateTextOf({ box: model }))
+  const texts = models.slice(1).map((model) => stateToJson({ box: model }))
   for (const { state, values } of readers) {
     // A page gets the patches as JSON, and has its tables as records if it has none of its own.
     let [reader, page] = [state, copyOf(state)]
-    expect(values.map(({ patches }) => stateTextOf((reader = applyPatches(reader, patches))))).toEqual(texts)
+    expect(values.map(({ patches }) => stateToJson((reader = applyPatches(reader, patches))))).toEqual(texts)
     for (const { patches } of values) page = applyPatches(page, copyOf(patches))
-    expect(JSON.parse(stateTextOf(page))).toEqual(JSON.parse(texts.at(-1)!))
+    expect(JSON.parse(stateToJson(page))).toEqual(JSON.parse(texts.at(-1)!))
   }
   const sizes = ids.map((id) => cluster.store(id).size().bytes)
-  const states = ids.map((id) => stateTextOf(cluster.store(id).getState()))
+  const states = ids.map((id) => stateToJson(cluster.store(id).getState()))
   cluster.crash(follower.id)
   const restored = cluster.start(follower.id)
   cluster.run(1_000)
-  expect([...states, stateTextOf(restored.getState())]).toEqual(Array(4).fill(texts.at(-1)))
-  expect([sizes, partsOfStore(follower).replica$.value.misfit]).toEqual([Array(3).fill(restored.size().bytes), null])
+  expect([...states, stateToJson(restored.getState())]).toEqual(Array(4).fill(texts.at(-1)))
+  expect([sizes, internalsOfStore(follower).replica$.value.mismatch]).toEqual([Array(3).fill(restored.size().bytes), null])
 }
 
 it('leader, follower, a restored replica and a page have the state of a plain model', () => {

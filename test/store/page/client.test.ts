@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { type ClientEffect, type ClientEvent, stepClient, unconnected } from '../../../src/store/page/client.js'
+import { type ClientEffect, type ClientEvent, initialClientState, stepClient } from '../../../src/store/page/client.js'
 
 const id = { session: 3, proof: 'p', first: 7, after: 10 }
 const requested = (isRestored: boolean): ClientEvent => ({ _tag: 'Requested', batch: { id, isRestored } })
@@ -15,7 +15,7 @@ const connected = (snapshot: object = {}): ReadonlyArray<ClientEvent> => [
 ]
 
 const effectsOf = (tag: ClientEffect['_tag'], events: ReadonlyArray<ClientEvent>): ReadonlyArray<ClientEffect> => {
-  let state = unconnected
+  let state = initialClientState
   return events.flatMap((event) => {
     const [next, effects] = stepClient(state, event)
     state = next

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { firstValueFrom, take, toArray } from 'rxjs'
-import { partsOfStore } from '../../../streams/store/internals.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { offlineStorage, slice } from '../../../streams/store.js'
 import { lockAsBrowsersDo } from '../../browser/locks.js'
 import { record } from '../../kvService/cluster.js'
@@ -102,7 +102,7 @@ describe('a page that is closed offline', () => {
     await sendAndLose(first, 'answer')
     first.dispatch(notes.added('waiting'))
     await first.leave()
-    await firstValueFrom(partsOfStore(store).execute({ _tag: 'Expire', unusedSince: 1000, limit: 9 }))
+    await firstValueFrom(internalsOfStore(store).execute({ _tag: 'Expire', unusedSince: 1000, limit: 9 }))
     expect([await tab('ann').fates(2), await texts()]).toEqual([
       ['Indeterminate', 'Reduced'],
       ['sent', 'waiting'],

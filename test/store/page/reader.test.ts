@@ -1,23 +1,23 @@
 import { expect, it } from '@jest/globals'
-import { reader } from '../../../streams/store/page/framing.js'
+import { createMessageReader } from '../../../streams/store/page/framing.js'
 import { WrongState } from '../../../streams/store/page/socket.js'
 import { outvotedText } from '../../../src/store/page/messages.js'
-import { textOf, valueOf } from '../../../src/store/values/json.js'
+import { fromJson, toJson } from '../../../src/store/values/json.js'
 
 const alive = { _tag: 'Alive' }
 const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place: null, reduced: null, parts: 2 }
 
 it('a page hears a snapshot when all of its parts are there, and reads on after it', () => {
-  const read = reader()
-  const texts = [textOf(alive), textOf(snapshot), '{"counter"', ':1}', textOf({ ...snapshot, parts: 1 }), '{}', textOf(alive)]
+  const read = createMessageReader()
+  const texts = [toJson(alive), toJson(snapshot), '{"counter"', ':1}', toJson({ ...snapshot, parts: 1 }), '{}', toJson(alive)]
   const heard = texts.map(read).filter(({ _tag }) => _tag !== 'Part')
   expect(heard).toEqual([alive, { ...snapshot, text: '{"counter":1}' }, { ...snapshot, parts: 1, text: '{}' }, alive])
   for (const strange of ['{', '{"_tag":"Later"}']) expect(() => read(strange)).toThrow('load the page again')
 })
 
 it.each([outvotedText, '{"_tag":"Outvoted"}'])('a page takes %s for no state, and for no message', (text) => {
-  for (const before of [[], [textOf({ ...snapshot, parts: 1 })], [textOf(snapshot), '{"counter":']])
-    expect(() => [...before, text].map(reader())).toThrow(WrongState)
+  for (const before of [[], [toJson({ ...snapshot, parts: 1 })], [toJson(snapshot), '{"counter":']])
+    expect(() => [...before, text].map(createMessageReader())).toThrow(WrongState)
 })
 
-it('a page of an older release cannot read what an outvoted server sends', () => expect(() => valueOf(outvotedText)).toThrow())
+it('a page of an older release cannot read what an outvoted server sends', () => expect(() => fromJson(outvotedText)).toThrow())

@@ -3,9 +3,9 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
 import { atOnce, shared } from '../../../src/service/timeSlices.js'
-import { Run } from '../../../src/store/query/tracking.js'
+import { TrackedRun } from '../../../src/store/query/tracking.js'
 import { selectForPage } from '../../../src/store/query/pageResult.js'
-import { cursorsOf } from '../../../streams/store/serve/signing.js'
+import { createCursorCipher } from '../../../streams/store/serve/signing.js'
 import { tableFrom } from '../../../streams/store.js'
 import { issue, queries } from './work.js'
 
@@ -15,8 +15,8 @@ const collect = runInNewContext('gc') as () => void
 const selected = () => {
   const state = { work: { issues: tableFrom({ a: issue(1) }).index('board', ['team', 'status', 'rank']) } }
   const asked = { name: 'board', query: queries.board, args: { team: 'acme', limit: 3 } }
-  const selecting = { ...asked, cursors: cursorsOf('key'), maxSize: { rows: 10, bytes: 1_000 } }
-  return { state: new WeakRef(state), making: shared(selectForPage(new Run(state), { user: null, version: 1 }, selecting)) }
+  const selecting = { ...asked, cursors: createCursorCipher('key'), maxSize: { rows: 10, bytes: 1_000 } }
+  return { state: new WeakRef(state), making: shared(selectForPage(new TrackedRun(state), { user: null, version: 1 }, selecting)) }
 }
 
 it('a result that is made does not keep the state of its run', async () => {

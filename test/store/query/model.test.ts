@@ -1,16 +1,16 @@
 import { expect, it, jest } from '@jest/globals'
 import * as fc from 'fast-check'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { hashing } from '../../../src/store/page/hash.js'
-import { drawn, editsOf, joined, unjoined } from '../../../src/store/page/optimisticRows.js'
-import type { Selected } from '../../../src/store/query/results.js'
-import { Computations } from '../../../src/store/query/computationCache.js'
-import { Readers } from '../../../src/store/query/dependencyIndex.js'
-import { Run } from '../../../src/store/query/tracking.js'
+import { hashPart } from '../../../src/store/page/hash.js'
+import { emptyJoin, findPendingEdits, joinResults, resolveSource } from '../../../src/store/page/optimisticRows.js'
+import type { PackedResult } from '../../../src/store/query/results.js'
+import { ComputationCache } from '../../../src/store/query/computationCache.js'
+import { DependencyIndex } from '../../../src/store/query/dependencyIndex.js'
+import { TrackedRun } from '../../../src/store/query/tracking.js'
 import { selectForPage } from '../../../src/store/query/pageResult.js'
-import { type AnyTable, inside } from '../../../src/store/values/tableInternals.js'
+import { type AnyTable, internals } from '../../../src/store/values/tableInternals.js'
 import { tablesIn } from '../../../src/store/values/state.js'
-import { stateTextOf, valueOf } from '../../../src/store/values/json.js'
+import { fromJson, stateToJson } from '../../../src/store/values/json.js'
 import { type PageOptions, query, type Selection, table } from '../../../streams/store.js'
 
 interface Row {
@@ -53,7 +53,7 @@ const search = fc.oneof<fc.Arbitrary<Search>[]>(
 )
 
 const edited = (rows: Rows, changes: ReadonlyArray<readonly [string, Row | undefined]>): Rows =>
-  changes.reduce((next, [id, one]) => next[inside].withRow(id, one), rows as unknown as AnyTable) as unknown as Rows
+  changes.reduce((next, [id, one]) => next[internals].withRow(id, one), rows as unknown as AnyTable) as unknown as Rows
 
 /** A table, and a search in it that may begin after a cursor. */
 const asked = fc
@@ -77,9 +77,9 @@ it('a selection runs again whenever it changes, and for few of the other changes
   fc.assert(
     fc.property(asked, fc.array(edits, { minLength: 10 }), ({ rows: first, select }, steps) => {
       let rows = first
-      const computations = new Computations<string>({ rows })
+      const computations = new ComputationCache<string>({ rows })
       const present = () =>
-        computations.follow('page', (compute) => compute('key', (run) => contentsOf(select(run.tracked()['rows'] as Rows))))
+        computations.track('page', (compute) => compute('key', (run) => contentsOf(select(run.tracked()['rows'] as Rows))))
       for (const step of steps) {
         const before = present()
         rows = edited(rows, step)
@@ -95,11 +95,11 @@ it('a selection runs again whenever it changes, and for few of the other changes
 
 it('a write is compared with few of a thousand ranges', () => {
   const rows = edited(empty, [['a', { room: 'x', at: 0, tags: [], edits: 0 }]])
-  const computations = new Computations<number>({ rows })
-  const windowIn = (run: Run, at: number) => (run.tracked()['rows'] as Rows).range('at', { from: at, to: at + 1 })
-  for (let at = 0; at < 1_000; at++) computations.follow(at, (compute) => compute(String(at), (run) => windowIn(run, at)))
+  const computations = new ComputationCache<number>({ rows })
+  const windowIn = (run: TrackedRun, at: number) => (run.tracked()['rows'] as Rows).range('at', { from: at, to: at + 1 })
+  for (let at = 0; at < 1_000; at++) computations.track(at, (compute) => compute(String(at), (run) => windowIn(run, at)))
   type Node = { readonly below: ReadonlyMap<unknown, unknown> }
-  const compared = jest.spyOn(Readers.prototype as unknown as { around(): void }, 'around')
+  const compared = jest.spyOn(DependencyIndex.prototype as unknown as { collectRangesWith(): void }, 'collectRangesWith')
   const next = edited(rows, [['b', { room: 'x', at: 500, tags: [], edits: 0 }]])
   expect([...computations.update({ rows: next }, false)]).toEqual([500])
   expect((compared.mock.contexts as Node[]).reduce((sum, { below }) => sum + below.size, 0)).toBeLessThan(50)
@@ -113,13 +113,13 @@ it('a page draws the beginning of what its server will send, and all of it unles
     fc.property(asked, edits, ({ rows, select }, pending) => {
       const one = query({ select: (state: typeof initial) => select(state.rows) })
       const selecting = { name: 'one', query: one, args: undefined, cursors, maxSize: { rows: 9, bytes: 9_000 } }
-      const { result: made } = atOnce(selectForPage(new Run({ rows }), { user: null, version: 1 }, selecting))!
-      const result = valueOf(stateTextOf(made)) as Selected
-      expect(atOnce(hashing(result))).toBe(atOnce(hashing(made)))
-      const { state: committed } = joined(unjoined({ initial, tables: tablesIn(initial) }), {}, [result], initial)
-      const stages = { parts: {}, committed, optimistic: { rows: edited(committed['rows'] as Rows, pending) } }
+      const { result: made } = atOnce(selectForPage(new TrackedRun({ rows }), { user: null, version: 1 }, selecting))!
+      const result = fromJson(stateToJson(made)) as PackedResult
+      expect(atOnce(hashPart(result))).toBe(atOnce(hashPart(made)))
+      const { state: committed } = joinResults(emptyJoin({ initial, tables: tablesIn(initial) }), {}, [result], initial)
+      const stages = { received: {}, committed, optimistic: { rows: edited(committed['rows'] as Rows, pending) } }
       const source = result.sources[0]!
-      const shown = contentsOf(drawn(result, source, editsOf(source, stages)) as Selection<unknown>)
+      const shown = contentsOf(resolveSource(result, source, findPendingEdits(source, stages)) as Selection<unknown>)
       const coming = contentsOf(select(edited(rows, pending)))
       const isWhole = select(rows).next === null
       expect(shown.rows).toEqual(coming.rows.slice(0, isWhole ? Infinity : shown.rows.length))

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
-import { stateTextOf, textOf, valueOf } from '../../../src/store/values/json.js'
+import { fromJson, stateToJson, toJson } from '../../../src/store/values/json.js'
 import { record } from '../../kvService/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
 import { withPatches } from './patches.js'
@@ -80,16 +80,16 @@ describe('after a snapshot', () => {
     const ended = record(restarted(cluster).dispatch(box.nested()))
     cluster.run(1_000)
     expect(ended.values).toMatchObject([{ _tag: 'Threw', message: expect.stringContaining('deeper than 100 levels') }])
-    expect(textOf(cluster.store('n1').getState())).toBe(textOf(cluster.store('n2').getState()))
+    expect(toJson(cluster.store('n1').getState())).toBe(toJson(cluster.store('n2').getState()))
   })
 })
 
 it.each([...Object.keys(values).map(box.made), box.used('a'), box.counted('constructor')])(
   'a page has the state of its server after $type $payload',
   (command) => {
-    const reducing = new Reducing({ box })
-    const { state, patches, problem } = withPatches(reducing, reducing.initial, command)
-    const page: State = applyPatches(reducing.initial, valueOf(stateTextOf(patches)) as typeof patches)
+    const rootReducer = new RootReducer({ box })
+    const { state, patches, problem } = withPatches(rootReducer, rootReducer.initial, command)
+    const page: State = applyPatches(rootReducer.initial, fromJson(stateToJson(patches)) as typeof patches)
     expect(problem).toBeNull()
     expect(described(page)).toEqual(described(state))
   },
@@ -113,8 +113,8 @@ it.each([
   [() => reducer(Number as never, () => 0), 'codec'],
   [() => reducer(t.number, undefined as never), 'recipe'],
   [() => slice({ name: 'a', initial: 0, reducers: { added: ((sum: number) => sum + 1) as never } }), 'reducers.added.codec'],
-  [() => new Reducing({ counter }).checked(undefined as never), 'it has no `type`'],
-  [() => new Reducing({ counter }).checked('counter/added' as never), 'it has no `type`'],
+  [() => new RootReducer({ counter }).validate(undefined as never), 'it has no `type`'],
+  [() => new RootReducer({ counter }).validate('counter/added' as never), 'it has no `type`'],
 ])('what is no reducer or no command is refused with a sentence: %#', (make, sentence) => {
   expect(make).toThrow(sentence)
 })

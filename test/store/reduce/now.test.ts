@@ -2,8 +2,8 @@ import { describe, expect, it } from '@jest/globals'
 import { current } from 'immer'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { lacksTime } from '../../../src/store/reduce/context.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { missingTimeProblem } from '../../../src/store/reduce/context.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { answer } from '../../../src/store/reduce/reply.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { slice } from '../../../streams/store/define/slice.js'
@@ -30,10 +30,10 @@ const batch = (serial: number, command: object = times.noted()): string =>
 const stamped = (entry: string, now: number): string => JSON.stringify({ now, ...(JSON.parse(entry) as object) })
 
 const applied = (logFormat: number, ...batches: ReadonlyArray<string>) => {
-  const reducing = new Reducing({ times })
+  const rootReducer = new RootReducer({ times })
   const entries = [JSON.stringify({ _tag: 'Begin', version: 1, initial: { times: [] }, logFormat }), '{"_tag":"Register"}', ...batches]
   const msgs = entries.map((text, i) => ({ index: logIndex(i + 1), term: term(1), command: utf8.encode(text) }))
-  const { store, results } = applyEntries({ reducing, version: 1, migrations: {} }, emptyReplica(reducing), msgs as never)
+  const { store, results } = applyEntries({ rootReducer, version: 1, migrations: {} }, emptyReplica(rootReducer), msgs as never)
   return { noted: store.state['times'], results: results.slice(2) }
 }
 
@@ -64,7 +64,7 @@ describe('the time of a command', () => {
 
   it('is hidden before format 3, in which older releases reduce the same log', () => {
     const { noted, results } = applied(2, stamped(batch(1), 7), stamped(batch(2, times.copied()), 7))
-    expect(results[0]).toMatchObject({ problems: [lacksTime] })
+    expect(results[0]).toMatchObject({ problems: [missingTimeProblem] })
     expect(noted).toEqual([{ version: 1, user: null }])
   })
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { partsOf, piecesOf, textOf, valueOf } from '../../../src/store/values/json.js'
-import { admitted, InvalidCommand, newestTerms, Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { fromJson, jsonPieces, toJson, toJsonChunks } from '../../../src/store/values/json.js'
+import { InvalidCommand, newestRules, RootReducer, validatePageCommand } from '../../../src/store/reduce/rootReducer.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
@@ -21,11 +21,11 @@ const anything = slice({
     }),
   },
 })
-const reducing = new Reducing({ todos, counter, any: anything })
-const { initial } = reducing
+const rootReducer = new RootReducer({ todos, counter, any: anything })
+const { initial } = rootReducer
 
-const problemOf = (...args: Parameters<typeof admitted>) => {
-  const logged = admitted(...args)
+const problemOf = (...args: Parameters<typeof validatePageCommand>) => {
+  const logged = validatePageCommand(...args)
   return logged._tag === 'Left' ? logged.left : null
 }
 
@@ -43,20 +43,20 @@ describe('a payload', () => {
     [JSON.parse('{ "__proto__": 1 }'), 'payload is an object with the key __proto__'],
     [itself, `payload${'[0]'.repeat(100)} is nested deeper than 100 levels, or contains itself`],
   ])('that JSON would change is refused: %#', (payload, sentence) => {
-    expect(() => reducing.checked(anything.kept(payload))).toThrow(
+    expect(() => rootReducer.validate(anything.kept(payload))).toThrow(
       new InvalidCommand('any/kept', `${sentence}: only JSON values and Uint8Arrays can be replicated`),
     )
   })
 
   it('is checked with its codec, and its command must be known', () => {
-    expect(() => reducing.checked({ type: 'todos/added', payload: { id: 7, text: '' } })).toThrow('todos/added: id is 7, not string')
+    expect(() => rootReducer.validate({ type: 'todos/added', payload: { id: 7, text: '' } })).toThrow('todos/added: id is 7, not string')
     for (const type of ['todos/gone', 'gone/added', 'todos', 'todos/toString', ''])
-      expect(() => reducing.checked({ type })).toThrow('no slice of this store has such a reducer')
+      expect(() => rootReducer.validate({ type })).toThrow('no slice of this store has such a reducer')
   })
 
   it('from elsewhere is judged in the form that the log has, and by the version in force', () => {
     const later = slice({ name: 'later', initial: 0, reducers: { added: reducer(t.number, (sum: number, n) => sum + n, { since: 2 }) } })
-    const judging = new Reducing({ later })
+    const judging = new RootReducer({ later })
     expect([1, 2, 3].map((version) => problemOf(judging, later.added(1), version))).toEqual([
       'later/added: it came with version 2, and version 1 is in force',
       null,
@@ -75,17 +75,17 @@ describe('a payload', () => {
     Buffer.from('x'),
     [],
   ])('of JSON values and bytes comes back as it was: %#', (payload) => {
-    const { sent, command } = reducing.checked(anything.kept(payload))
+    const { sent, command } = rootReducer.validate(anything.kept(payload))
     const copy = Buffer.isBuffer(payload) ? new Uint8Array(payload) : payload
     expect(command).toEqual({ type: 'any/kept', payload: copy })
     expect(sent).toEqual(command)
-    expect([...piecesOf(command, 2)].join('')).toBe(textOf(command))
+    expect([...jsonPieces(command, 2)].join('')).toBe(toJson(command))
   })
 })
 
 describe('a reducer', () => {
   it('changes its slice alone, and the state is frozen', () => {
-    const { state, patches, problem } = withPatches(reducing, initial, todos.added({ id: 'a', text: 'b' }))
+    const { state, patches, problem } = withPatches(rootReducer, initial, todos.added({ id: 'a', text: 'b' }))
     expect(state).toEqual({ ...initial, todos: [{ id: 'a', text: 'b', done: false }] })
     expect(state['any']).toBe(initial['any'])
     expect(Object.isFrozen((state['todos'] as unknown[])[0])).toBe(true)
@@ -98,11 +98,11 @@ describe('a reducer', () => {
     [anything.spoilt('undefined'), 'any.kept[0] is undefined: only JSON values and Uint8Arrays can be replicated'],
     [{ type: 'counter/added', payload: 'x' }, 'number is a string of 1 characters, not number'],
   ])('that fails, or gives what cannot be replicated, leaves the state as it was: %#', (command, problem) => {
-    expect(withPatches(reducing, initial, command)).toEqual({ state: initial, patches: [], problem })
+    expect(withPatches(rootReducer, initial, command)).toEqual({ state: initial, patches: [], problem })
   })
 
   it('that clones its draft gets advice, and in a former format the problem that its release gave', () => {
-    const problemIn = (logFormat: number) => reducing.reduce(initial, anything.cloned(null), 1, { ...newestTerms, logFormat }).problem
+    const problemIn = (logFormat: number) => rootReducer.reduce(initial, anything.cloned(null), 1, { ...newestRules, logFormat }).problem
     expect([4, 3].map(problemIn)).toEqual([expect.stringContaining('with a spread'), expect.stringContaining('could not be cloned')])
   })
 
@@ -117,7 +117,7 @@ describe('a reducer', () => {
     })
     const command = made.added('a')
     expect(command).toEqual({ type: 'made/added', payload: 'a 1' })
-    new Reducing({ made }).checked(command)
+    new RootReducer({ made }).validate(command)
     expect(id).toBe(1)
   })
 })
@@ -126,7 +126,7 @@ it('reads a key with an escape as it was written, whatever was parsed before', (
   const keys = ['\\', '\n', '\ud800', '"', '$\\', 'ab\\', 'ab"', '$#10']
   for (const key of [...keys, ...keys]) {
     const value = { first: '\\":', [key]: [key] }
-    expect(Object.entries(valueOf(textOf(value)) as object)).toEqual(Object.entries(value))
+    expect(Object.entries(fromJson(toJson(value)) as object)).toEqual(Object.entries(value))
   }
 })
 
@@ -138,7 +138,7 @@ it('a slice may be bytes as a whole', () => {
       drawn: reducer(t.array(t.number), (old: Uint8Array, bytes) => (bytes.length > 0 ? Uint8Array.of(...old, ...bytes) : undefined)),
     },
   })
-  const pictures = new Reducing({ picture })
+  const pictures = new RootReducer({ picture })
   const { state, patches, problem } = withPatches(pictures, pictures.initial, picture.drawn([2]))
   expect({ state, problem }).toEqual({ state: { picture: Uint8Array.of(1, 2) }, problem: null })
   expect(applyPatches(pictures.initial, patches)).toEqual(state)
@@ -147,13 +147,13 @@ it('a slice may be bytes as a whole', () => {
 
 it('a large value is written in short pieces, and a part at a time', () => {
   const value = { a: [1, { $b: [2, 3] }], c: Uint8Array.of(1) }
-  const pieces = [...piecesOf(value, 2)]
-  expect(pieces.join('')).toBe(textOf(value))
+  const pieces = [...jsonPieces(value, 2)]
+  expect(pieces.join('')).toBe(toJson(value))
   expect(pieces.filter((piece) => piece.length > 1)).toEqual(['{"a":', '{"$$b":[2,3]}', ',"c":', '{"$bytes":"AQ=="}'])
   const long = Array.from({ length: 5 }, () => 'x'.repeat(20_000))
-  const writing = partsOf(long, 1)
+  const writing = toJsonChunks(long, 1)
   expect(writing.next()).toEqual({ done: false, value: undefined })
   const parts = writing.next().value as ReadonlyArray<string>
   expect(parts.map(({ length }) => length)).toEqual([4 * 20_003, 20_004])
-  expect(parts.join('')).toBe(textOf(long))
+  expect(parts.join('')).toBe(toJson(long))
 })

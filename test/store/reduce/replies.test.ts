@@ -5,9 +5,9 @@ import { logIndex, term } from '../../../src/raft/ids.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { answer, decline, slice } from '../../../streams/store.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
-import { restoring, snapshotOf } from '../../../streams/store/log/snapshots.js'
+import { restoreReplica, snapshotOf } from '../../../streams/store/log/snapshots.js'
 import { record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
@@ -28,8 +28,8 @@ const slots = slice({
   }),
 })
 
-const reducing = new Reducing({ slots })
-const rules = { reducing, version: 2, migrations: {} }
+const rootReducer = new RootReducer({ slots })
+const rules = { rootReducer, version: 2, migrations: {} }
 const applied = (replica: ReplicaState, ...entries: ReadonlyArray<object>) =>
   applyEntries(
     rules,
@@ -40,7 +40,7 @@ const applied = (replica: ReplicaState, ...entries: ReadonlyArray<object>) =>
       command: utf8.encode(JSON.stringify(entry)),
     })),
   )
-const begin = { _tag: 'Begin', version: 1, initial: reducing.initial }
+const begin = { _tag: 'Begin', version: 1, initial: rootReducer.initial }
 const booking = { _tag: 'Reduce', session: 2, serial: 0, commands: [slots.booked('a')] }
 
 describe('a reducer replies', () => {
@@ -60,27 +60,27 @@ describe('a reducer replies', () => {
   })
 
   it('and replaces its state', () => {
-    const { state } = reducing.reduce(reducing.initial, slots.booked('a'), 1)
-    expect(reducing.reduce(state, slots.reset(), 1)).toMatchObject({ state: reducing.initial, reply: { value: 1 } })
+    const { state } = rootReducer.reduce(rootReducer.initial, slots.booked('a'), 1)
+    expect(rootReducer.reduce(state, slots.reset(), 1)).toMatchObject({ state: rootReducer.initial, reply: { value: 1 } })
   })
 
   it.each([
     [false, 'the answer is an object of the class Date'],
     [true, 'A reply has at most 65536 characters'],
   ])('but not with a value that no server could keep: %s', (isLong, problem) => {
-    expect(withPatches(reducing, reducing.initial, slots.unfit(isLong))).toEqual({
-      state: reducing.initial,
+    expect(withPatches(rootReducer, rootReducer.initial, slots.unfit(isLong))).toEqual({
+      state: rootReducer.initial,
       patches: [],
       problem: expect.stringContaining(problem),
     })
   })
 
   it('the same to a retry, also at a server that began with a snapshot', () => {
-    const { store, results } = applied(emptyReplica(reducing), { ...begin, logFormat: 2 }, { _tag: 'Register' }, booking)
+    const { store, results } = applied(emptyReplica(rootReducer), { ...begin, logFormat: 2 }, { _tag: 'Register' }, booking)
     const scheduler = new VirtualScheduler()
     const snapshot = record(snapshotOf(store, scheduler))
     scheduler.runUntil(10)
-    const restored = atOnce(restoring(snapshot.values[0]!, rules))
+    const restored = atOnce(restoreReplica(snapshot.values[0]!, rules))
     expect(results[2]).toMatchObject({ replies: [{ value: { a: { user: null } } }] })
     expect(applied(restored, booking).results).toEqual([results[2]])
     expect([restored.logFormat, restored.clients.sessions.get(2 as never)]).toEqual([2, store.clients.sessions.get(2 as never)])
@@ -88,7 +88,7 @@ describe('a reducer replies', () => {
 
   it('the same to a retry whose schema gave another payload', () => {
     const other = { ...booking, commands: [slots.booked('b')], hash: 7 }
-    const { results } = applied(emptyReplica(reducing), begin, { _tag: 'Register' }, { ...booking, hash: 7 }, other)
+    const { results } = applied(emptyReplica(rootReducer), begin, { _tag: 'Register' }, { ...booking, hash: 7 }, other)
     expect(results[3]).toBe(results[2])
   })
 })
@@ -96,7 +96,7 @@ describe('a reducer replies', () => {
 describe('a store that an older release began', () => {
   it('counts its sessions as that release does, until its version is raised', () => {
     const bytesAfter = (...entries: ReadonlyArray<object>) =>
-      applied(emptyReplica(reducing), begin, { _tag: 'Register' }, ...entries, booking).store.clients.sessions.get(2 as never)!.bytes
+      applied(emptyReplica(rootReducer), begin, { _tag: 'Register' }, ...entries, booking).store.clients.sessions.get(2 as never)!.bytes
     expect(bytesAfter()).toBe(80)
     expect(bytesAfter({ ...begin, _tag: 'Raise', version: 2, logFormat: 2 })).toBeGreaterThan(80)
   })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice } from '../../../streams/store.js'
-import { newestTerms, Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { record } from '../../kvService/cluster.js'
 import { restored } from '../table/box.js'
@@ -17,10 +17,10 @@ const odd = slice({
     emptied: reducer(t.null, (draft) => void (draft.users = Object.create(null) as typeof initial.users)),
   }),
 })
-const reducing = new Reducing({ odd })
-const rules = { reducing, version: 1, migrations: {} }
-const throughSnapshot = (state: Reducing['initial'], logFormat: number) =>
-  restored(rules, { ...emptyReplica(reducing), version: 1, logFormat, state }).state['odd'] as typeof initial
+const rootReducer = new RootReducer({ odd })
+const rules = { rootReducer, version: 1, migrations: {} }
+const throughSnapshot = (state: RootReducer['initial'], logFormat: number) =>
+  restored(rules, { ...emptyReplica(rootReducer), version: 1, logFormat, state }).state['odd'] as typeof initial
 
 it.each<[string, (sum: number) => unknown]>([
   ['Set', (sum) => new Set([sum])],
@@ -34,14 +34,14 @@ it.each<[string, (sum: number) => unknown]>([
 })
 
 it('a reducer that looks up the id __proto__ leaves the prototype of all objects as it was', () => {
-  const { problem } = reducing.reduce(reducing.initial, odd.named('__proto__'), 1)
+  const { problem } = rootReducer.reduce(rootReducer.initial, odd.named('__proto__'), 1)
   const isPolluted = 'name' in {}
   Reflect.deleteProperty(Object.prototype, 'name')
   expect([isPolluted, problem]).toEqual([false, expect.stringContaining('wrote to a prototype')])
 })
 
 describe('an object without a prototype', () => {
-  const emptied = (logFormat: number) => reducing.reduce(reducing.initial, odd.emptied(null), 1, { ...newestTerms, logFormat }).state
+  const emptied = (logFormat: number) => rootReducer.reduce(rootReducer.initial, odd.emptied(null), 1, { ...newestRules, logFormat }).state
 
   it('gets one only in format 2 of the log, as in the release that wrote it', () => {
     expect([1, 2, 3].map((format) => 'constructor' in (emptied(format)['odd'] as typeof initial).users)).toEqual([false, true, false])
@@ -61,5 +61,5 @@ it.each([2, 3])('a state that has grown deeper than the stack opens from a snaps
 })
 
 it('a payload that is too large is refused before it is copied', () => {
-  expect(reducing.checked(odd.named('x'.repeat(2_000)), 1_000)).toEqual({ command: { type: 'odd/named' }, sent: null })
+  expect(rootReducer.validate(odd.named('x'.repeat(2_000)), 1_000)).toEqual({ command: { type: 'odd/named' }, sent: null })
 })

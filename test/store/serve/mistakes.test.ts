@@ -3,7 +3,7 @@ import { map } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { connectStore, decline, offlineStorage, type PageSocket, slice } from '../../../streams/store.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { app, notes } from './app.js'
 
 afterEach(() => void jest.restoreAllMocks())
@@ -17,8 +17,10 @@ const watchedRejection = () => {
 
 describe('a reducer', () => {
   const problemOf = (recipe: () => unknown) => {
-    const reducing = new Reducing({ a: slice({ name: 'a', initial: {}, reducers: (reducer) => ({ set: reducer(recipe as () => void) }) }) })
-    return reducing.reduce(reducing.initial, { type: 'a/set' }, 1).problem
+    const rootReducer = new RootReducer({
+      a: slice({ name: 'a', initial: {}, reducers: (reducer) => ({ set: reducer(recipe as () => void) }) }),
+    })
+    return rootReducer.reduce(rootReducer.initial, { type: 'a/set' }, 1).problem
   }
 
   it('whose promise rejects fails its command, and ends no process', () => {

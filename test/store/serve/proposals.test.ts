@@ -2,25 +2,25 @@ import { expect, it } from '@jest/globals'
 import { hashOfBatch } from '../../../src/store/log/entry.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { slice } from '../../../streams/store.js'
 import type { PagesContext } from '../../../streams/store/serve/context.js'
-import { isLogged, proposalOf } from '../../../streams/store/serve/proposals.js'
+import { isLogged, validateBatch } from '../../../streams/store/serve/proposals.js'
 import { counter } from '../cluster.js'
 
 /** A server whose log has a batch with this hash under every name. */
-const serverWith = (reducing: Reducing, hash?: number): PagesContext => {
+const serverWith = (rootReducer: RootReducer, hash?: number): PagesContext => {
   const clients = { answers: { get: () => (hash === undefined ? undefined : { hash }) } }
-  const value = { ...emptyReplica(reducing), version: 1, logFormat: newestLogFormat, clients }
-  const store = { reducing, replica$: { value }, maxCommandBytes: 1_000 }
+  const value = { ...emptyReplica(rootReducer), version: 1, logFormat: newestLogFormat, clients }
+  const store = { rootReducer, replica$: { value }, maxCommandBytes: 1_000 }
   return { store, access: { whyNot: () => null }, options: {} } as unknown as PagesContext
 }
 
 it('a server that lacks a reducer knows the retry of a batch that another server has taken', () => {
   const [batch, ann] = [{ _tag: 'Reduce' as const, session: 5, serial: 1, commands: [counter.added(1)] }, { id: 'ann' }]
-  const first = proposalOf(batch, ann, serverWith(new Reducing({ counter })))
+  const first = validateBatch(batch, ann, serverWith(new RootReducer({ counter })))
   if (first._tag !== 'Entry') throw new Error('The first server has refused it.')
-  const other = serverWith(new Reducing({ counter: slice({ name: 'counter', initial: 0, reducers: {} }) }), hashOfBatch(first.entry))
+  const other = serverWith(new RootReducer({ counter: slice({ name: 'counter', initial: 0, reducers: {} }) }), hashOfBatch(first.entry))
   const others = [isLogged(batch, { id: 'ben' }, other), isLogged({ ...batch, commands: [counter.added(2)] }, ann, other)]
   expect([isLogged(batch, ann, other), others]).toEqual([true, [false, false]])
 })

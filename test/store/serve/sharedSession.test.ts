@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { formatOf } from '../../../src/store/format/formats.js'
-import { partsOfStore } from '../../../streams/store/internals.js'
-import { answerTo } from '../../../streams/store/serve/answers.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
+import { answerProposal } from '../../../streams/store/serve/answers.js'
 import type { PagesContext } from '../../../streams/store/serve/context.js'
 import { proofOf } from '../../../streams/store/serve/signing.js'
 import { record } from '../../kvService/cluster.js'
@@ -14,7 +14,7 @@ const sharing = () => {
   const cluster = storeCluster({ notes })
   cluster.startAll()
   cluster.run(2_000)
-  const store = partsOfStore(cluster.leader())
+  const store = internalsOfStore(cluster.leader())
   record(store.execute({ _tag: 'PagesKey', key: 'key' }))
   const registered = record(store.execute({ _tag: 'Register' }))
   cluster.run(100)
@@ -33,7 +33,7 @@ const sharing = () => {
     } as unknown as PagesContext
     const entry = { _tag: 'Reduce' as const, session, serial: 0, commands: [notes.added('text')] }
     const propose = { _tag: 'Propose' as const, entry, proof: proofOf('key', session, id), ...(isRetry !== undefined && { isRetry }) }
-    const answers = record(answerTo(propose, { id }, { session, feed: { confirm: () => undefined } }, context))
+    const answers = record(answerProposal(propose, { id }, { session, feed: { confirm: () => undefined } }, context))
     cluster.run(100)
     return (answers.values[0] as { result: { _tag: string } }).result._tag
   }

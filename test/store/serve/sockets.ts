@@ -1,7 +1,7 @@
 import { type Observable, Subject } from 'rxjs'
 import { type ClientOptions, WebSocket } from 'ws'
 import type { PageSocket } from '../../../streams/store/page/options.js'
-import { textOf } from '../../../src/store/values/json.js'
+import { toJson } from '../../../src/store/values/json.js'
 
 interface RecordedSockets {
   readonly webSocket: new (url: string) => PageSocket
@@ -53,7 +53,7 @@ export const stranger = async (url: string, options: ClientOptions = {}) => {
   return {
     socket,
     closed,
-    say: (message: unknown) => socket.send(typeof message === 'string' ? message : textOf(message)),
+    say: (message: unknown) => socket.send(typeof message === 'string' ? message : toJson(message)),
     next: async (tag: string): Promise<Readonly<Record<string, unknown>>> => {
       for (;;) {
         const text = texts.shift()

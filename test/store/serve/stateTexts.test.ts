@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { Ring } from '../../../streams/store/serve/ring.js'
-import { type StateText, StateTexts } from '../../../streams/store/serve/snapshotCache.js'
+import { SnapshotCache, type StateText } from '../../../streams/store/serve/snapshotCache.js'
 
 const texts = () => {
   const scheduler = new VirtualScheduler()
@@ -13,7 +13,7 @@ const texts = () => {
       return ++written
     },
   }
-  const texts = new StateTexts({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as ReplicaState, ring, scheduler })
+  const texts = new SnapshotCache({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as ReplicaState, ring, scheduler })
   const take = () => {
     const seen: StateText[] = []
     const taking = texts.textOf(null).subscribe((text) => seen.push(text))

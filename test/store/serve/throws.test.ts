@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { config } from 'rxjs'
 import { Ring } from '../../../streams/store/serve/ring.js'
-import { Texts } from '../../../streams/store/serve/views/serializer.js'
-import { Readers } from '../../../src/store/query/dependencyIndex.js'
+import { Serializer } from '../../../streams/store/serve/views/serializer.js'
+import { DependencyIndex } from '../../../src/store/query/dependencyIndex.js'
 import { app, notes } from './app.js'
 
 /** Each of these would end a process. */
@@ -46,20 +46,20 @@ describe('a throw', () => {
   })
 
   it('while the change of a view is written ends the pages of its user', async () => {
-    const { ended, warnings } = await endedBy(() => jest.spyOn(Texts.prototype, 'change').mockImplementationOnce(bug))
+    const { ended, warnings } = await endedBy(() => jest.spyOn(Serializer.prototype, 'serializeDiff').mockImplementationOnce(bug))
     expect([ended, warnings]).toEqual([['ada'], [expect.stringContaining('a bug')]])
   })
 
   it.each([
     ['the whole state', () => jest.spyOn(Ring.prototype, 'add').mockImplementationOnce(bug), withoutUsers],
-    ['views', () => jest.spyOn(Readers.prototype, 'concerned').mockImplementationOnce(bug), {}],
+    ['views', () => jest.spyOn(DependencyIndex.prototype, 'findAffected').mockImplementationOnce(bug), {}],
   ])('in what all pages share ends them, and they miss no change of %s', async (_, breakIt, options) => {
     expect(await endedBy(breakIt, options)).toEqual({ ended: ['ada', 'bob'], warnings: [expect.stringContaining('a bug')] })
   })
 
   it('in `onTrouble` becomes a warning', async () => {
     const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-    await endedBy(() => jest.spyOn(Texts.prototype, 'change').mockImplementationOnce(bug), { onTrouble: bug })
+    await endedBy(() => jest.spyOn(Serializer.prototype, 'serializeDiff').mockImplementationOnce(bug), { onTrouble: bug })
     expect(warn.mock.calls).toEqual([[expect.stringContaining('`onTrouble` has failed')]])
   })
 })

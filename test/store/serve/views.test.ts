@@ -2,12 +2,12 @@ import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { freeze, produce } from 'immer'
 import { BehaviorSubject, isObservable } from 'rxjs'
-import { Readers } from '../../../src/store/query/dependencyIndex.js'
+import { DependencyIndex } from '../../../src/store/query/dependencyIndex.js'
 import { runView } from '../../../src/store/query/view.js'
-import { Run } from '../../../src/store/query/tracking.js'
+import { TrackedRun } from '../../../src/store/query/tracking.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { tunedServeStore } from '../../../streams/store/serve/options.js'
-import { Views } from '../../../streams/store/serve/views/viewFeeds.js'
+import { ViewFeeds } from '../../../streams/store/serve/views/viewFeeds.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { where } from '../../../streams/ws.js'
 
@@ -59,7 +59,7 @@ const views: ReadonlyArray<(state: State) => object> = [
 ]
 
 const seenBy = (view: (state: State) => unknown, state: object) => {
-  const run = new Run(state as never)
+  const run = new TrackedRun(state as never)
   return { seen: runView(run, view as never), reads: run.reads }
 }
 
@@ -70,13 +70,13 @@ it('a view gives what it gives without tracking, and is run again whenever that 
       for (const change of edits) {
         const { seen, reads } = seenBy(view, state)
         expect(JSON.stringify(seen)).toBe(JSON.stringify(view(state)))
-        const readers = new Readers<string>()
+        const readers = new DependencyIndex<string>()
         for (const read of reads) readers.add(read, 'view')
         const next = produce(state, change)
-        const shown = readers.concerned(state, next).size === 0 ? seen : seenBy(view, next).seen
+        const shown = readers.findAffected(state, next).size === 0 ? seen : seenBy(view, next).seen
         expect(JSON.stringify(shown)).toBe(JSON.stringify(view(next)))
         for (const read of reads) readers.delete(read, 'view')
-        expect(readers).toEqual(new Readers())
+        expect(readers).toEqual(new DependencyIndex())
         state = next
       }
     }),
@@ -121,7 +121,7 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
       view: (state, user) => (cost.views++, view(state as never, user!.id) as never),
       onTrouble: (warning) => cost.warnings.push(warning),
     })
-    const feeds = new Views({ replica$: new BehaviorSubject(replica), reducing: { initial } } as never, options, (what) =>
+    const feeds = new ViewFeeds({ replica$: new BehaviorSubject(replica), rootReducer: { initial } } as never, options, (what) =>
       cost.warnings.push(what),
     )
     for (const id of ['u0', ...users.slice(0, count)]) {

@@ -4,9 +4,9 @@ import { logIndex, term } from '../../../src/raft/ids.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { answer, decline, slice, table } from '../../../streams/store.js'
-import type { ReplicaState, Rules } from '../../../src/store/log/replica.js'
-import { restoring, snapshotOf } from '../../../streams/store/log/snapshots.js'
-import { stateTextOf } from '../../../src/store/values/json.js'
+import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
+import { restoreReplica, snapshotOf } from '../../../streams/store/log/snapshots.js'
+import { stateToJson } from '../../../src/store/values/json.js'
 import { record } from '../../kvService/cluster.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
 
@@ -48,11 +48,11 @@ export const box = slice({
 })
 
 /** The replica after more entries, each at the next index. */
-export const after = (rules: Rules, replica: ReplicaState, ...entries: ReadonlyArray<object>): ReplicaState => {
+export const after = (rules: MachineConfig, replica: ReplicaState, ...entries: ReadonlyArray<object>): ReplicaState => {
   const msgs = entries.map((entry, i) => ({
     index: logIndex(replica.appliedIndex + 1 + i),
     term: term(1),
-    command: utf8.encode(stateTextOf(entry)),
+    command: utf8.encode(stateToJson(entry)),
   }))
   return applyEntries(rules, replica, msgs).store
 }
@@ -65,5 +65,5 @@ export const bytesOf = (replica: ReplicaState): Uint8Array => {
 }
 
 /** The replica of a server that began with its snapshot. */
-export const restored = (rules: Rules, replica: ReplicaState): ReplicaState =>
-  atOnce(restoring({ index: logIndex(replica.appliedIndex), data: bytesOf(replica) }, rules))
+export const restored = (rules: MachineConfig, replica: ReplicaState): ReplicaState =>
+  atOnce(restoreReplica({ index: logIndex(replica.appliedIndex), data: bytesOf(replica) }, rules))

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { z } from 'zod'
-import { newestTerms, Reducing, type Terms } from '../../../src/store/reduce/rootReducer.js'
+import { type LogRules, newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { measureOf } from '../../../src/store/values/measure.js'
 import { stateIsFull } from '../../../src/store/format/size.js'
-import { textOf } from '../../../src/store/values/json.js'
-import { indexesOf, withCounted } from '../../../src/store/table/counted.js'
+import { toJson } from '../../../src/store/values/json.js'
+import { indexesOf, withCountedIndexes } from '../../../src/store/table/counted.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { answer, slice, type SliceDraft, tableFrom } from '../../../streams/store.js'
 
@@ -27,13 +27,13 @@ type Shop = SliceDraft<typeof initial>
 const row = (n = 0): Row => ({ n, tags: [] })
 
 /** The end of one command with this reducer, and the slice after it as plain values. */
-const after = (recipe: (draft: Shop) => unknown, terms: Partial<Terms> = {}) => {
+const after = (recipe: (draft: Shop) => unknown, terms: Partial<LogRules> = {}) => {
   const shop = slice({ name: 'shop', initial, reducers: (reducer) => ({ run: reducer((draft) => recipe(draft) as undefined) }) })
-  const reducing = new Reducing({ shop })
-  const before = atOnce(withCounted(indexesOf(reducing.tables), reducing.initial))
-  const { state, problem, reply, growth = 0 } = reducing.reduce(before, shop.run(), 1, { ...newestTerms, ...terms })
+  const rootReducer = new RootReducer({ shop })
+  const before = atOnce(withCountedIndexes(indexesOf(rootReducer.tables), rootReducer.initial))
+  const { state, problem, reply, growth = 0 } = rootReducer.reduce(before, shop.run(), 1, { ...newestRules, ...terms })
   expect(growth).toBe(measureOf(state).bytes - measureOf(before).bytes)
-  const plain = JSON.parse(textOf(state['shop'])) as { rows: Record<string, Row>; cart: unknown; recent: unknown }
+  const plain = JSON.parse(toJson(state['shop'])) as { rows: Record<string, Row>; cart: unknown; recent: unknown }
   return { ...plain, problem, answer: reply?.value, shop: state['shop'] as typeof initial }
 }
 const former = { logFormat: 3 }
@@ -207,9 +207,9 @@ describe('`undefined` and -0', () => {
   it('are so in a payload, but a list has no `undefined`', () => {
     const Payload = z.object({ n: z.number(), note: z.string().optional(), list: z.array(z.unknown()).optional() })
     const one = slice({ name: 'one', initial: 0, reducers: (reducer) => ({ taken: reducer(Payload, () => undefined) }) })
-    const reducing = new Reducing({ one })
-    expect(Object.entries(reducing.checkedAtPage(one.taken({ n: -0, note: undefined })).sent!.payload!)).toEqual([['n', 0]])
-    expect(() => reducing.checked(one.taken({ n: 0, list: [undefined] }))).toThrow('payload.list[0] is undefined')
+    const rootReducer = new RootReducer({ one })
+    expect(Object.entries(rootReducer.validateAtPage(one.taken({ n: -0, note: undefined })).sent!.payload!)).toEqual([['n', 0]])
+    expect(() => rootReducer.validate(one.taken({ n: 0, list: [undefined] }))).toThrow('payload.list[0] is undefined')
   })
 })
 

@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { type Contents, indexing, withIndexes } from '../../../src/store/rows/contents.js'
+import { buildIndexes, type Contents, withIndexes } from '../../../src/store/rows/contents.js'
 import { linesIn } from '../../../src/store/rows/lines.js'
 import { filterRows, mapRows, slice, type Table, tableFrom } from '../../../streams/store.js'
-import { type AnyTable, inside } from '../../../src/store/values/tableInternals.js'
+import { type AnyTable, internals } from '../../../src/store/values/tableInternals.js'
 import { pureStore } from '../../../streams/testing.js'
 
 interface Row {
@@ -20,7 +20,7 @@ const rows: Record<string, Row> = {
 const initial = tableFrom(rows).index('owner').index('place', ['owner', 'seat']).index('tags')
 const slices = { seats: slice({ name: 'seats', initial, reducers: {} }) }
 
-const contentsOf = (table: unknown): Contents => (table as AnyTable)[inside].contents
+const contentsOf = (table: unknown): Contents => (table as AnyTable)[internals].contents
 const entriesIn = ({ indexes }: Contents) => indexes.map(({ entries }) => [...linesIn(entries!)])
 
 it.each<[string, string[], (table: Table<Row>) => unknown]>([
@@ -35,5 +35,5 @@ it.each<[string, string[], (table: Table<Row>) => unknown]>([
   const { migrate } = pureStore({ slices, version: 2, migrations: { 2: (state) => ({ seats: change(state['seats'] as Table<Row>) }) } })
   const [before, after] = [contentsOf(former.seats), contentsOf(migrate(former, 1).seats)]
   expect(after.indexes.filter((index) => before.indexes.includes(index)).map(({ name }) => name)).toEqual(kept)
-  expect(entriesIn(after)).toEqual(entriesIn(atOnce(indexing(withIndexes({ ...after, indexes: [] }, before.indexes)))))
+  expect(entriesIn(after)).toEqual(entriesIn(atOnce(buildIndexes(withIndexes({ ...after, indexes: [] }, before.indexes)))))
 })

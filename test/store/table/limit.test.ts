@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice, type Table, table, tableFrom } from '../../../streams/store.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { last } from '../../kvService/cluster.js'
 import { ids, todos } from '../cluster.js'
 import { Booking, booking, box } from './box.js'
@@ -84,7 +84,7 @@ it('rows that need no draft count for the most rows of a command', () => {
       }),
     }),
   })
-  const { reduce, initial } = new Reducing({ numbers })
+  const { reduce, initial } = new RootReducer({ numbers })
   expect(reduce(initial, numbers.filled(), 1).problem).toContain('A command may use 100000 rows of numbers')
 })
 

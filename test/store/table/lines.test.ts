@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { difference } from '../../../src/store/rows/difference.js'
-import { building, type Lines, linesIn, noLines, rankOf } from '../../../src/store/rows/lines.js'
+import { buildTree, type Lines, linesIn, noLines, rankOf } from '../../../src/store/rows/lines.js'
 import { headOfKey, headOfValue, keyOfHead } from '../../../src/store/rows/order.js'
-import { sorting } from '../../../src/store/rows/sorting.js'
+import { sortLines } from '../../../src/store/rows/sorting.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { lineAt, withLine } from '../../../src/store/rows/deferred.js'
 
@@ -92,7 +92,7 @@ describe('a tree of lines', () => {
   })
 
   const lines = Array.from({ length: 30_000 }, (_, i) => `${headOfKey(String((i * 7_919) % 30_011))}${i}\n`)
-  const large = (): Lines => atOnce(building([...lines].sort()))
+  const large = (): Lines => atOnce(buildTree([...lines].sort()))
 
   it('is compared with another one by the few leaves that they do not share', () => {
     const before = large()
@@ -102,8 +102,8 @@ describe('a tree of lines', () => {
   })
 
   it('is sorted with many pauses', () => {
-    const work = sorting(lines, (line) => [line])
-    expect([...linesIn(atOnce(sorting(lines, (line) => [line])))].join('')).toBe([...lines].sort().join(''))
+    const work = sortLines(lines, (line) => [line])
+    expect([...linesIn(atOnce(sortLines(lines, (line) => [line])))].join('')).toBe([...lines].sort().join(''))
     expect([...work].length).toBeGreaterThan(100)
   })
 
@@ -114,7 +114,7 @@ describe('a tree of lines', () => {
     fc.assert(
       fc.property(fc.array(repeated, { maxLength: 120, size: 'max' }), (all) => {
         const given = all.flatMap(([first, last, count]) => Array<string>(count).fill(`${headOfKey(first + last)}\n`))
-        return [...linesIn(atOnce(sorting(given, (line) => [line])))].join('') === [...given].sort().join('')
+        return [...linesIn(atOnce(sortLines(given, (line) => [line])))].join('') === [...given].sort().join('')
       }),
       { numRuns: 40 },
     )

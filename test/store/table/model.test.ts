@@ -3,14 +3,14 @@ import fc from 'fast-check'
 import * as t from 'io-ts'
 import { diff } from '../../../src/store/values/diff.js'
 import { applyPatches, decline, shallow, slice, type SliceDraft, type Table } from '../../../streams/store.js'
-import { changed, loading, type PageState, received } from '../../../streams/store/page/pageState.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { loadingState, type PageState, receiveChanges, receiveSnapshot } from '../../../streams/store/page/pageState.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import { digestOf } from '../../../src/store/values/digest.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { measureOf } from '../../../src/store/values/measure.js'
-import { indexesOf, withCounted } from '../../../src/store/table/counted.js'
-import { partsOf, stateTextOf, valueOf } from '../../../src/store/values/json.js'
+import { indexesOf, withCountedIndexes } from '../../../src/store/table/counted.js'
+import { fromJson, stateToJson, toJsonChunks } from '../../../src/store/values/json.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { after, type Booking, box, restored } from './box.js'
 
@@ -20,7 +20,7 @@ type Box = ReturnType<typeof stateOf>
 const stateOf = (state: State) => state['box'] as typeof initial
 const {
   initial: { box: given },
-} = new Reducing({ box })
+} = new RootReducer({ box })
 const initial = given as { bookings: Table<Booking, { owner: string; tags: string; place: [string] | [string, number] }>; sold: number }
 
 const key = fc.oneof(
@@ -120,16 +120,16 @@ const expectRows = ({ bookings }: Box, model: Map<string, Booking>): void => {
 }
 
 it('a table is a map with filters, at a server, after a snapshot, after its patches and at a page', () => {
-  const reducing = new Reducing({ box: any })
-  const rules = { reducing, version: 1, migrations: {} }
-  const indexes = indexesOf(reducing.tables)
-  const begin = { _tag: 'Begin', version: 1, initial: reducing.initial, logFormat: 3, tables: [['box', 'bookings']], indexes }
+  const rootReducer = new RootReducer({ box: any })
+  const rules = { rootReducer, version: 1, migrations: {} }
+  const indexes = indexesOf(rootReducer.tables)
+  const begin = { _tag: 'Begin', version: 1, initial: rootReducer.initial, logFormat: 3, tables: [['box', 'bookings']], indexes }
   const header = { _tag: 'Snapshot', history: 'h', appliedIndex: 2, version: 1, place: null, reduced: null, parts: 1 } as const
   const pageOf = (state: State): PageState =>
-    received(loading({}), { ...header, text: atOnce(partsOf(state, 4)).join('') }, null, reducing.tables)
+    receiveSnapshot(loadingState({}), { ...header, text: atOnce(toJsonChunks(state, 4)).join('') }, null, rootReducer.tables)
   fc.assert(
     fc.property(fc.array(command, { maxLength: 30, size: 'max' }), (commands) => {
-      let replica = after(rules, emptyReplica(reducing), begin, { _tag: 'Register' })
+      let replica = after(rules, emptyReplica(rootReducer), begin, { _tag: 'Register' })
       let [page, copy, model] = [pageOf(replica.state), replica.state, { rows: new Map<string, Booking>(), sold: 0 }]
       commands.forEach((payload, i) => {
         const [before, rowsBefore] = [replica, model.rows]
@@ -146,15 +146,15 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
         expect(shallow(was, is)).toBe(ofAnn(rowsBefore) === ofAnn(model.rows))
 
         copy = applyPatches(copy, replica.changes[0]!.patches())
-        const patches = valueOf(stateTextOf(diff(before.state['box'], replica.state['box'], ['box']))) as never
-        page = changed(page, [{ place: { index: i, term: 1 }, batch: { session: 0, serial: 0 }, patches }], null, reducing.tables)
+        const patches = fromJson(stateToJson(diff(before.state['box'], replica.state['box'], ['box']))) as never
+        page = receiveChanges(page, [{ place: { index: i, term: 1 }, batch: { session: 0, serial: 0 }, patches }], null, rootReducer.tables)
         const kept = replica
         if (payload.isRestored) {
           replica = restored(rules, kept)
           page = pageOf(replica.state)
         }
         expect([replica.stateBytes, digestOf(replica.state)]).toEqual([kept.stateBytes, digestOf(kept.state)])
-        expect(measureOf(atOnce(withCounted(indexes, page.state))).bytes).toBe(replica.stateBytes)
+        expect(measureOf(atOnce(withCountedIndexes(indexes, page.state))).bytes).toBe(replica.stateBytes)
         for (const state of [replica.state, copy, page.state]) expectRows(stateOf(state), model.rows)
         expect(stateOf(page.state).sold).toBe(model.sold)
       })

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import assert from 'node:assert'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { migratingRows } from '../../../src/store/versions/migration.js'
-import { newestTerms, Reducing } from '../../../src/store/reduce/rootReducer.js'
-import { inside } from '../../../src/store/values/tableInternals.js'
+import { runMigrations } from '../../../src/store/versions/migration.js'
+import { newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
+import { internals } from '../../../src/store/values/tableInternals.js'
 import { answer, slice, type Table, tableFrom } from '../../../streams/store.js'
 
 afterEach(() => void jest.restoreAllMocks())
@@ -36,8 +36,8 @@ describe.each(mistakes)('a search with %s', (_, search, sentence) => {
 
   it('finds nothing in the reducer of a former format, as it did then', () => {
     const one = slice({ name: 'one', initial: 0, reducers: (reducer) => ({ asked: reducer(() => answer(search().size)) }) })
-    const { reduce, initial } = new Reducing({ one })
-    const [former, present] = [3, 4].map((logFormat) => reduce(initial, one.asked(), 1, { ...newestTerms, logFormat }))
+    const { reduce, initial } = new RootReducer({ one })
+    const [former, present] = [3, 4].map((logFormat) => reduce(initial, one.asked(), 1, { ...newestRules, logFormat }))
     expect([former!.reply?.value, present!.problem]).toEqual([0, expect.stringContaining(sentence)])
   })
 })
@@ -74,7 +74,7 @@ describe('a row without a second field', () => {
     const warnings = jest.spyOn(console, 'warn').mockImplementation(() => undefined).mock.calls
     const whole = tableFrom({ a: { show: 'x', seat: 1 } }).index('place', ['show', 'seat'])
     whole.by('place', ['x'])
-    const changed = Reflect.get(whole, inside) as { withRow(key: string, row: unknown): typeof whole }
+    const changed = Reflect.get(whole, internals) as { withRow(key: string, row: unknown): typeof whole }
     const lacking = changed.withRow('b', { show: 'x', seat: null })
     lacking.by('place', ['x', 1])
     seats.index('place', ['show', 'seat'], { withNull: false }).by('place', ['x'])
@@ -100,7 +100,7 @@ describe('code that sees only own properties', () => {
 
   it('finds none in the migration of a former format', () => {
     const migrations = { 2: (state: Record<string, unknown>) => ({ keys: Object.keys(state['goods'] as Table<unknown>) }) }
-    const work = migratingRows({ migrations }, { version: 1, logFormat: 3, state: { goods } }, { version: 2, initial: {} }, Infinity)
+    const work = runMigrations({ migrations }, { version: 1, logFormat: 3, state: { goods } }, { version: 2, initial: {} }, Infinity)
     expect(atOnce(work).state).toEqual({ keys: [] })
   })
 })

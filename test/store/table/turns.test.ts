@@ -3,7 +3,7 @@ import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { storeContents } from '../../../streams/open/backup/contents.js'
 import { createStore, mapRows, type Migration, slice, type StoreOptions, type Table, table } from '../../../streams/store.js'
-import { partsOfStore } from '../../../streams/store/internals.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record, seededRandom } from '../../kvService/cluster.js'
 import { running } from './cluster.js'
 import { heapOf } from '../../../src/store/log/heap.js'
@@ -102,7 +102,7 @@ describe('with a large table', () => {
     const [patched, predicted] = [record(store.patches$), record(store.optimistic$)]
     expect((await workOf(() => store.dispatch(rows.moved()))).all).toBeLessThan(whole / 200)
     expect([selected, patched, predicted].map(({ values }) => values.length)).toEqual([2, 1, 3])
-    expect(partsOfStore(store).replica$.value.isChecked).toBe(true)
+    expect(internalsOfStore(store).replica$.value.isChecked).toBe(true)
   })
 
   it('a replay of the log and a snapshot take many turns', async () => {

@@ -1,13 +1,13 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { answer, slice, type StateOf, table } from '../../../streams/store.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { where } from '../../../streams/ws.js'
 import { type Booking, booking, box } from './box.js'
 
 /* Mistakes with tables. The compiler refuses them, or a sentence does, or both. */
 
-const { bookings } = (new Reducing({ box }).initial as StateOf<{ box: typeof box }>).box
+const { bookings } = (new RootReducer({ box }).initial as StateOf<{ box: typeof box }>).box
 
 it('a wrong name or value of an index does not compile', () => {
   // @ts-expect-error -- no such index
@@ -47,9 +47,9 @@ it('a table is refused in a row, a payload, an answer and a new field', () => {
       mistyped: reducer((draft) => draft.bookings.set('a', { ...booking('ann'), seat: '1' })),
     }),
   })
-  const reducing = new Reducing({ odd })
+  const rootReducer = new RootReducer({ odd })
   const why = 'a table, which can only be a slice, or a field of one'
-  expect(() => reducing.checked(odd.taken(bookings))).toThrow(why)
+  expect(() => rootReducer.validate(odd.taken(bookings))).toThrow(why)
   for (const command of [odd.nested(), odd.answered(), odd.added(), odd.aliased()])
-    expect(reducing.reduce(reducing.initial, command, 1).problem).toContain(why)
+    expect(rootReducer.reduce(rootReducer.initial, command, 1).problem).toContain(why)
 })

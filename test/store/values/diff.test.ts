@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { applyPatches as applyWithImmer, enablePatches, freeze, type Patch } from 'immer'
 import { diff } from '../../../src/store/values/diff.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
-import { stateTextOf, valueOf } from '../../../src/store/values/json.js'
+import { fromJson, stateToJson } from '../../../src/store/values/json.js'
 
 enablePatches()
 
@@ -27,8 +27,8 @@ it('patches give exactly the next value, with the order of its keys, here and wi
   fc.assert(
     fc.property(fc.oneof(fc.tuple(value, value), sameItems), ([before, after]) => {
       const state = freeze({ slice: before }, true)
-      const patches = valueOf(stateTextOf(diff(before, after, ['slice']))) as Patch[]
-      for (const apply of [applyPatches, applyWithImmer]) expect(stateTextOf(apply(state, patches))).toBe(stateTextOf({ slice: after }))
+      const patches = fromJson(stateToJson(diff(before, after, ['slice']))) as Patch[]
+      for (const apply of [applyPatches, applyWithImmer]) expect(stateToJson(apply(state, patches))).toBe(stateToJson({ slice: after }))
       expect(Object.isFrozen(applyPatches(state, patches))).toBe(true)
     }),
     { numRuns: 1_000 },

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { firstValueFrom } from 'rxjs'
 import { logIndex, term } from '../../../src/raft/ids.js'
-import { bytesOfEntry, rolloutEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry, rolloutEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { type Deployment, nextMove } from '../../../src/store/versions/rollout.js'
 import { defaultClock } from '../../../streams/base/time/defaultClock.js'
-import { versionedOf } from '../../../src/store/versions/migration.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { makeVersionSpec } from '../../../src/store/versions/migration.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
 import { replicaOf, snapshotOf } from '../../../streams/store/log/snapshots.js'
 import { mapRows, tableFrom } from '../../../src/store/table/derived.js'
@@ -200,18 +200,18 @@ describe('a result beyond the limit of size', () => {
 })
 
 describe('the pause of a migration', () => {
-  const rules = { reducing: new Reducing(slices), version: 2, migrations: { 2: toCents } }
+  const rules = { rootReducer: new RootReducer(slices), version: 2, migrations: { 2: toCents } }
   const apply = (replica: ReplicaState, ...entries: ReadonlyArray<StoreEntry>) =>
     applyEntries(
       rules,
       replica,
-      entries.map((entry, i) => ({ index: logIndex(replica.appliedIndex + i + 1), term: term(1), command: bytesOfEntry(entry) })),
+      entries.map((entry, i) => ({ index: logIndex(replica.appliedIndex + i + 1), term: term(1), command: encodeEntry(entry) })),
     )
   const batch = (serial: number): StoreEntry => ({ _tag: 'Reduce', session: 2, serial, commands: [counter.added(3)] })
-  const raise: StoreEntry = { _tag: 'Raise', since: 4, ...versionedOf(rules.reducing, 2, true) }
+  const raise: StoreEntry = { _tag: 'Raise', since: 4, ...makeVersionSpec(rules.rootReducer, 2, true) }
   const { store: paused } = apply(
-    emptyReplica(rules.reducing),
-    { _tag: 'Begin', ...versionedOf(rules.reducing, 1, true) },
+    emptyReplica(rules.rootReducer),
+    { _tag: 'Begin', ...makeVersionSpec(rules.rootReducer, 1, true) },
     { _tag: 'Register' },
     batch(0),
     rolloutEntry({ _tag: 'Enter', since: 0, stage: { _tag: 'Migrating', version: 2, members: ids } }),

@@ -4,7 +4,7 @@ import { produce } from 'immer'
 import { asyncScheduler, firstValueFrom } from 'rxjs'
 import { readFileSync } from 'node:fs'
 import { logIndex } from '../../../src/raft/ids.js'
-import { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { replicaOf } from '../../../streams/store/log/snapshots.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
@@ -75,11 +75,11 @@ describe('the version of a store', () => {
   })
 
   it('migrates the snapshot of version 1 that is checked in', async () => {
-    const rules = { reducing: new Reducing(young), version: 2, migrations }
+    const rules = { rootReducer: new RootReducer(young), version: 2, migrations }
     const data = new Uint8Array(readFileSync(new URL('../golden/version1.json', import.meta.url)))
     const replica = await firstValueFrom(replicaOf({ index: logIndex(9), data }, rules, asyncScheduler))
     expect(replica).toMatchObject({ appliedIndex: 7, version: 1, state: { people: ['Ada Lovelace', 'Alan Turing'] } })
-    const command = utf8.encode(JSON.stringify({ _tag: 'Raise', version: 2, initial: rules.reducing.initial }))
+    const command = utf8.encode(JSON.stringify({ _tag: 'Raise', version: 2, initial: rules.rootReducer.initial }))
     const { store } = applyEntries(rules, replica, [{ index: logIndex(10), term: 1 as never, command }])
     expect(store).toMatchObject({
       version: 2,
@@ -94,7 +94,7 @@ describe('the version of a store', () => {
   })
 
   it('is reported by a snapshot, by an entry and by a command that older code does not know: it stops, and skips nothing', async () => {
-    const rules = { reducing: new Reducing(old), version: 1, migrations: {} }
+    const rules = { rootReducer: new RootReducer(old), version: 1, migrations: {} }
     const tooNew = 'The store is at version 2, and the code of this server knows version 1: install the newer code.'
     const data = utf8.encode(JSON.stringify({ format: 1, appliedIndex: 7, version: 2, sessions: [], state: {} }))
     await expect(firstValueFrom(replicaOf({ index: logIndex(9), data }, rules, asyncScheduler))).rejects.toThrow(tooNew)

@@ -1,27 +1,27 @@
 import { sliceOf } from '../../reduce/rootReducer.js'
 import type { State } from '../../values/state.js'
-import { isIn, pathsOf } from '../../values/initialPaths.js'
+import { hasPath, pathsOf } from '../../values/initialPaths.js'
 
 /*
- * A log of a former format does not say how its commands ended, so a replay cannot be compared with what was
- * acknowledged. One case shows all the same: a reducer throws over a part of `initial` that the log never had. That
- * drops the command, and the log of changes would make the loss final.
+ * Detects that a log of format 3 or older is replayed with newer reducers than those that wrote it. Such a log has no
+ * results to compare with, so this is a heuristic: a reducer throws over a field of `initial` that the state never had.
+ * That drops an acknowledged command, and a raise to format 4 would make the loss permanent.
  */
 
-export interface Anachronism {
+export interface CodeSkew {
   readonly index: number
   readonly type: string
   /** The part of `initial` that the state lacked. */
   readonly path: string
 }
 
-/** Every engine names `undefined` when code reaches into it. */
-export const anachronismOf = (initial: State, state: State, index: number, type: string, problem: string | null): Anachronism | null => {
+/** Null unless the problem looks like an access to a missing field. Every engine says `undefined` in that message. */
+export const detectCodeSkew = (initial: State, state: State, index: number, type: string, problem: string | null): CodeSkew | null => {
   if (problem?.includes('undefined') !== true) return null
-  const path = pathsOf(initial).find((one) => one.startsWith(`${sliceOf(type)}/`) && !isIn(state, one))
-  return path === undefined || !isIn(state, sliceOf(type)) ? null : { index, type, path }
+  const path = pathsOf(initial).find((one) => one.startsWith(`${sliceOf(type)}/`) && !hasPath(state, one))
+  return path === undefined || !hasPath(state, sliceOf(type)) ? null : { index, type, path }
 }
 
-export const anachronismWarning = ({ index, type, path }: Anachronism): string =>
+export const codeSkewWarning = ({ index, type, path }: CodeSkew): string =>
   `${type} (entry ${index}) has thrown, and the state lacks ${path} of \`initial\`. If this code is newer than the log, acknowledged ` +
   'commands are missing here: put the former reducers and `initial` back at once, and upgrade rxraft alone first (docs/upgrade.md).'

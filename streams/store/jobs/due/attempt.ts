@@ -27,7 +27,7 @@ export interface Failure {
   readonly unsent?: Command[]
 }
 
-export interface AttemptParts {
+export interface AttemptContext {
   readonly dispatch: (command: Command) => Observable<DispatchEvent>
   /** False once the row has another time, or none. A reducer may then decline. */
   readonly isDue: () => boolean
@@ -40,7 +40,7 @@ export interface AttemptParts {
 /** Runs work, and dispatches its commands one after the other. Emits once, at the end: its failure, or null. */
 export const attempt = (
   work: (signal: HostSignal) => unknown,
-  { dispatch, isDue, drops, timeoutMs, scheduler }: AttemptParts,
+  { dispatch, isDue, drops, timeoutMs, scheduler }: AttemptContext,
 ): Observable<Failure | null> =>
   defer(() => {
     const controller = new AbortController()
@@ -80,7 +80,7 @@ export const attempt = (
     )
   })
 
-/** A value that is no stream counts as a command. `dispatch` checks it. */
+/** A value that is not a stream counts as a command. `dispatch` checks it. */
 const commandsIn = (returned: unknown): Observable<Command> => {
   const isStream = ['then', 'subscribe', Symbol.iterator, Symbol.asyncIterator].some((key) => key in Object(returned))
   return from(isStream ? (returned as ObservableInput<unknown>) : [returned]).pipe(

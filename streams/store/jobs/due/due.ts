@@ -19,21 +19,21 @@ import { type Lines, noLines } from '../../../../src/store/rows/lines.js'
 import { keyOfHead } from '../../../../src/store/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import { partAt, type State } from '../../../../src/store/values/state.js'
-import { type AnyTable, inside, isTable } from '../../../../src/store/values/tableInternals.js'
+import { type AnyTable, internals, isTable } from '../../../../src/store/values/tableInternals.js'
 import type { ReplicaChange } from '../../../../src/store/log/replica.js'
 import { sharedChangesBetween, type TableChanges } from '../../../../src/store/table/changes.js'
 import type { RunLog } from '../log.js'
 import type { Runs } from '../runs.js'
 import { maxWaitMs } from '../schedule.js'
 import type { Holder, HostSignal } from '../singleton.js'
-import { attempt, type AttemptParts, type Failure } from './attempt.js'
+import { attempt, type AttemptContext, type Failure } from './attempt.js'
 import type { DueEvent, DueTime, TunedDue } from './options.js'
 import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
 import { objectIn, oddNumberIn } from './oddTimes.js'
 import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
-export interface DueParts extends Pick<AttemptParts, 'dispatch' | 'scheduler'> {
+export interface DueContext extends Pick<AttemptContext, 'dispatch' | 'scheduler'> {
   readonly store$: Observable<unknown> &
     Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>
   readonly holder: () => Required<Holder>
@@ -58,16 +58,16 @@ interface Retry {
  *   starts   --a-b---a-----     the first run of a fails
  *   ends     -----f-d---d--     f: Failed, d: Done
  */
-export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Observable<DueEvent> => {
+export const dueRuns = (name: string, options: TunedDue, context: DueContext): Observable<DueEvent> => {
   const { concurrency } = options
-  const { store$, runs, scheduler } = parts
+  const { store$, runs, scheduler } = context
   const queue = new DueQueue<Retry>()
   const ended$ = new Subject<void>()
   const wallNow = wallNowOf(scheduler)
-  const suspects = new Suspects(parts.log, options, wallNow)
+  const suspects = new Suspects(context.log, options, wallNow)
   const now = (): Now => ({ wall: wallNow(), steady: scheduler.now() })
   const hasRoom = (): boolean => queue.runs < concurrency && !runs.isDraining
-  const follow = follower(queue, options, parts)
+  const follow = createQueueSync(queue, options, context)
 
   /** Work may fail at once, and leave room for ever. So one turn starts a limited number. */
   function* startable(): Generator<string, void> {
@@ -83,7 +83,7 @@ export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Obser
     return ms === Infinity ? EMPTY : timer(Math.min(Math.ceil(ms), maxWaitMs), scheduler)
   }
 
-  const end: RunParts['end'] = (entry, retry) => {
+  const end: RunContext['end'] = (entry, retry) => {
     queue.end(entry)
     if (retry !== undefined) queue.retry(entry, scheduler.now() + retry.inMs, retry.note)
     ended$.next()
@@ -92,12 +92,12 @@ export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Obser
   const event$ = merge(store$.pipe(map(follow), distinctUntilChanged()), ended$, runs.isDraining$).pipe(
     auditTime(0, scheduler),
     switchMap(() => defer(startable).pipe(repeat({ delay: nextTime }))),
-    mergeMap((entry) => run(entry, dueTimeOf(name, entry), options, { ...parts, queue, suspects, follow, end })),
+    mergeMap((entry) => run(entry, dueTimeOf(name, entry), options, { ...context, queue, suspects, follow, end })),
   )
   return suspects.holding(runs.isDraining$, event$)
 }
 
-interface RunParts extends DueParts {
+interface RunContext extends DueContext {
   readonly queue: DueQueue<Retry>
   readonly suspects: Suspects
   readonly follow: () => unknown
@@ -108,9 +108,9 @@ interface RunParts extends DueParts {
 const turnMs = 50
 
 /** One run of an entry that the queue has given, or its pause. Emits its end. */
-const run = (entry: string, time: DueTime, options: TunedDue, parts: RunParts): Observable<DueEvent> => {
+const run = (entry: string, time: DueTime, options: TunedDue, context: RunContext): Observable<DueEvent> => {
   const { retryMs, timeoutMs, path } = options
-  const { store$, queue, suspects, holder, runs, scheduler, onCutOff, end } = parts
+  const { store$, queue, suspects, holder, runs, scheduler, onCutOff, end } = context
   const lostRuns = suspects.lostRuns(entry)
   const note = queue.noteOf(entry) ?? { attempt: 1 + lostRuns }
   const { attempt: count, unsent } = note
@@ -127,12 +127,12 @@ const run = (entry: string, time: DueTime, options: TunedDue, parts: RunParts): 
   }
 
   let hasDropped = false
-  const isDue = (): boolean => (parts.follow(), queue.has(entry) && !queue.isRemade(entry))
+  const isDue = (): boolean => (context.follow(), queue.has(entry) && !queue.isRemade(entry))
   const drops = (): boolean => (hasDropped ||= !isDue() && queue.isRemade(entry))
   const work = (signal: HostSignal): unknown => {
     if (!isDue()) return undefined // The row has changed while its run was noted.
     if (!hasTime(entry)) throw new TypeError(`${options.at} must be milliseconds since 1970, or null.`)
-    const row = (partAt(store$.value.state, path) as AnyTable)[inside].rowAt(time.id)
+    const row = (partAt(store$.value.state, path) as AnyTable)[internals].rowAt(time.id)
     return unsent ?? options.work({ ...holder(), ...time, row, signal, attempt: count })
   }
   const endOf = (failure: Failure | null): DueEvent => {
@@ -144,7 +144,7 @@ const run = (entry: string, time: DueTime, options: TunedDue, parts: RunParts): 
     if (hasDropped) return { _tag: 'Remade', ...time }
     return { _tag: isStillDue ? 'StillDue' : 'Done', ...time }
   }
-  const attempt$ = attempt(work, { dispatch: dispatchAfter(time.at, parts), isDue, drops, timeoutMs, scheduler })
+  const attempt$ = attempt(work, { dispatch: dispatchAfter(time.at, context), isDue, drops, timeoutMs, scheduler })
   return (unsent === undefined ? suspects.watching(entry, count, attempt$) : attempt$).pipe(
     map(endOf),
     runs.counted(() => onCutOff({ _tag: 'CutOff', ...time })),
@@ -152,7 +152,7 @@ const run = (entry: string, time: DueTime, options: TunedDue, parts: RunParts): 
 }
 
 /** Makes the function that gives the queue the present state. It returns a value that changes with the queue's work. */
-const follower = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler, onOddTime }: DueParts): (() => unknown) => {
+const createQueueSync = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler, onOddTime }: DueContext): (() => unknown) => {
   const definition = { name: options.at, fields: [options.field] }
   let last: Contents | undefined
   let turn: object = {}
@@ -160,7 +160,7 @@ const follower = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler
     const { state, changes } = store$.value
     const table = partAt(state, options.path)
     const before = last
-    const after = isTable(table) ? table[inside].contents : undefined
+    const after = isTable(table) ? table[internals].contents : undefined
     if (before?.rows === after?.rows) return turn
     last = after
     const index = indexIn(state, options)
@@ -181,14 +181,14 @@ const follower = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler
 
 /** Lets the millisecond `at` pass. So a reducer that sets the time of the row to `now` gives it another time. */
 const dispatchAfter =
-  (at: number, { dispatch, scheduler }: DueParts): DueParts['dispatch'] =>
+  (at: number, { dispatch, scheduler }: DueContext): DueContext['dispatch'] =>
   (command) =>
     Math.floor(wallNowOf(scheduler)()) > at ? dispatch(command) : timer(1, scheduler).pipe(mergeMap(() => dispatch(command)))
 
 /** The entries of a job's index. The state of an older version may lack the table. */
 export const indexIn = (state: State, { path, at }: Pick<TunedDue, 'path' | 'at'>): Lines => {
   const table = partAt(state, path)
-  return (isTable(table) ? table[inside].indexed(at).indexes.find(({ name }) => name === at)?.entries : null) ?? noLines
+  return (isTable(table) ? table[internals].indexed(at).indexes.find(({ name }) => name === at)?.entries : null) ?? noLines
 }
 
 const dueTimeOf = (name: string, entry: string): DueTime => {

@@ -2,11 +2,11 @@ import { above, rankOf } from '../../../../src/store/rows/lines.js'
 import { headOfValue } from '../../../../src/store/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import { counter, gauge, type MetricFamily } from '../../../raft/server/metricFamilies.js'
-import type { StoreParts } from '../../internals.js'
+import type { StoreInternals } from '../../internals.js'
 import { firstOf, timeOf } from './queue.js'
 
 /** The metrics of `due`. The gauges come from the index, so they also show a job that no replica holds. */
-export const dueFamilies = ({ dueReports, scheduler }: StoreParts): ReadonlyArray<MetricFamily> => {
+export const dueFamilies = ({ dueReports, scheduler }: StoreInternals): ReadonlyArray<MetricFamily> => {
   if (dueReports.size === 0) return []
   const now = wallNowOf(scheduler)()
   const jobs = [...dueReports]

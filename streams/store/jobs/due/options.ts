@@ -1,10 +1,10 @@
 import { check, fn, span, text, whole } from '../../../../src/options/checks.js'
 import { withDefaults } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
-import type { Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Command } from '../../define/slice.js'
-import { inside } from '../../../../src/store/values/tableInternals.js'
+import { internals } from '../../../../src/store/values/tableInternals.js'
 import type { TableOf } from '../../../../src/store/values/tableTypes.js'
 import type { Holder, JobOptions, Work } from '../singleton.js'
 
@@ -60,7 +60,7 @@ export type DueEvent = DueTime &
     | { readonly _tag: 'StillDue' }
     /** This replica has lost the job during the run. The next holder repeats it. */
     | { readonly _tag: 'CutOff' }
-    /** So many noted runs of the row were lost with their holders. It does not run for `forMs`. */
+    /** This many noted runs of the row were lost with their holders. It does not run for `forMs`. */
     | { readonly _tag: 'Paused'; readonly lostRuns: number; readonly forMs: number }
     /** The row was made anew with the same time during the run. Its commands are dropped, and the new row runs. */
     | { readonly _tag: 'Remade' }
@@ -69,7 +69,7 @@ export type DueEvent = DueTime &
 export type AnyDueOptions = DueOptions<State, unknown, Record<string, number>>
 
 /** The options with their defaults, the `path` of the table, and the `field` of its time. Throws `InvalidOption`. */
-export const tunedDue = (options: AnyDueOptions, { initial, tables }: Reducing, maxPending: number) => {
+export const tunedDue = (options: AnyDueOptions, { initial, tables }: RootReducer, maxPending: number) => {
   const most = Math.ceil(maxPending / 2)
   const tuned: Required<Omit<AnyDueOptions, 'since'>> = withDefaults(
     { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, pauseMs: { min: 60_000, max: 86_400_000 }, timeoutMs: 60_000 },
@@ -80,7 +80,7 @@ export const tunedDue = (options: AnyDueOptions, { initial, tables }: Reducing, 
   const [placed, twin] = tables.filter(({ table }) => table === rows)
   if (placed === undefined || twin !== undefined)
     throw new InvalidOption('rows', 'must return a whole table of the state, which has its own call of `table()`')
-  const [field, second] = placed.table[inside].contents.indexes.find(({ name }) => name === tuned.at)?.fields ?? []
+  const [field, second] = placed.table[internals].contents.indexes.find(({ name }) => name === tuned.at)?.fields ?? []
   if (field === undefined || second !== undefined)
     throw new InvalidOption('at', `must name an index of one field: add .index(${JSON.stringify(tuned.at)}) to the table`)
   return { ...tuned, path: placed.path, field }

@@ -33,7 +33,7 @@ import { timeOf } from './queue.js'
 /** One kill may cut off any row. */
 const pausedAt = 2
 
-/** A suspected row that fails is noted in so many attempts. Later ones cost no write. */
+/** A suspected row that fails is noted in this many attempts. Later ones cost no write. */
 const maxNotedAttempts = 3
 
 /** The `row` of the holder's own note. */

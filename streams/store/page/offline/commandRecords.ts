@@ -1,7 +1,7 @@
-import type { BatchId, Restored } from '../../../../src/store/dispatch/outbox.js'
+import type { BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import { Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
-import type { Pending } from '../../dispatch/outbox.js'
+import type { PendingCommand } from '../../dispatch/outbox.js'
 import { commandKey, commandsOf, put, removeKey, tabKey, write } from './database.js'
 
 /**
@@ -10,34 +10,34 @@ import { commandKey, commandsOf, put, removeKey, tabKey, write } from './databas
  */
 export class CommandRecords {
   /** Pending commands whose record is missing or out of date. */
-  readonly unsaved = new Set<Pending>()
+  readonly unsaved = new Set<PendingCommand>()
   /** The batch of each pending command. */
-  private readonly wanted = new Map<Pending, BatchId | null>()
+  private readonly wanted = new Map<PendingCommand, BatchId | null>()
   /** The batch in each record that the database has, or may have. */
-  private readonly stored = new Map<Pending, BatchId | null>()
-  private readonly keys = new WeakMap<Pending, string>()
+  private readonly stored = new Map<PendingCommand, BatchId | null>()
+  private readonly keys = new WeakMap<PendingCommand, string>()
   private count = 0
 
   constructor(private readonly tab: string) {}
 
   /** True if a later page may find the command. */
-  has(command: Pending): boolean {
+  has(command: PendingCommand): boolean {
     return this.stored.has(command)
   }
 
   /** True if a later page would send the command under another serial. Then this page must not send it. */
-  isStale(command: Pending): boolean {
+  isStale(command: PendingCommand): boolean {
     return this.has(command) && this.stored.get(command) !== this.wanted.get(command)
   }
 
-  set(commands: ReadonlyArray<Pending>, batch: BatchId | null): void {
+  set(commands: ReadonlyArray<PendingCommand>, batch: BatchId | null): void {
     for (const command of commands) {
       if (this.wanted.get(command) !== batch) this.unsaved.add(command)
       this.wanted.set(command, batch)
     }
   }
 
-  end(command: Pending): void {
+  end(command: PendingCommand): void {
     this.unsaved.delete(command)
     this.wanted.delete(command)
   }
@@ -63,7 +63,7 @@ export class CommandRecords {
   }
 
   /** Moves the commands of a closed tab to this one, in one transaction. If that fails, a later page finds them. */
-  async takeFrom(records: Records, tab: string, { batches, waiting }: Restored<Pending>): Promise<void> {
+  async takeFrom(records: Records, tab: string, { batches, waiting }: RestoredCommands<PendingCommand>): Promise<void> {
     for (const { id, commands } of batches) this.set(commands, id)
     this.set(waiting, null)
     const all = [...batches.flatMap(({ commands }) => commands), ...waiting]
@@ -78,7 +78,7 @@ export class CommandRecords {
     }
   }
 
-  private async put(records: Records, commands: ReadonlyArray<Pending>, others: ReadonlyArray<RecordWrite>): Promise<void> {
+  private async put(records: Records, commands: ReadonlyArray<PendingCommand>, others: ReadonlyArray<RecordWrite>): Promise<void> {
     for (const command of commands) if (!this.keys.has(command)) this.keys.set(command, commandKey(this.tab, this.count++))
     const written = commands.map((command) => [command, this.wanted.get(command) ?? null] as const)
     const puts = written.map(([command, batch]) => put(this.keys.get(command)!, { text: command.text, batch }))
@@ -95,7 +95,7 @@ export class CommandRecords {
     }
   }
 
-  private async delete(records: Records, isDue: (command: Pending) => boolean): Promise<void> {
+  private async delete(records: Records, isDue: (command: PendingCommand) => boolean): Promise<void> {
     const commands = [...this.stored.keys()].filter(isDue)
     const changes = commands.map((command) => removeKey(this.keys.get(command)!))
     if (changes.length > 0) await write(records, changes)

@@ -13,8 +13,8 @@ import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.j
 import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { decodeUtf8, encodeUtf8 } from '../../../../src/platform.js'
 import { isBytes } from '../../../../src/store/values/plain.js'
-import { stateTextOf } from '../../../../src/store/values/json.js'
-import { messageIn } from '../framing.js'
+import { stateToJson } from '../../../../src/store/values/json.js'
+import { parseMessage } from '../framing.js'
 import type { PageState } from '../pageState.js'
 
 /*
@@ -87,11 +87,12 @@ export const tabKey = (tab: string): string => `tab ${tab}`
 export const commandsOf = (tab: string): Range => beginningWith(`command ${tab} `)
 export const commandKey = (tab: string, number: number): string => `command ${tab} ${String(number).padStart(16, '0')}`
 
-export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put', key, record: encodeUtf8(stateTextOf(value)) })
+export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put', key, record: encodeUtf8(stateToJson(value)) })
 export const removeKey = (key: string): RecordWrite => remove({ from: key, to: `${key} ` })
 
 /** Null if there is no record, or one of another form. */
-export const valueIn = <T>(shape: t.Shape<T>, record: unknown): T | null => (isBytes(record) ? messageIn(shape, decodeUtf8(record)) : null)
+export const valueIn = <T>(shape: t.Shape<T>, record: unknown): T | null =>
+  isBytes(record) ? parseMessage(shape, decodeUtf8(record)) : null
 
 export const read = async <T>(records: Records, key: string, shape: t.Shape<T>): Promise<T | null> =>
   valueIn(shape, (await firstValueFrom(records.get([key])))[0])

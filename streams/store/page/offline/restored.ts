@@ -1,18 +1,18 @@
 import * as t from '../../../../src/store/page/shape.js'
-import { loggedCommand, type StoreCommand } from '../../../../src/store/format/command.js'
-import type { Batch, BatchId, Restored } from '../../../../src/store/dispatch/outbox.js'
+import { normalizeCommand, type StoreCommand } from '../../../../src/store/format/command.js'
+import type { Batch, BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import { encodeUtf8 } from '../../../../src/platform.js'
 import { Dispatched } from '../../dispatch/dispatch.js'
-import type { Pending } from '../../dispatch/outbox.js'
-import { admitted, type Reducing } from '../../../../src/store/reduce/rootReducer.js'
-import { messageIn } from '../framing.js'
+import type { PendingCommand } from '../../dispatch/outbox.js'
+import { type RootReducer, validatePageCommand } from '../../../../src/store/reduce/rootReducer.js'
+import { parseMessage } from '../framing.js'
 import type { PageState } from '../pageState.js'
 import { StoredCommand, valueIn } from './database.js'
-import { textOf } from '../../../../src/store/values/json.js'
+import { toJson } from '../../../../src/store/values/json.js'
 
 const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
 
-interface Found extends Restored<Pending> {
+interface Found extends RestoredCommands<PendingCommand> {
   /** The commands that were never sent and do not fit this code, each with the reason. */
   readonly refused: ReadonlyArray<readonly [StoreCommand, string]>
   readonly isDamaged: boolean
@@ -22,23 +22,23 @@ interface Found extends Restored<Pending> {
  * The commands in the records of a tab. One that was sent goes again even if this code does not know it.
  * `formerVersion` is for those that name none.
  */
-export const commandsIn = (records: ReadonlyArray<unknown>, reducing: Reducing, formerVersion?: number): Found => {
-  const batches = new Map<string, Batch<Pending> & { readonly commands: Pending[] }>()
-  const waiting: Pending[] = []
+export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: RootReducer, formerVersion?: number): Found => {
+  const batches = new Map<string, Batch<PendingCommand> & { readonly commands: PendingCommand[] }>()
+  const waiting: PendingCommand[] = []
   const refused: [StoreCommand, string][] = []
   let isDamaged = false
   for (const record of records) {
     const stored = valueIn(StoredCommand, record)
-    const given = stored && messageIn(Command, stored.text)
+    const given = stored && parseMessage(Command, stored.text)
     isDamaged ||= given === null
     if (stored === null || given === null) continue
     const { batch } = stored
     const { version = formerVersion } = given
-    const sent = loggedCommand({ ...given, version })
-    const text = textOf(sent)
-    const logged = admitted(reducing, given, Infinity)
+    const sent = normalizeCommand({ ...given, version })
+    const text = toJson(sent)
+    const logged = validatePageCommand(rootReducer, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
-    const since = reducing.reducerOf(given.type)?.since ?? 1
+    const since = rootReducer.reducerOf(given.type)?.since ?? 1
     const pending = { command, version, sent, text, bytes: encodeUtf8(text).length, since, dispatched: new Dispatched() }
     if (batch !== null) {
       const key = JSON.stringify(batch)

@@ -1,6 +1,6 @@
 import { freeze } from 'immer'
 import { firstValueFrom } from 'rxjs'
-import type { Selected } from '../../../../src/store/query/results.js'
+import type { PackedResult } from '../../../../src/store/query/results.js'
 import * as t from '../../../../src/store/page/shape.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import type { PageState } from '../pageState.js'
@@ -17,9 +17,9 @@ const pauseLooks = 30
  */
 export class ResultRecords {
   /** The results that this tab has read or written. Null: one of another history or version, which it deletes. */
-  private readonly stored = new Map<string, Selected | null>()
+  private readonly stored = new Map<string, PackedResult | null>()
   /** The results at the last `store`. Their order changes with their use. */
-  private kept: ReadonlyMap<string, Selected> | null = null
+  private kept: ReadonlyMap<string, PackedResult> | null = null
   /** The refusals that the database knows of. */
   private refusals = 0
   /** The calls of `lacksLive` that are still to be skipped. */
@@ -37,11 +37,11 @@ export class ResultRecords {
     if (unknown.length === 0) return
     const found = await firstValueFrom(records.get(unknown.map(resultKey)))
     const { history, version } = page()
-    const restored = new Map<string, Selected>()
+    const restored = new Map<string, PackedResult>()
     unknown.forEach((key, i) => {
       const stored = valueIn(StoredResult, found[i])
       const isFitting = stored?.shape === this.shape && stored.history === history && stored.version === version
-      if (isFitting) restored.set(key, freeze(stored.result as Selected, true))
+      if (isFitting) restored.set(key, freeze(stored.result as PackedResult, true))
       this.stored.set(key, restored.get(key) ?? null)
     })
     this.results.restore(restored)
@@ -77,7 +77,7 @@ export class ResultRecords {
   }
 
   /** The results must not be newer than the stored state, or a later page would show a command twice. */
-  async store(records: Records, kept: ReadonlyMap<string, Selected>, { history, version }: PageState): Promise<void> {
+  async store(records: Records, kept: ReadonlyMap<string, PackedResult>, { history, version }: PageState): Promise<void> {
     const changed = [...kept].filter(([key, result]) => this.stored.get(key) !== result)
     if (changed.length === 0 && kept === this.kept) return
     const puts = changed.flatMap(([key, result]) => [

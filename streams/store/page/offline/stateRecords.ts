@@ -3,10 +3,10 @@ import { concatMap, defer, firstValueFrom, map, retry, type SchedulerLike, timer
 import { locked } from '../../../base/browser/locks.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
 import { slicesIn } from '../../../../src/store/query/results.js'
-import type { Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import { partAt, type PlacedTable, type State, tablesIn, withPartAt, withTables } from '../../../../src/store/values/state.js'
-import { inside, isTable } from '../../../../src/store/values/tableInternals.js'
-import { fits, type PageState } from '../pageState.js'
+import { internals, isTable } from '../../../../src/store/values/tableInternals.js'
+import { matchesVersion, type PageState } from '../pageState.js'
 import { isLater, put, read, removeKey, rowKey, rowsOf, StoredPosition, StoredRow, StoredState, valueIn, write } from './database.js'
 
 export interface StateRecordsOptions {
@@ -16,7 +16,7 @@ export interface StateRecordsOptions {
   /** The option `version` of `offlineStorage`. */
   readonly shape: number
   readonly builtFor?: number | undefined
-  readonly reducing: Pick<Reducing, 'tables'>
+  readonly rootReducer: Pick<RootReducer, 'tables'>
   readonly scheduler: SchedulerLike
 }
 
@@ -42,7 +42,7 @@ export class StateRecords {
       const [record] = await firstValueFrom(records.get(['state']))
       const stored = valueIn(StoredState, record)
       if (record !== undefined && stored === null) damaged()
-      if (stored?.shape !== this.options.shape || !fits(stored.version, this.options.builtFor)) {
+      if (stored?.shape !== this.options.shape || !matchesVersion(stored.version, this.options.builtFor)) {
         this.formerVersion = stored?.version
         return null
       }
@@ -53,14 +53,14 @@ export class StateRecords {
         const rows = (await firstValueFrom(records.within(rowsOf(path)))).map((row) => valueIn(StoredRow, row) ?? damaged())
         state = withPartAt(state, path, freeze(Object.fromEntries(rows), true))
       }
-      state = withTables(state, this.options.reducing.tables)
+      state = withTables(state, this.options.rootReducer.tables)
       return { ...page, phase: 'Restored', history, appliedIndex, version, reduced, recent, state, place: null }
     })
   }
 
   /** Stores the state, unless another tab has stored a later one. */
   async store(records: Records, { history, appliedIndex, version, reduced, recent, state }: PageState): Promise<void> {
-    if (state === this.stored || !fits(version, this.options.builtFor)) return
+    if (state === this.stored || !matchesVersion(version, this.options.builtFor)) return
     const { tab, shape } = this.options
     const position = { history, appliedIndex }
     await this.alone(async () => {
@@ -81,8 +81,8 @@ export class StateRecords {
 
   /** A state with tables takes several requests. No other tab may write between them. */
   private alone<T>(work: () => Promise<T>): Promise<T> {
-    const { name, reducing, scheduler } = this.options
-    if (reducing.tables.length === 0) return work()
+    const { name, rootReducer, scheduler } = this.options
+    if (rootReducer.tables.length === 0) return work()
     const held$ = defer(() => locked(`${name} state`)).pipe(
       map((lock) => {
         if (lock === 'taken') throw new Error('Another tab does not finish its work on the state.')
@@ -96,10 +96,10 @@ export class StateRecords {
 /** The writes that bring the rows of a table from the state `before`, or from none. */
 const changedRows = ({ path, table }: PlacedTable, before: State | null): ReadonlyArray<RecordWrite> => {
   const former = partAt(before, path)
-  const changes = isTable(former) ? table[inside].changesSince(former, Infinity)! : null
+  const changes = isTable(former) ? table[internals].changesSince(former, Infinity)! : null
   const rows =
     changes?.map(({ key, after }) => [key, after] as const) ??
-    [...table[inside].texts()].map(([key]) => [key, table[inside].rowAt(key)] as const)
+    [...table[internals].texts()].map(([key]) => [key, table[internals].rowAt(key)] as const)
   const writes = rows.map(([key, row]) => (row === undefined ? removeKey(rowKey(path, key)) : put(rowKey(path, key), [key, row])))
   return changes === null ? [remove(rowsOf(path)), ...writes] : writes
 }

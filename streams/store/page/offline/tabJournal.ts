@@ -18,17 +18,17 @@ import {
 } from 'rxjs'
 import * as t from '../../../../src/store/page/shape.js'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
-import { type Batch, type BatchId, type Endings, indeterminate, type Restored } from '../../../../src/store/dispatch/outbox.js'
+import { type Batch, type BatchId, indeterminate, type Outcomes, type RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import type { StorageTask } from '../../../../src/store/page/storage.js'
 import { locked, released } from '../../../base/browser/locks.js'
 import { repeatAfter } from '../../../base/rx/repeating.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
-import type { Pending } from '../../dispatch/outbox.js'
-import { valueOf } from '../../../../src/store/values/json.js'
+import type { PendingCommand } from '../../dispatch/outbox.js'
+import { fromJson } from '../../../../src/store/values/json.js'
 import { CommandRecords } from './commandRecords.js'
 import { commandsOf, database, inTime, isLost, removeKey, tabs, valueIn, write } from './database.js'
-import { commandsIn, mayHaveBatch } from './restored.js'
+import { mayHaveBatch, restoreCommands } from './restored.js'
 import { ResultRecords } from './resultRecords.js'
 import { StateRecords } from './stateRecords.js'
 import { StorageTasks } from './storageTasks.js'
@@ -66,9 +66,9 @@ export class TabJournal implements PageJournal {
   private readonly results: ResultRecords | undefined
   private readonly tasks: StorageTasks
   /** The pending commands that were dispatched in this page. */
-  private readonly own = new Set<Pending>()
+  private readonly own = new Set<PendingCommand>()
   /** Stored commands that wait for the database outside of the outbox, so that later ones can go. */
-  private readonly setAside = new Set<Pending>()
+  private readonly setAside = new Set<PendingCommand>()
   private readonly reported = new Set<string>()
   private connection: Held<Records> | undefined
   private closing: Promise<void> | undefined
@@ -92,19 +92,19 @@ export class TabJournal implements PageJournal {
     this.lifetime.add(interval(pauseMs, scheduler).subscribe(() => this.tasks.event$.next({ _tag: 'AdoptionDue' })))
   }
 
-  keep(command: Pending): void {
+  keep(command: PendingCommand): void {
     if (this.closing !== undefined) return
     this.own.add(command)
     this.unbatch([command])
   }
 
-  unbatch(commands: ReadonlyArray<Pending>): void {
+  unbatch(commands: ReadonlyArray<PendingCommand>): void {
     this.commands.set(commands, null)
     this.unsaved$.next(this.commands.unsaved.size)
     this.tasks.flush()
   }
 
-  store({ id, commands }: Batch<Pending>): Observable<unknown> {
+  store({ id, commands }: Batch<PendingCommand>): Observable<unknown> {
     this.commands.set(commands, id)
     return new Observable((subscriber) => this.tasks.flush(() => subscriber.next(null))).pipe(
       take(1),
@@ -118,16 +118,16 @@ export class TabJournal implements PageJournal {
   }
 
   /** "Nothing was proposed" is true only when no later page can find the command. So it waits for the deletion. */
-  end(endings: Endings<Pending>): void {
-    for (const [command, ending] of endings) {
+  end(outcomes: Outcomes<PendingCommand>): void {
+    for (const [command, outcome] of outcomes) {
       const isOwn = this.own.delete(command)
       if (this.setAside.has(command)) continue
       this.commands.end(command)
-      if (!isOwn) this.announce(valueOf(command.text) as StoreCommand, ending)
+      if (!isOwn) this.announce(fromJson(command.text) as StoreCommand, outcome)
     }
     this.tasks.flush(() => {
-      for (const [command, ending] of endings)
-        if (!('index' in ending)) command.dispatched.end(this.commands.has(command) ? indeterminate : ending)
+      for (const [command, outcome] of outcomes)
+        if (!('index' in outcome)) command.dispatched.end(this.commands.has(command) ? indeterminate : outcome)
     })
   }
 
@@ -235,9 +235,9 @@ export class TabJournal implements PageJournal {
     await this.results?.restore(records, () => this.page.page$.value).catch(this.survive('The stored results cannot be read'))
   }
 
-  private putAside(commands: ReadonlyArray<Pending>): void {
+  private putAside(commands: ReadonlyArray<PendingCommand>): void {
     for (const command of commands) this.setAside.add(command)
-    this.page.outbox().event$.next({ _tag: 'Withdrawn', commands, ending: indeterminate })
+    this.page.outbox().event$.next({ _tag: 'Withdrawn', commands, outcome: indeterminate })
     this.report('Commands are not sent, because the database cannot note that. They wait', 'Later commands overtake them.')
   }
 
@@ -269,10 +269,10 @@ export class TabJournal implements PageJournal {
     }
   }
 
-  private async takeFrom(records: Records, tab: string, version?: number): Promise<Restored<Pending>> {
-    const { refused, isDamaged, ...restored } = commandsIn(
+  private async takeFrom(records: Records, tab: string, version?: number): Promise<RestoredCommands<PendingCommand>> {
+    const { refused, isDamaged, ...restored } = restoreCommands(
       await firstValueFrom(records.within(commandsOf(tab))),
-      this.page.reducing,
+      this.page.rootReducer,
       version,
     )
     await this.commands.takeFrom(records, tab, restored)

@@ -2,8 +2,8 @@ import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
 import type { Batch } from '../../../../src/store/dispatch/outbox.js'
 import type { DispatchEvent } from '../../dispatch/dispatch.js'
-import type { Journal, Outbox, Pending } from '../../dispatch/outbox.js'
-import type { Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import type { Journal, Outbox, PendingCommand } from '../../dispatch/outbox.js'
+import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { PageState } from '../pageState.js'
 import type { KeptResults } from '../queries/types.js'
 
@@ -39,7 +39,7 @@ export interface RestoredCommand {
 
 export interface OfflinePage {
   readonly page$: BehaviorSubject<PageState>
-  readonly reducing: Reducing
+  readonly rootReducer: RootReducer
   readonly scheduler: SchedulerLike
   readonly maxPending: number
   readonly builtFor: number | undefined
@@ -56,7 +56,7 @@ export interface PageJournal extends Journal {
   /** The number of pending commands that are not stored. */
   readonly unsaved$: BehaviorSubject<number>
   /** Stores the serials of a batch. Emits when no other page could send its commands under other serials. */
-  store(batch: Batch<Pending>): Observable<unknown>
+  store(batch: Batch<PendingCommand>): Observable<unknown>
   /** Stores what is left. Then another page may take the commands. */
   close(): Promise<void>
 }

@@ -1,12 +1,12 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { PageMessage, QueryLimits } from '../../../../src/store/page/messages.js'
-import type { QueryResult, Selected } from '../../../../src/store/query/results.js'
-import type { Asked, Queries, QueryValue } from '../../../../src/store/query/query.js'
-import type { Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import type { PackedResult, QueryResult } from '../../../../src/store/query/results.js'
+import type { Queries, QueryCallArgs, QueryValue } from '../../../../src/store/query/query.js'
+import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { WaitOptions } from '../../../base/abort.js'
 import type { IterableObservable } from '../../../base/rx/iterable.js'
-import type { ExternalStore, Reading } from '../../read/stateReader.js'
+import type { ExternalStore, StateReader } from '../../read/stateReader.js'
 import type { PageState } from '../pageState.js'
 
 /*
@@ -19,7 +19,7 @@ export interface RemoteQueries<Q extends Queries = Queries> {
   /** Only for the compiler. */
   readonly '~queries'?: Q
   /** @internal */
-  attach(page: QueryingPage): PageQueries
+  attach(page: QueryHost): PageQueries
 }
 
 /**
@@ -39,16 +39,16 @@ export interface Querying<Q extends Queries> {
    * Follows a query while it is subscribed to, and for a second after that. Emits its present result at once, and then
    * each other one, with the effects of the page's pending commands. It never fails, and completes with the page.
    */
-  query$<Name extends keyof Q & string>(name: Name, ...args: Asked<Q[Name]>): IterableObservable<QueryResult<QueryValue<Q[Name]>>>
+  query$<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name]>): IterableObservable<QueryResult<QueryValue<Q[Name]>>>
   /** The same for React. */
-  queryStore<Name extends keyof Q & string>(name: Name, ...args: Asked<Q[Name]>): ExternalStore<QueryResult<QueryValue<Q[Name]>>>
+  queryStore<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name]>): ExternalStore<QueryResult<QueryValue<Q[Name]>>>
   /** Resolves with the first value that is live. It waits while the page is offline. Rejects with a `QueryError`. */
-  query<Name extends keyof Q & string>(name: Name, ...args: Asked<Q[Name], [options: WaitOptions]>): Promise<QueryValue<Q[Name]>>
+  query<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name], [options: WaitOptions]>): Promise<QueryValue<Q[Name]>>
 }
 
-export interface QueryingPage {
+export interface QueryHost {
   readonly page$: BehaviorSubject<PageState>
-  readonly reducing: Reducing
+  readonly rootReducer: RootReducer
   readonly scheduler: SchedulerLike
   readonly builtFor: number | undefined
   readonly stopped$: Observable<unknown>
@@ -56,28 +56,28 @@ export interface QueryingPage {
   readonly isStoring: boolean
 }
 
-export interface PageQueries extends AskingConnection, KeptResults {
+export interface PageQueries extends QueryConnectionHooks, KeptResults {
   /** The page's state without the results, and with their rows in its tables. */
   readonly page$: BehaviorSubject<PageState>
-  querying(reading: Reading<State>): Querying<Queries>
+  createApi(reader: StateReader<State>): Querying<Queries>
 }
 
 /** The queries, as the page's connection sees them. */
-export interface AskingConnection {
+export interface QueryConnectionHooks {
   readonly message$: Observable<PageMessage>
-  welcomed(limits: QueryLimits | undefined): void
+  onWelcome(limits: QueryLimits | undefined): void
   /** The results whose hashes the page has shown. */
   held(): State
-  lost(): void
+  onDisconnect(): void
 }
 
 /** The queries, as the page's journal sees them. */
 export interface KeptResults {
   /** The results to store, by their keys. */
-  readonly kept$: BehaviorSubject<ReadonlyMap<string, Selected>>
+  readonly kept$: BehaviorSubject<ReadonlyMap<string, PackedResult>>
   /** How many of them a server has refused so far. */
   readonly refusals: number
   /** The keys of the results that a server keeps up to date now. */
   live(): ReadonlyArray<string>
-  restore(results: ReadonlyMap<string, Selected>): void
+  restore(results: ReadonlyMap<string, PackedResult>): void
 }

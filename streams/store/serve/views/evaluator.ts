@@ -1,56 +1,71 @@
 import * as either from '../../../../src/either.js'
 import { shared, type TimeSliced } from '../../../../src/service/timeSlices.js'
 import type { ReplicaState } from '../../../../src/store/log/replica.js'
-import { askedIn, type QueryRefused, refused, type Result } from '../../../../src/store/query/results.js'
-import { type Answering, failureOf, type Question, questionOf, refusalOf, sharedRun } from '../../../../src/store/query/evaluate.js'
+import { parseQueryKey, type QueryRefused, refuseQuery, type WireResult } from '../../../../src/store/query/results.js'
+import {
+  authorizeQuery,
+  errorToRefusal,
+  type Evaluation,
+  type ParsedQuery,
+  parseQuery,
+  runShared,
+} from '../../../../src/store/query/evaluate.js'
 import type { Compute } from '../../../../src/store/query/computationCache.js'
-import type { Run } from '../../../../src/store/query/tracking.js'
-import { selectForPage, type Size } from '../../../../src/store/query/pageResult.js'
+import type { TrackedRun } from '../../../../src/store/query/tracking.js'
+import { type ResultSize, selectForPage } from '../../../../src/store/query/pageResult.js'
 import { runView } from '../../../../src/store/query/view.js'
 import type { State } from '../../../../src/store/values/state.js'
-import { type AnyTable, inside } from '../../../../src/store/values/tableInternals.js'
+import { type AnyTable, internals } from '../../../../src/store/values/tableInternals.js'
 import { withCloneAdvice } from '../../../../src/store/values/cloneAdvice.js'
 import { once } from '../../../base/once.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import type { ReportError } from '../access.js'
 import type { TunedServeStore, User } from '../options.js'
-import { cursorsOf } from '../signing.js'
+import { createCursorCipher } from '../signing.js'
 
-/** The pages of one user with the same rights. */
-export interface Viewer {
+/** A user with one set of permissions. Pages with the same principal share their computations. */
+export interface PagePrincipal {
   readonly key: string
   user: User | null
   revision: number
 }
 
-/** What a page wants of a query. */
-export interface Want {
-  readonly question: either.Either<QueryRefused, Question>
-  /** False: only its refusal. */
+/** A page's subscription to one query. */
+export interface QuerySubscription {
+  readonly parsed: either.Either<QueryRefused, ParsedQuery>
+  /** False if the page only has a cached result, and must learn when the user may no longer see it. */
   readonly wantsResult: boolean
   /** True if the page no longer shows the result. It is left out if it does not fit the limits. */
   readonly isSpare: boolean
 }
 
-export interface Seeing {
+export interface RoundContext {
   readonly compute: Compute
   readonly replica: ReplicaState
-  readonly viewer: Viewer
+  readonly principal: PagePrincipal
 }
 
-/** The rest of the work on a value whose function has run. All who follow the value share it. */
-type Making<T> = () => TimeSliced<T>
+/** The time-sliced work that remains after a view or a query has run. All its subscribers share it. */
+type SharedWork<T> = () => TimeSliced<T>
 
-type Sized = either.Either<QueryRefused, { readonly result: Result; readonly size: Size } | null>
+/** A refusal, a packed result with its size, or null for a result that is too large. */
+type SizedResult = either.Either<QueryRefused, { readonly result: WireResult; readonly size: ResultSize } | null>
 
-/** A run is slow if it takes so long twice. One run alone may have waited for a processor. */
+/** A query whose functions have run, and whose rows are not packed yet. */
+interface StartedQuery {
+  readonly key: string
+  readonly work: SharedWork<SizedResult> | QueryRefused | null
+  readonly isSpare: boolean
+}
+
+/** A run is slow if it takes this long twice. One run alone may have waited for a processor. */
 const slowMs = 50
 
 /**
- * The parts of a page's state: the slices of its view, and the results of its queries. Their functions run at once, so
- * all are of one place in the log. Their rows are made afterwards, in time slices.
+ * Evaluates the view and the queries of pages. The functions for one page run synchronously, so all see the same log
+ * index. Their rows are read afterwards, in time slices.
  */
-export class Parts {
+export class Evaluator {
   private readonly slowRuns = new Map<string, number>()
   private readonly reportOnce: ReportError = once((what, error) => this.report(what, error))
 
@@ -59,92 +74,75 @@ export class Parts {
     private readonly report: ReportError,
   ) {}
 
-  /** The query and the arguments in a key. Null if it is no key. */
-  questionIn(key: string): Want['question'] | null {
+  /** The query and the arguments in a key. Null if it is not a key. */
+  parseKey(key: string): QuerySubscription['parsed'] | null {
     const { queries = {} } = this.options
-    const asked = askedIn(key)
-    if (asked === null) return null
-    const { name, args } = asked
-    if (Object.hasOwn(queries, name)) return questionOf(key, name, queries[name]!, args)
-    return either.left(refused('Unknown', `${name}: the server has no such query. Add it to \`queries\` of \`serveStore\`.`))
+    const call = parseQueryKey(key)
+    if (call === null) return null
+    const { name, args } = call
+    if (Object.hasOwn(queries, name)) return parseQuery(key, name, queries[name]!, args)
+    return either.left(refuseQuery('Unknown', `${name}: the server has no such query. Add it to \`queries\` of \`serveStore\`.`))
   }
 
   /** Throws if the view fails. */
-  view({ compute, replica, viewer }: Seeing): Making<State> {
-    const made = compute(
-      `view ${viewer.key}`,
+  evaluateView({ compute, replica, principal }: RoundContext): SharedWork<State> {
+    const outcome = compute(
+      `view ${principal.key}`,
       (run) =>
         either.tryCatch(
-          () => this.makingOfView(run, replica, viewer.user),
+          () => this.startView(run, replica, principal.user),
           (error) => error,
         ),
-      viewer.revision,
+      principal.revision,
     )
-    if (either.isLeft(made)) throw withCloneAdvice(made.left)
-    return made.right
+    if (either.isLeft(outcome)) throw withCloneAdvice(outcome.left)
+    return outcome.right
   }
 
   /**
-   * The limits hold for all results together, in the order of the asks. Spare ones come last. A result stays in memory
-   * once it is made, so none is made after the first that has found no room.
+   * The results by query key. They share the page's budget of rows and bytes, in the order of their subscriptions, with
+   * spare ones last.
    */
-  results(wants: ReadonlyMap<string, Want>, seeing: Seeing): TimeSliced<Record<string, Result>> {
-    const { maxQueryRows, maxQueryBytes } = this.options
-    const inOrder = [...wants].sort(([, a], [, b]) => Number(a.isSpare) - Number(b.isSpare))
-    const makings = inOrder.map(([key, want]) => [key, this.result(want, seeing), want.isSpare] as const)
-    const tooLarge = refused(
-      'TooLarge',
-      `The queries of a page may have ${maxQueryRows} rows and ${maxQueryBytes} bytes in all: give each selection a \`limit\`.`,
-    )
-    return (function* () {
-      const results: Record<string, Result> = {}
-      let rows = maxQueryRows
-      let bytes = maxQueryBytes
-      const hasRoom = (): boolean => rows >= 0 && bytes >= 0
-      for (const [key, making, isSpare] of makings) {
-        if (making === null) continue
-        if (typeof making !== 'function') {
-          results[key] = making
-          continue
-        }
-        const made: Sized = hasRoom() ? yield* making() : either.right(null)
-        const sized = either.isLeft(made) ? null : made.right
-        rows -= sized?.size.rows ?? 0
-        bytes -= sized?.size.bytes ?? 0
-        if (either.isLeft(made)) results[key] = made.left
-        else if (sized !== null && hasRoom()) results[key] = sized.result
-        else if (!isSpare) results[key] = tooLarge
-      }
-      return results
-    })()
+  evaluateQueries(subscriptions: ReadonlyMap<string, QuerySubscription>, round: RoundContext): TimeSliced<Record<string, WireResult>> {
+    const inOrder = [...subscriptions].sort(([, a], [, b]) => Number(a.isSpare) - Number(b.isSpare))
+    const started = inOrder.map(([key, subscription]) => ({
+      key,
+      work: this.startQuery(subscription, round),
+      isSpare: subscription.isSpare,
+    }))
+    return packWithinBudget(started, this.options)
   }
 
-  /** Null: the page has the right, and wants no more. */
-  private result({ question, wantsResult }: Want, { compute, replica, viewer }: Seeing): Making<Sized> | QueryRefused | null {
-    if (either.isLeft(question)) return question.left
-    const { name, query } = question.right
-    const answering: Answering = { compute, asker: viewer, version: replica.version, onError: this.onError, timed: this.timed }
-    if (query.allow === undefined && viewer.user !== null)
-      return refused('Failed', this.onError(name, 'With users, each query needs `allow`. `() => true` allows it to all.'))
-    const refusal = refusalOf(question.right, answering)
+  /** Authorizes and runs one query. Null if it is allowed, and the page wants no result. */
+  private startQuery({ parsed, wantsResult }: QuerySubscription, { compute, replica, principal }: RoundContext): StartedQuery['work'] {
+    if (either.isLeft(parsed)) return parsed.left
+    const { name, query } = parsed.right
+    const evaluation: Evaluation = { compute, principal, version: replica.version, onError: this.onError, timed: this.timed }
+    if (query.allow === undefined && principal.user !== null)
+      return refuseQuery('Failed', this.onError(name, 'With users, each query needs `allow`. `() => true` allows it to all.'))
+    const refusal = authorizeQuery(parsed.right, evaluation)
     if (refusal !== null || !wantsResult) return refusal
     const { maxQueryRows: rows, maxQueryBytes: bytes } = this.options
-    const selected = sharedRun('select', question.right, answering, (run, context) => {
-      const packing = selectForPage(run, context, { ...question.right, cursors: cursorsOf(replica.pagesKey!), maxSize: { rows, bytes } })
-      return shared(caught(packing, failureOf(name, this.onError)))
+    const selected = runShared('select', parsed.right, evaluation, (run, context) => {
+      const packing = selectForPage(run, context, {
+        ...parsed.right,
+        cursors: createCursorCipher(replica.pagesKey!),
+        maxSize: { rows, bytes },
+      })
+      return shared(catchAsRefusal(packing, errorToRefusal(name, this.onError)))
     })
     return either.isLeft(selected) ? selected.left : selected.right
   }
 
-  private makingOfView(run: Run, { state, version }: ReplicaState, user: User | null): Making<State> {
-    const seen = this.timed('`view`', () => runView(run, (tracked) => this.options.view!(tracked, user, { version })))
-    this.checkSlices(seen, state)
-    return shared(madeOf(seen, [...run.picks.values()]))
+  private startView(run: TrackedRun, { state, version }: ReplicaState, user: User | null): SharedWork<State> {
+    const slices = this.timed('`view`', () => runView(run, (tracked) => this.options.view!(tracked, user, { version })))
+    this.checkSlices(slices, state)
+    return shared(materializeTables(slices, [...run.lookups.values()]))
   }
 
   /** A page ignores a slice that it does not know. So a misspelt one would only leave it empty. */
-  private checkSlices(seen: State, state: State): void {
-    const unknown = Object.keys(seen).find((name) => !Object.hasOwn(state, name))
+  private checkSlices(slices: State, state: State): void {
+    const unknown = Object.keys(slices).find((name) => !Object.hasOwn(state, name))
     if (unknown !== undefined)
       this.reportOnce(`\`view\` returns ${unknown}, and the store has no such slice. It has`, Object.keys(state).join(', '))
   }
@@ -168,12 +166,42 @@ export class Parts {
   }
 }
 
-function* madeOf(seen: State, tables: ReadonlyArray<AnyTable>): TimeSliced<State> {
-  for (const table of tables) yield* table[inside].making()
-  return seen
+/** A packed result stays in memory, so none is packed once the budget is spent. */
+function* packWithinBudget(
+  started: ReadonlyArray<StartedQuery>,
+  { maxQueryRows, maxQueryBytes }: TunedServeStore,
+): TimeSliced<Record<string, WireResult>> {
+  const tooLarge = refuseQuery(
+    'TooLarge',
+    `The queries of a page may have ${maxQueryRows} rows and ${maxQueryBytes} bytes in all: give each selection a \`limit\`.`,
+  )
+  const results: Record<string, WireResult> = {}
+  let rowsLeft = maxQueryRows
+  let bytesLeft = maxQueryBytes
+  const hasRoom = (): boolean => rowsLeft >= 0 && bytesLeft >= 0
+  for (const { key, work, isSpare } of started) {
+    if (work === null) continue
+    if (typeof work !== 'function') {
+      results[key] = work
+      continue
+    }
+    const outcome: SizedResult = hasRoom() ? yield* work() : either.right(null)
+    const sized = either.isLeft(outcome) ? null : outcome.right
+    rowsLeft -= sized?.size.rows ?? 0
+    bytesLeft -= sized?.size.bytes ?? 0
+    if (either.isLeft(outcome)) results[key] = outcome.left
+    else if (sized !== null && hasRoom()) results[key] = sized.result
+    else if (!isSpare) results[key] = tooLarge
+  }
+  return results
 }
 
-function* caught<T>(work: TimeSliced<T>, onError: (error: unknown) => QueryRefused): TimeSliced<either.Either<QueryRefused, T>> {
+function* materializeTables(slices: State, tables: ReadonlyArray<AnyTable>): TimeSliced<State> {
+  for (const table of tables) yield* table[internals].making()
+  return slices
+}
+
+function* catchAsRefusal<T>(work: TimeSliced<T>, onError: (error: unknown) => QueryRefused): TimeSliced<either.Either<QueryRefused, T>> {
   try {
     return either.right(yield* work)
   } catch (error) {

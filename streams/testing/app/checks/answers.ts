@@ -1,9 +1,9 @@
 import * as either from '../../../../src/either.js'
 import { atOnce } from '../../../../src/service/timeSlices.js'
-import { drawn, SelectedRows } from '../../../../src/store/page/optimisticRows.js'
+import { resolveSource, SelectedRows } from '../../../../src/store/page/optimisticRows.js'
 import type { AnyQuery, QueryContext } from '../../../../src/store/query/query.js'
-import { Run } from '../../../../src/store/query/tracking.js'
-import { type Cursors, selectForPage } from '../../../../src/store/query/pageResult.js'
+import { TrackedRun } from '../../../../src/store/query/tracking.js'
+import { type CursorCipher, selectForPage } from '../../../../src/store/query/pageResult.js'
 import { isRecord, type State } from '../../../../src/store/values/state.js'
 import { isSelection } from '../../../../src/store/values/tableInternals.js'
 import { applyPatches } from '../../../../src/store/values/applyPatches.js'
@@ -19,7 +19,7 @@ export interface Asking {
   readonly input: unknown
   readonly user: unknown
   /** Those of the page's servers. */
-  readonly cursors: Cursors
+  readonly cursors: CursorCipher
 }
 
 /** Calls the functions of a query anew, on the plain state: nothing is tracked, shared or patched. */
@@ -54,10 +54,14 @@ const withSealedCursors = (
 ): { readonly value: unknown } | null => {
   const used: Array<string | null> = []
   const noted = <T extends string | null>(cursor: T): T => (used.push(cursor), cursor)
-  const watched: Cursors = { seal: (...given) => noted(cursors.seal(...given)), open: (...given) => noted(cursors.open(...given)) }
+  const watched: CursorCipher = { seal: (...given) => noted(cursors.seal(...given)), open: (...given) => noted(cursors.open(...given)) }
   const maxSize = { rows: Infinity, bytes: Infinity }
-  const { result } = atOnce(selectForPage(new Run(state), context, { name, query, args, cursors: watched, maxSize }))!
+  const { result } = atOnce(selectForPage(new TrackedRun(state), context, { name, query, args, cursors: watched, maxSize }))!
   if (used.every((cursor) => cursor === null)) return null
-  const patches = result.sources.map((source) => ({ op: 'replace' as const, path: [...source.at], value: drawn(result, source, null) }))
+  const patches = result.sources.map((source) => ({
+    op: 'replace' as const,
+    path: [...source.at],
+    value: resolveSource(result, source, null),
+  }))
   return { value: applyPatches(result.value, patches) }
 }

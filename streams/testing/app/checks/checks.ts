@@ -1,10 +1,10 @@
 import { pairwise } from 'rxjs'
-import { isOfStore } from '../../../../src/store/format/problems.js'
-import { declined, Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import { isBuiltInProblem } from '../../../../src/store/format/problems.js'
+import { declinedProblem, RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Store } from '../../../store/createStore.js'
 import type { DispatchOptions } from '../../../store/dispatch/dispatch.js'
-import { partsOfStore } from '../../../store/internals.js'
+import { internalsOfStore } from '../../../store/internals.js'
 import type { AnyApp } from '../application.js'
 import type { Process, Run } from '../runtime/process.js'
 import { commandText, type Story } from '../story.js'
@@ -20,15 +20,15 @@ import { breach } from './rule.js'
 
 const verbOf = (problem: string | null): string => {
   if (problem === null) return 'reduces'
-  if (problem === declined) return 'declines'
-  return isOfStore(problem) ? `refuses (${problem})` : `throws (${problem}) at`
+  if (problem === declinedProblem) return 'declines'
+  return isBuiltInProblem(problem) ? `refuses (${problem})` : `throws (${problem}) at`
 }
 
 /** All checks of a store. The first replica that applies an entry writes the history, and all else must agree. */
 export class StoreChecks {
   /** The last one is the present one. */
   readonly histories: History[] = []
-  readonly reducing: Reducing
+  readonly rootReducer: RootReducer
   readonly commands: CommandCheck
   /** The number of commands that were neither declined nor threw. */
   reducedCount = 0
@@ -44,9 +44,9 @@ export class StoreChecks {
   ) {
     const { story } = run
     this.story = story
-    this.reducing = new Reducing(app.slices)
-    this.previous = app.previous === undefined ? null : new PreviousReducerCheck(app, this.reducing, run)
-    this.commands = new CommandCheck(this.histories, { ...app, reducing: this.reducing }, story)
+    this.rootReducer = new RootReducer(app.slices)
+    this.previous = app.previous === undefined ? null : new PreviousReducerCheck(app, this.rootReducer, run)
+    this.commands = new CommandCheck(this.histories, { ...app, rootReducer: this.rootReducer }, story)
     this.beginHistory(0)
   }
 
@@ -60,7 +60,7 @@ export class StoreChecks {
   }
 
   beginHistory(inheritedIndex: number): void {
-    this.histories.push(new History(this.reducing.initial, inheritedIndex))
+    this.histories.push(new History(this.rootReducer.initial, inheritedIndex))
     this.replicas = new ReplicaCheck(this.history, this.histories.at(-2), this.story, (change) => this.recorded(change))
     this.commands.beginHistory()
   }
@@ -68,7 +68,7 @@ export class StoreChecks {
   /** Checks the states of a store, its `changes`, and each call of its `dispatch` and `read`. */
   watchStore(store: Store<State>, reader: Reader, process: Process): void {
     const { history, replicas } = this
-    partsOfStore(store)
+    internalsOfStore(store)
       .replica$.pipe(pairwise())
       .subscribe(([before, after]) => replicas.applied(store.id, before, after))
     reader.follow(store, history, process)

@@ -1,9 +1,9 @@
 import type { StoreCommand } from '../../../../src/store/format/command.js'
-import type { Converting } from '../../../../src/store/reduce/conversions.js'
+import type { CommandCode } from '../../../../src/store/reduce/conversions.js'
 import { canonical, type Change } from './history.js'
 
 /** The code of the newest release. */
-export type Code = Converting & { readonly version?: number }
+export type Code = CommandCode & { readonly version?: number }
 
 /** The texts by which a dispatch is matched with a command in the log. Equal commands of a user share them. */
 export interface CommandKeys {
@@ -39,9 +39,9 @@ const inNewestVersion = (code: Code, { type, payload }: StoreCommand, version: n
   return inNewestVersion(code, converted, version + 1)
 }
 
-const isKeptBySchema = ({ reducing }: Code, command: StoreCommand): boolean => {
+const isKeptBySchema = ({ rootReducer }: Code, command: StoreCommand): boolean => {
   try {
-    return canonical(reducing.checked(command).command.payload) === canonical(command.payload)
+    return canonical(rootReducer.validate(command).command.payload) === canonical(command.payload)
   } catch {
     return false // It is a command of the previous release.
   }

@@ -1,4 +1,4 @@
-import { isOfStore } from '../../../../src/store/format/problems.js'
+import { isBuiltInProblem } from '../../../../src/store/format/problems.js'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
 import { commandText, type Story } from '../story.js'
@@ -65,7 +65,7 @@ export class CommandCheck {
   logged(change: Change): void {
     const { command, problem, index, session, serial } = change
     // The leader logs its own refusals too. Their dispatches end without an index.
-    if (command === null || (problem !== null && isOfStore(problem))) return
+    if (command === null || (problem !== null && isBuiltInProblem(problem))) return
     const user = command.user ?? null
     const keys = keysOfChange(this.code, change)
     this.inLog.add(keys.ofPayload, 1)

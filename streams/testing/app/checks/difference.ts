@@ -2,7 +2,7 @@ import type { Patch } from 'immer'
 import { isRecord, partAt, type State, tablesIn } from '../../../../src/store/values/state.js'
 import { isTable } from '../../../../src/store/values/tableInternals.js'
 import { applyPatches } from '../../../../src/store/values/applyPatches.js'
-import { stateTextOf } from '../../../../src/store/values/json.js'
+import { stateToJson } from '../../../../src/store/values/json.js'
 import { cut, stateText } from '../story.js'
 
 /* The parts of a state that a failure shows. */
@@ -25,7 +25,7 @@ const partsOf = (value: unknown): Parts | null => {
 const pathText = (path: Path): string =>
   path.map((key, i) => (/^[a-z_]\w*$/i.test(String(key)) ? `${i === 0 ? '' : '.'}${key}` : `[${JSON.stringify(key)}]`)).join('')
 
-const fullText = (value: unknown): string => (value === undefined ? 'nothing' : stateTextOf(value))
+const fullText = (value: unknown): string => (value === undefined ? 'nothing' : stateToJson(value))
 const valueText = (value: unknown): string => cut(fullText(value), maxValueLength)
 
 function* differences(before: unknown, after: unknown, path: Path, isRow: boolean): Generator<string, void> {

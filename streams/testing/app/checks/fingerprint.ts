@@ -1,12 +1,12 @@
 import { digestOf } from '../../../../src/store/values/digest.js'
 import { isRecord, type State } from '../../../../src/store/values/state.js'
-import { stateTextOf } from '../../../../src/store/values/json.js'
+import { stateToJson } from '../../../../src/store/values/json.js'
 
 const fingerprints = new WeakMap<State, string>()
 
 /** The same text for equal states. A table gives only its hash. */
 export const fingerprintOf = (state: State): string => {
-  if (!fingerprints.has(state)) fingerprints.set(state, stateTextOf(digestOf(state)))
+  if (!fingerprints.has(state)) fingerprints.set(state, stateToJson(digestOf(state)))
   return fingerprints.get(state)!
 }
 

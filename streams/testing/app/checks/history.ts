@@ -1,6 +1,6 @@
 import type { State } from '../../../../src/store/values/state.js'
-import { replaced } from '../../../../src/store/log/replica.js'
-import { textOf } from '../../../../src/store/values/json.js'
+import { wholeStateChange } from '../../../../src/store/log/replica.js'
+import { toJson } from '../../../../src/store/values/json.js'
 import type { StoreChange } from '../../../store/read/storeReader.js'
 import { statePosition } from '../../../raft/server/position.js'
 import { allChecks } from '../../checkers/all.js'
@@ -32,7 +32,7 @@ export class History {
     initial: State,
     readonly inheritedIndex: number,
   ) {
-    this.changes = [{ ...replaced(0, null, initial), position: statePosition(0, null), state: initial, version: 0 }]
+    this.changes = [{ ...wholeStateChange(0, null, initial), position: statePosition(0, null), state: initial, version: 0 }]
   }
 
   get last(): Change {
@@ -56,7 +56,7 @@ export class History {
 
 /** The same text for equal values, whatever the order of their keys. */
 export const canonical = (value: unknown): string =>
-  JSON.stringify(JSON.parse(textOf(value ?? null)), (_, part: unknown) =>
+  JSON.stringify(JSON.parse(toJson(value ?? null)), (_, part: unknown) =>
     typeof part !== 'object' || part === null || Array.isArray(part)
       ? part
       : Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))),

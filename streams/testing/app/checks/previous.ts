@@ -1,9 +1,9 @@
 import { atOnce } from '../../../../src/service/timeSlices.js'
 import type { LoggedCommand } from '../../../../src/store/format/command.js'
 import { newestLogFormat } from '../../../../src/store/format/formats.js'
-import { migratingRows, versionedOf, withOwnIndexes } from '../../../../src/store/versions/migration.js'
-import { pathsOf, placeOf } from '../../../../src/store/values/initialPaths.js'
-import { newestTerms, Reducing, sliceOf } from '../../../../src/store/reduce/rootReducer.js'
+import { buildOwnIndexes, makeVersionSpec, runMigrations } from '../../../../src/store/versions/migration.js'
+import { parsePath, pathsOf } from '../../../../src/store/values/initialPaths.js'
+import { newestRules, RootReducer, sliceOf } from '../../../../src/store/reduce/rootReducer.js'
 import { isRecord, partAt, type State } from '../../../../src/store/values/state.js'
 import type { AnyApp } from '../application.js'
 import { Process, type Run } from '../runtime/process.js'
@@ -11,29 +11,29 @@ import { commandText } from '../story.js'
 import { differenceText } from './difference.js'
 import { canonical, type Change } from './history.js'
 
-const textAt = (state: State, path: string): string => canonical([partAt(state, placeOf(path)) ?? null])
+const textAt = (state: State, path: string): string => canonical([partAt(state, parsePath(path)) ?? null])
 
 /**
  * Until the activation, a leader of either release may reduce the former state. A new reducer that has forgotten this
  * writes the new meaning, and the migration converts that a second time. So both releases reduce each command here.
  */
 export class PreviousReducerCheck {
-  private readonly former: Reducing
+  private readonly former: RootReducer
 
   constructor(
     private readonly app: AnyApp,
-    private readonly own: Reducing,
+    private readonly own: RootReducer,
     private readonly run: Run,
   ) {
-    this.former = new Reducing(app.previous!.slices)
+    this.former = new RootReducer(app.previous!.slices)
   }
 
   /** A change of the previous version, and the state before it. */
   check(before: State, { command, version, index }: Change): void {
     if (command === null || this.app.previous!.changedReducers?.includes(command.type) === true) return
-    const isInForce = (reducing: Reducing): boolean => (reducing.reducerOf(command.type)?.since ?? Infinity) <= version
+    const isInForce = (rootReducer: RootReducer): boolean => (rootReducer.reducerOf(command.type)?.since ?? Infinity) <= version
     if (!isInForce(this.former) || !isInForce(this.own)) return
-    const [expected, written] = [this.former, this.own].map((reducing) => this.reduce(reducing, before, command, version, index)) as [
+    const [expected, written] = [this.former, this.own].map((rootReducer) => this.reduce(rootReducer, before, command, version, index)) as [
       State,
       State,
     ]
@@ -52,12 +52,18 @@ export class PreviousReducerCheck {
   }
 
   /** Both reducers get the same clock and the same random numbers. */
-  private reduce(reducing: Reducing, before: State, command: LoggedCommand, version: number, index: number): State {
+  private reduce(rootReducer: RootReducer, before: State, command: LoggedCommand, version: number, index: number): State {
     const process = new Process('a reducer', this.run, { start: index })
     let after = before
     process.enter(() => {
       const { command: copy } = structuredClone({ command })
-      after = reducing.reduce(atOnce(withOwnIndexes(reducing, before)), copy, version, newestTerms, process.scheduler.wallNow()).state
+      after = rootReducer.reduce(
+        atOnce(buildOwnIndexes(rootReducer, before)),
+        copy,
+        version,
+        newestRules,
+        process.scheduler.wallNow(),
+      ).state
     })
     process.end()
     return after
@@ -73,7 +79,7 @@ export class PreviousReducerCheck {
     const { migrations = {}, version: newest = 1 } = this.app
     try {
       const before = { version, logFormat: newestLogFormat, state }
-      const { state: migrated } = atOnce(migratingRows({ migrations }, before, versionedOf(this.own, newest, true), Infinity))
+      const { state: migrated } = atOnce(runMigrations({ migrations }, before, makeVersionSpec(this.own, newest, true), Infinity))
       return paths.filter((path) => textAt(state, path) !== textAt(migrated, path))
     } catch {
       return [] // The activation reports a migration that throws.

@@ -1,7 +1,7 @@
 import { catchError, defer, merge, NEVER, repeat, take, tap, timer } from 'rxjs'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Store } from '../../../store/createStore.js'
-import { partsOfStore } from '../../../store/internals.js'
+import { internalsOfStore } from '../../../store/internals.js'
 import type { StateChange } from '../../../store/read/changes.js'
 import { whole } from '../../simulate/random.js'
 import { type Process, randomFor } from '../runtime/process.js'
@@ -33,7 +33,7 @@ export class Reader {
       repeat({ delay: () => timer(whole(random, pauseMs), process.scheduler) }),
       catchError(() => NEVER), // It fails with its store. One that fails alone stays behind, and the run reports that.
     )
-    merge(change$, partsOfStore(store).replica$)
+    merge(change$, internalsOfStore(store).replica$)
       .pipe(process.whileAlive())
       .subscribe(() => this.check(store.id, history, story))
   }

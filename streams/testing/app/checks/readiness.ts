@@ -1,5 +1,5 @@
 import { filter, interval, map, type Observable, scan, type SchedulerLike } from 'rxjs'
-import { partsOfStore } from '../../../store/internals.js'
+import { internalsOfStore } from '../../../store/internals.js'
 import type { SimulatedReplica } from '../cluster/replica.js'
 import type { History } from './history.js'
 
@@ -11,6 +11,6 @@ const looks = 8
 export const falseReadiness = (store: SimulatedReplica, history: History, scheduler: SchedulerLike): Observable<string> =>
   interval(everyMs, scheduler).pipe(
     scan((seen) => [...seen.slice(-looks), history.seenIndex], [history.seenIndex]),
-    filter(([index]) => partsOfStore(store).replica$.value.appliedIndex < index! && store.health().isReady),
+    filter(([index]) => internalsOfStore(store).replica$.value.appliedIndex < index! && store.health().isReady),
     map(([index]) => `${store.id} says that it is ready, and still lacks entry ${index}.`),
   )

@@ -1,6 +1,6 @@
 import type { State } from '../../../../src/store/values/state.js'
 import type { Store } from '../../../store/createStore.js'
-import { partsOfStore } from '../../../store/internals.js'
+import { internalsOfStore } from '../../../store/internals.js'
 import type { Process } from '../runtime/process.js'
 import { differenceText } from './difference.js'
 import { isEqual, loggedPartOf } from './fingerprint.js'
@@ -9,7 +9,7 @@ import type { History } from './history.js'
 /** Checks that a store shows only what it has applied, and that a `read` sees all that was seen before (§8). */
 export const checkReads = (store: Store<State>, history: History, process: Process): void => {
   const { story } = process.run
-  const { replica$ } = partsOfStore(store)
+  const { replica$ } = internalsOfStore(store)
   const checked = new WeakSet<State>()
   const checkShown = (shown: State): void => {
     if (checked.has(shown)) return

@@ -1,7 +1,7 @@
 import { type QueryResult, slicesIn } from '../../../../src/store/query/results.js'
 import { partAt, type State } from '../../../../src/store/values/state.js'
 import { isTable } from '../../../../src/store/values/tableInternals.js'
-import { valueOf } from '../../../../src/store/values/json.js'
+import { fromJson } from '../../../../src/store/values/json.js'
 import type { PageState } from '../../../store/page/pageState.js'
 import type { Story } from '../story.js'
 import type { UserCode } from '../users/code.js'
@@ -81,14 +81,14 @@ export class Results {
     const hadIt = (): boolean =>
       this.checks.histories.some(({ changes }) => changes.findLast((change) => isShown(this.answerAt(change, shown))) !== undefined)
     if (result._tag === 'Stored') return hadIt() ? null : (what) => `has stored a result that its user never had: ${what}.`
-    const difference = differenceText({ value: answer._tag === 'Value' ? valueOf(answer.text) : undefined }, { value: valueOf(text) })
+    const difference = differenceText({ value: answer._tag === 'Value' ? fromJson(answer.text) : undefined }, { value: fromJson(text) })
     return (what) => `shows a wrong result of ${what}. From the query to the page:\n${difference}`
   }
 
   private strayRow({ page, state, hasPending, results }: Sight): string | null {
     if (hasPending) return null
     const shown = canonical(results.map(({ result }) => comparable(result.value) ?? null))
-    for (const { path } of this.code.reducing.tables) {
+    for (const { path } of this.code.rootReducer.tables) {
       const table = partAt(state, path)
       if (!isTable(table) || partAt(slicesIn(page.state), path) !== undefined) continue
       for (const [key, row] of table)

@@ -64,9 +64,9 @@ export class Views {
   }
 
   private viewOf(state: State, version: number): State | null {
-    const { initial } = this.code.reducing
+    const { initial } = this.code.rootReducer
     try {
-      const whole = { ...this.checks.reducing.initial, ...state }
+      const whole = { ...this.checks.rootReducer.initial, ...state }
       const seen: State = this.app.serve?.view?.(whole, this.user, { version }) ?? whole
       return Object.fromEntries(Object.keys(initial).map((slice) => [slice, seen[slice] === undefined ? initial[slice] : seen[slice]]))
     } catch {

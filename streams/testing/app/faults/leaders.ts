@@ -1,4 +1,4 @@
-import { type ChangesEntry, entryIn } from '../../../../src/store/log/entry.js'
+import { type ChangesEntry, decodeEntry } from '../../../../src/store/log/entry.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { AppMachine } from '../cluster/machine.js'
@@ -42,7 +42,7 @@ const beforeProposing = (isAim: (entry: ChangesEntry) => boolean, when: string):
     const [strike, ms] = [oneOf(random, [kill, isolate, pause, handOver, handOver]), whole(random, strikeMs)]
     let hasStruck = false
     const watching = cluster.proposing$.subscribe(({ machine, command }) => {
-      const entry = entryIn(command)
+      const entry = decodeEntry(command)
       const hasChanges = entry?._tag === 'Changes' || entry?._tag === 'Part'
       const isWell = machine.running !== null && !machine.gate.isStopped
       if (!hasChanges || !isWell || !isAim(entry) || random() < 0.3) return

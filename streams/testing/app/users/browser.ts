@@ -1,6 +1,6 @@
 import { type Observable, of, startWith, Subject, switchMap } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
-import { type QueryResult, refused } from '../../../../src/store/query/results.js'
+import { type QueryResult, refuseQuery } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Command } from '../../../store/define/slice.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
@@ -75,7 +75,7 @@ export class Browser {
 
   /** A query of a visit that has this code. Each new page follows it again. */
   query$(code: UserCode, name: string, args: unknown): Observable<QueryResult<unknown>> {
-    const replaced = refused('OtherVersion', 'A page of another version has replaced that of the visit.')
+    const replaced = refuseQuery('OtherVersion', 'A page of another version has replaced that of the visit.')
     return this.loaded$.pipe(
       startWith(undefined),
       switchMap(() => (code === this.code ? this.page!.query$(name, args) : of(replaced))),

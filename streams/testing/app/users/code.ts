@@ -1,9 +1,9 @@
-import { Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { AnyApp } from '../application.js'
 
 /** The code that runs at a user: that of the page and of the visits. */
 export interface UserCode extends Pick<AnyApp, 'slices' | 'users' | 'page'> {
-  readonly reducing: Reducing
+  readonly rootReducer: RootReducer
   /** The version that it names. Undefined if both releases have the same code there. */
   readonly version: number | undefined
   readonly isPrevious: boolean
@@ -12,8 +12,13 @@ export interface UserCode extends Pick<AnyApp, 'slices' | 'users' | 'page'> {
 /** Gives the code that users get from a release of this version. */
 export const userCodes = (app: AnyApp): ((version: number | undefined) => UserCode) => {
   const { previous } = app
-  const own: UserCode = { ...app, reducing: new Reducing(app.slices), version: previous?.users && (app.version ?? 1), isPrevious: false }
+  const own: UserCode = {
+    ...app,
+    rootReducer: new RootReducer(app.slices),
+    version: previous?.users && (app.version ?? 1),
+    isPrevious: false,
+  }
   if (previous?.users === undefined) return () => own
-  const former: UserCode = { ...previous, reducing: new Reducing(previous.slices), version: previous.version ?? 1, isPrevious: true }
+  const former: UserCode = { ...previous, rootReducer: new RootReducer(previous.slices), version: previous.version ?? 1, isPrevious: true }
   return (version = 1) => (version === own.version ? own : former)
 }

@@ -8,9 +8,9 @@ import type { ConnectedStore } from '../../../store/page/connectStore.js'
 import type { PageState } from '../../../store/page/pageState.js'
 import { remoteQueries } from '../../../store/page/queries/remoteQueries.js'
 import type { Querying, RemoteQueries } from '../../../store/page/queries/types.js'
-import { checkedKey, liveValue } from '../../../store/read/queryError.js'
+import { firstLiveValue, validQueryKey } from '../../../store/read/queryError.js'
 import { externalStore } from '../../../store/read/stateReader.js'
-import { cursorsOf } from '../../../store/serve/signing.js'
+import { createCursorCipher } from '../../../store/serve/signing.js'
 import type { History } from '../checks/history.js'
 import { Results, type Sight } from '../checks/results.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -50,7 +50,7 @@ export class PageQueries {
 
   /** The state of the page without the rows of its results. */
   get view(): State {
-    return { ...this.parts.code.reducing.initial, ...slicesIn(this.page$.value.state) }
+    return { ...this.parts.code.rootReducer.initial, ...slicesIn(this.page$.value.state) }
   }
 
   /** The store for the code of the page. */
@@ -61,7 +61,7 @@ export class PageQueries {
     return {
       ...store,
       query$: (name: string, args?: unknown) => new IterableObservable(this.follow(name, args)),
-      query: async (name: string, args?: unknown, options?: WaitOptions) => liveValue(this.follow(name, args), options),
+      query: async (name: string, args?: unknown, options?: WaitOptions) => firstLiveValue(this.follow(name, args), options),
       queryStore: (name: string, args?: unknown) => {
         const { getState, getInitialState } = store.queryStore(name, args)
         return externalStore(this.follow(name, args), getState, getInitialState())
@@ -78,7 +78,7 @@ export class PageQueries {
   }
 
   private follow(name: string, input: unknown): Observable<QueryResult<unknown>> {
-    const key = checkedKey(name, input)
+    const key = validQueryKey(name, input)
     return defer(() => {
       const asked = this.asked.get(key) ?? { name, input, present: this.store.queryStore(name, input).getState, subscribers: 0 }
       this.asked.set(key, asked)
@@ -105,7 +105,7 @@ export class PageQueries {
   private sight(): Sight {
     const { store, queries, parts, asked } = this
     const page = this.page$.value
-    const cursors = cursorsOf(parts.pagesKeys.get(page.history) ?? '')
+    const cursors = createCursorCipher(parts.pagesKeys.get(page.history) ?? '')
     const results = [...asked].flatMap(([key, { name, input, present }]) =>
       Object.hasOwn(queries, name) ? [{ key, name, input, query: queries[name]!, user: parts.user, cursors, result: present() }] : [],
     )

@@ -6,7 +6,7 @@ import type { WaitOptions } from '../../../base/abort.js'
 import { ReadError } from '../../../raft/sinks/reading.js'
 import type { Command } from '../../../store/define/slice.js'
 import { Dispatched, type DispatchError, type DispatchEvent } from '../../../store/dispatch/dispatch.js'
-import { checkedKey, liveValue } from '../../../store/read/queryError.js'
+import { firstLiveValue, validQueryKey } from '../../../store/read/queryError.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { SimulatedUser } from '../application.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -102,7 +102,7 @@ export class User {
       read: (select, options) => this.read(select, options),
       getState: () => this.getState(),
       query$: (query: string, args?: unknown) => this.query$(query, args),
-      query: async (query: string, args?: unknown, options?: WaitOptions) => liveValue(this.query$(query, args), options),
+      query: async (query: string, args?: unknown, options?: WaitOptions) => firstLiveValue(this.query$(query, args), options),
       request: (route) => cluster.request(process, route),
       pick: (values) => oneOf(random, [...values]),
       sleep: (ms) => process.sleep(ms),
@@ -120,7 +120,7 @@ export class User {
     const { browser, process, cluster } = this
     const { queries = {} } = cluster.app.serve ?? {}
     if (browser === null || !Object.hasOwn(queries, name)) throw new InvalidOption('serve.queries', `must have the query ${name}`)
-    const what = checkedKey(name, args).slice(1)
+    const what = validQueryKey(name, args).slice(1)
     const tell = (verb: string) => (): void => cluster.run.story.tell(this.name, `${verb} ${what}`)
     const result$ = browser.query$(this.code, name, args).pipe(tap({ subscribe: tell('follows'), unsubscribe: tell('leaves') }))
     return new Observable((subscriber) => result$.subscribe((result) => process.enter(() => subscriber.next(result))))
@@ -139,7 +139,7 @@ export class User {
   private dispatch(command: Command, options: WaitOptions | undefined): Dispatched {
     const { name, process, cluster } = this
     const { story } = cluster.run
-    this.code.reducing.checked(command)
+    this.code.rootReducer.validate(command)
     story.tell(name, `dispatches ${commandText(command)}`)
     const withdrawal = new AbortController()
     const dispatched = new Dispatched(() => withdrawal.abort()).abortWith(options?.signal)

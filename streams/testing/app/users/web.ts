@@ -4,7 +4,7 @@ import { distinctUntilKeyChanged } from 'rxjs'
 import { WebSocket } from 'ws'
 import { serveStore } from '../../../store/serve/serveStore.js'
 import { historyOf } from '../../../store/serve/signing.js'
-import { partsOfStore } from '../../../store/internals.js'
+import { internalsOfStore } from '../../../store/internals.js'
 import type { ConnectTuning } from '../../../store/page/options.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Running } from '../cluster/machine.js'
@@ -26,7 +26,7 @@ export class Web {
       const { host, store, process } = running
       const server = createServer()
       serveStore(store, { ...watchedServe(cluster), server, hostNames: [siteName], scheduler: process.scheduler }).subscribe()
-      partsOfStore(store)
+      internalsOfStore(store)
         .replica$.pipe(distinctUntilKeyChanged('pagesKey'))
         .subscribe(({ pagesKey }) => pagesKey && this.pagesKeys.set(historyOf(pagesKey), pagesKey))
       this.servers.set(host, { server, process })

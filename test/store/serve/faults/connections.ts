@@ -1,5 +1,5 @@
 import { Socket } from 'node:net'
-import { partsOfStore } from '../../../../streams/store/internals.js'
+import { internalsOfStore } from '../../../../streams/store/internals.js'
 import { equal } from './equal.js'
 import { list, type Site, type Story } from './site.js'
 import type { StoreEntry } from '../../../../src/store/log/entry.js'
@@ -38,7 +38,7 @@ const holdUpBatch = async (site: Site) => {
   return {
     page,
     arrive: (rewrite = (text: string) => text) =>
-      partsOfStore(site.cluster.store('n1'))
+      internalsOfStore(site.cluster.store('n1'))
         .execute(JSON.parse(rewrite(entry)) as StoreEntry)
         .subscribe(),
   }
@@ -65,7 +65,7 @@ const loseSession = async (site: Site, expiry: { unusedSince: number; pagesKey?:
   page.add('c')
   const shown = new Set<string>()
   page.optimistic$.subscribe((state) => shown.add(state.list.join('')))
-  partsOfStore(site.cluster.store('n1'))
+  internalsOfStore(site.cluster.store('n1'))
     .execute({ _tag: 'Expire', limit: 10, ...expiry })
     .subscribe()
   await site.run(500)
@@ -148,7 +148,7 @@ export const connectionStories: Readonly<Record<string, Story>> = {
     Object.assign(page.link, { hasBuffer: false, rewrite: (text: string) => (sent.push(text), text) })
     site.cluster.store('n1').dispatch(list.added(large))
     await site.run(200)
-    partsOfStore(site.cluster.store('n1')).isStopped$.next(true)
+    internalsOfStore(site.cluster.store('n1')).isStopped$.next(true)
     await site.run(5_000, () => sent.length > 0)
     equal(/"term":\d+/.exec(sent.join())?.[0], '"term":0')
   },

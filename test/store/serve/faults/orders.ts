@@ -1,17 +1,17 @@
 import assert from 'node:assert'
 import {
-  type Answered,
   type Batch,
+  countPending,
   emptyOutbox,
+  listUnapplied,
   type OutboxEvent,
   type OutboxState,
   type QueuedCommand,
-  sizeOf,
+  type Response,
   stepOutbox,
-  unreduced,
 } from '../../../../src/store/dispatch/outbox.js'
-import { type ClientEvent, type ClientState, stepClient, unconnected } from '../../../../src/store/page/client.js'
-import { failed, opened, type ServerEvent, type ServerState, stepServer } from '../../../../src/store/page/server.js'
+import { type ClientEvent, type ClientState, initialClientState, stepClient } from '../../../../src/store/page/client.js'
+import { failed, initialServerState, type ServerEvent, type ServerState, stepServer } from '../../../../src/store/page/server.js'
 import { opening, stepStorage, type StorageEvent } from '../../../../src/store/page/storage.js'
 import { equal } from './equal.js'
 
@@ -37,7 +37,7 @@ const modelLog = () => {
 }
 
 const outbox: Property = (random) => {
-  const conditions = { version: 1, appliedIndex: 0, maxPending: 8, maxCommandBytes: 170, whyNoUsers: null, lingerMs: oneOf(random, [0, 2]) }
+  const context = { version: 1, appliedIndex: 0, maxPending: 8, maxCommandBytes: 170, whyNoUsers: null, lingerMs: oneOf(random, [0, 2]) }
   const { sessions, applied, arrive } = modelLog()
   const commands: Numbered[] = []
   const lostTries: Batch<Numbered>[] = []
@@ -48,15 +48,15 @@ const outbox: Property = (random) => {
     const [next, effects] = stepOutbox(state, event)
     state = next
     for (const effect of effects)
-      if ('endings' in effect) for (const [{ n }, { _tag }] of effect.endings) endings.set(n, endings.get(n) ?? _tag)
+      if ('outcomes' in effect) for (const [{ n }, { _tag }] of effect.outcomes) endings.set(n, endings.get(n) ?? _tag)
     equal(
-      unreduced(state, () => false, 2),
-      unreduced(state, () => false, 0).slice(2),
+      listUnapplied(state, () => false, 2),
+      listUnapplied(state, () => false, 0).slice(2),
     )
-    assert(sizeOf(state) <= conditions.maxPending)
+    assert(countPending(state) <= context.maxPending)
   }
-  const answer = (result: Answered['result']): void =>
-    take({ _tag: 'Answered', result, mayBeApplied: lostTries.includes(state.batches[0]!), conditions })
+  const answer = (result: Response['result']): void =>
+    take({ _tag: 'Answered', result, mayBeApplied: lostTries.includes(state.batches[0]!), context })
   const commit = (batch: Batch<Numbered>): void => {
     const count = arrive(batch)
     answer(
@@ -64,18 +64,18 @@ const outbox: Property = (random) => {
     )
   }
   const goOn = (): void => {
-    if (state.phase._tag === 'Gathering' || state.phase._tag === 'Lingering') return take({ _tag: 'Gathered', conditions })
+    if (state.phase._tag === 'Gathering' || state.phase._tag === 'Lingering') return take({ _tag: 'Gathered', context })
     if (state.phase._tag === 'Sending') return commit(state.batches[0]!)
     sessions.set(++lastSession, { first: -1, count: 0 })
     answer({ _tag: 'Registered', session: lastSession })
   }
   const dispatch = (): void => {
     commands.push({ n: commands.length, command: null, bytes: 10, since: 1 })
-    take({ _tag: 'Dispatched', command: commands.at(-1)!, conditions })
+    take({ _tag: 'Dispatched', command: commands.at(-1)!, context })
   }
   const always = [
     ...[dispatch, dispatch, dispatch, goOn, goOn, goOn],
-    () => take({ _tag: 'Withdrawn', commands: [oneOf(random, commands.slice(-5))], ending: { _tag: 'Aborted' } }),
+    () => take({ _tag: 'Withdrawn', commands: [oneOf(random, commands.slice(-5))], outcome: { _tag: 'Aborted' } }),
     () => lostTries.length > 0 && arrive(lostTries.at(-1)!),
     () => (random() < 0.8 ? sessions.clear() : take({ _tag: 'UserChanged' })),
   ]
@@ -90,7 +90,7 @@ const outbox: Property = (random) => {
   ]
   dispatch()
   for (let i = 0; i < 150; i++) oneOf(random, [...always, ...(state.phase._tag === 'Sending' ? inFlight(state.batches[0]!) : [])])()
-  if (random() < 0.3) take({ _tag: 'Stopped', ending: { _tag: 'Stopped' } })
+  if (random() < 0.3) take({ _tag: 'Stopped', outcome: { _tag: 'Stopped' } })
   for (let i = 0; i < 30; i++) goOn()
   lostTries.forEach(arrive)
   equal([endings.size, new Set(applied).size], [commands.length, applied.length])
@@ -103,7 +103,7 @@ const outbox: Property = (random) => {
 const client: Property = (random) => {
   const page = { phase: 'Received', user: null, history: 'a', appliedIndex: 0 }
   const connecting = (from: ClientState): ClientState => stepClient(from, { _tag: 'Connecting', page })[0]
-  let state = connecting(unconnected)
+  let state = connecting(initialClientState)
   let written = 0
   for (let i = 0; i < 150; i++) {
     const index = Math.max(0, page.appliedIndex + oneOf(random, [-3, -1, 0, 1, 2]))
@@ -138,7 +138,7 @@ const client: Property = (random) => {
 }
 
 const server: Property = (random) => {
-  let state: ServerState<{ readonly id: string }> = opened
+  let state: ServerState<{ readonly id: string }> = initialServerState
   let done = ''
   const users = new Set<string>()
   for (let i = 0; i < 150; i++) {
