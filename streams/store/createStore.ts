@@ -13,7 +13,7 @@ import { warn } from '../base/warn.js'
 import { checkUser } from '../../src/store/format/users.js'
 import { type StateChange, stateChanges } from './read/changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
-import { jobsOf, type StoreJobs } from './jobs/jobs.js'
+import { createJobs, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
 import { type StoreQueries, storeQueries } from './read/queries.js'
 import { type StoreOptions, tunedStore } from './options.js'
@@ -129,7 +129,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const readIndex = machine.readIndexOf(raft)
   const versions = manageVersions({ ...tuned, raft, rootReducer, store$, execute, readIndex, trialCache, maxCommandBytes })
   const dispatch = (command: Command): Dispatched => store.dispatch(command)
-  const jobRunner = jobsOf({ ...tuned, raft, rootReducer, store$, execute, settled$: versions.settled$, isStopped$, dispatch })
+  const jobRunner = createJobs({ ...tuned, raft, rootReducer, store$, execute, settled$: versions.settled$, isStopped$, dispatch })
   const { jobs, dueReports } = jobRunner
   const close = (): Observable<StopReason> => jobRunner.raft.close()
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }

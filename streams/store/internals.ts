@@ -8,12 +8,12 @@ import type { CommandCode } from '../../src/store/reduce/conversions.js'
 
 /** The internals of a store that `serveStore` needs. */
 export interface StoreInternals extends CommandCode {
-  /** That of this server's code. */
+  /** The application version of this server's code. */
   readonly version: number
   readonly replica$: BehaviorSubject<ReplicaState>
   readonly execute: Execute
   readonly readIndex: ReadIndex
-  /** That of `read`, which at first waits for an activation that is in progress. */
+  /** The ReadIndex that `read` uses. After a start, it first waits for an activation that is in progress. */
   readonly settledReadIndex: ReadIndex
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike

@@ -1,6 +1,6 @@
 import { firstLogFormat, newestLogFormat } from './formats.js'
 
-/** Why this server cannot go on. It is a `StateMachineError`: to skip an entry would make it differ from others. */
+/** Stops this server as a `StateMachineError`. To skip the entry instead would make it diverge from the others. */
 export class CannotApply extends Error {
   readonly _tag = 'StateMachineFailed'
 }

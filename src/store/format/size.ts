@@ -22,5 +22,5 @@ export const inMiB = (bytes: number): string => `${Number((bytes / 2 ** 20).toPr
 /** The problem of a command that would take the state beyond its limit. */
 export const stateIsFull = 'The command would take the state beyond maxStateBytes: add less, make room, or raise that option.'
 
-/** The same for a migration. */
+/** The problem of a migration whose result exceeds that limit. */
 export const resultIsTooLarge = 'The migrated state would be larger than maxStateBytes: delete something, or raise that option.'

@@ -55,7 +55,7 @@ const LoggedHashCommand = t.union([
  */
 export const hashEntry = (hashCheck: HashCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, hashCheck })
 
-/** The same for a stage of an activation. */
+/** A command of a rollout, carried by an empty `Expire` for the same reason. */
 export const rolloutEntry = (rollout: RolloutCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, rollout })
 
 /**

@@ -1,13 +1,15 @@
 import type { Transition } from '../../transition.js'
 
 /*
- * A tab's work on its database, one task at a time. Flushes have rising numbers. Each is answered when a save that
- * began after it has ended, or at once while the database does not work. So a broken database holds nothing up.
+ * Schedules a tab's tasks on its offline database, one at a time. Flushes have rising numbers. Each is answered when a
+ * save that began after it has ended, or at once while the database does not work. So a broken database holds nothing
+ * up.
  *
  *   Busy ⇄ Idle
  *   Busy ⇄ Broken      and from each of them to Closed
  */
 
+/** `Adopt` takes over the pending commands of closed tabs. */
 export type StorageTask = 'Open' | 'Save' | 'Adopt'
 
 export type StorageState =

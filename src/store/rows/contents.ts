@@ -7,7 +7,7 @@ import { LineSorter } from './sorting.js'
 import { lineAt, withLine } from './deferred.js'
 
 /*
- * A table as lines of text. With `→` for a tab:
+ * A table as sorted lines of text. The encoded key with which a line begins is its head (order.ts). With `→` for a tab:
  *
  *   a row      b17→{"owner":"ann","seat":4}
  *   an entry   tann→b17→                        in the index of `owner`

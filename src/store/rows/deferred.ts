@@ -1,9 +1,10 @@
 import { type Lines, searchLine, withLines } from './lines.js'
 
 /*
- * Single lines of a tree. Each command makes a state of its own, and most of those states are never searched. So a
- * write is only buffered, and many enter the tree together: when something reads more than one line, or when enough
- * wait. Then they share the copies of the branches, and a line that has changed often is written once.
+ * A write buffer in front of the B+ tree of lines.ts. Each command makes a state of its own, and most of those states
+ * are never searched. So a write is only buffered, and many enter the tree together: when something reads more than one
+ * line, or when enough wait. Then they share the copies of the branches, and a line that has changed often is written
+ * once.
  */
 
 /** A read of one line looks through this many writes at most. */

@@ -1,9 +1,10 @@
 /*
- * Keys and the values of indexes as heads of lines. Two heads compare as their values do, by UTF-16 code units, which
- * no locale changes. A head ends with a tab, which is lower than all its other characters.
+ * An order-preserving encoding of keys and index values. The encoded form is called a head, because a line begins with
+ * it. Two heads compare as their values do, by UTF-16 code units, which no locale changes. A head ends with a tab,
+ * which is lower than all its other characters.
  */
 
-/** A value by which an index finds rows. Their order is false, true, the numbers, the texts. */
+/** A value by which an index finds rows. Their order is false, true, numbers, strings. */
 export type IndexValue = string | number | boolean
 
 export const isIndexValue = (value: unknown): value is IndexValue =>

@@ -3,7 +3,10 @@ import { isBytes } from '../values/plain.js'
 import { fromJson, stateToJson } from '../values/json.js'
 import { draftWithBytes, type RowDraft } from './rowDraft.js'
 
-/* The objects that a reducer gives to a table. They stay the reducer's own: each may be a constant of its module. */
+/*
+ * Rows that a reducer passes to `table.set`. The table must not mutate such an object, which may be a constant of its
+ * module.
+ */
 
 type MutableRecord = Record<PropertyKey, unknown>
 

@@ -8,6 +8,8 @@ import { type AnyTable, internals } from '../values/tableInternals.js'
 import { rowLinesIn, type Span, spanOf } from './span.js'
 import { tableOf } from './table.js'
 
+/* The implementation of `where` for tables. */
+
 /** The rows that have one of these values in one of these fields. */
 export interface Lookup {
   readonly fields: ReadonlyArray<string>

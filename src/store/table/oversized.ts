@@ -4,7 +4,7 @@ import { type Fields, isOversized, oversizedAdvice, oversizedHead } from '../row
 import { createPacer, type Lines, linesIn, linesOf } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 
-/* Rows whose array would have too many entries in an index. */
+/* Refuses rows whose array would have too many entries in an index. */
 
 /** Throws if a command may not write this line. Only the indexes that the log names count, so all servers agree. */
 export const checkRow = ({ counted: { indexes } }: Contents, line: string): void => {

@@ -6,6 +6,8 @@ import type { Reach } from '../values/tableInternals.js'
 import { checkIndex } from './oversized.js'
 import { lineAt } from '../rows/deferred.js'
 
+/* A span is the result of a range scan: two positions in a sorted tree. No row is read until it is iterated. */
+
 /** Lines that follow each other in a table, or in one of its indexes: from the rank `start` on, and before `end`. */
 export interface Span {
   readonly contents: Contents

@@ -1,3 +1,5 @@
+/* Which values can be replicated: JSON values and bytes. */
+
 /** A part of a value that a store cannot replicate, and its path. */
 export interface Flaw {
   readonly path: string

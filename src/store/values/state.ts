@@ -2,7 +2,7 @@ import { type AnyTable, internals, isTable } from './tableInternals.js'
 
 /* Reads and immutable updates of the two top levels of a state: its slices, and their fields. */
 
-/** The state of all slices, by their names. */
+/** The state of all slices, by their names. A slice that is a record has the same type. */
 export type State = Readonly<Record<string, unknown>>
 
 /** True for an object that is neither an array, nor bytes, nor a table. */

@@ -61,11 +61,11 @@ export type UsedRows = Map<string | undefined, ReadonlyArray<string>>
 export interface TableInternals {
   readonly contents: Contents
   /**
-   * The same in time slices, for a table of a migration whose rows are not made yet. Throws as soon as those have more
-   * than `maxBytes`.
+   * Materializes the contents of a lazy table, such as one of `mapRows`, in time slices. Throws as soon as its rows
+   * have more than `maxBytes`.
    */
   making(maxBytes?: number): TimeSliced<Contents>
-  /** False while its rows are only described. */
+  /** False until a lazy table is materialized. */
   readonly isMade: boolean
   /** The size that counts for the limit of a store. */
   readonly bytes: number

@@ -113,7 +113,7 @@ export function* runMigrations(
 function* runMigration(migration: Migration | undefined, state: State, to: number, maxBytes: number): TimeSliced<State> {
   try {
     const next: unknown = ignoreRejection(migration?.(hasFormerReads() ? withoutRowsKeys(state) : state)) ?? state
-    // The parts of a promise or of an array are no slices: all of the state would be lost.
+    // The parts of a promise or of an array are not slices: all of the state would be lost.
     if (!isRecord(next)) throw new TypeError('A migration must return the next state.')
     let room = maxBytes
     for (const { table } of tablesIn(next)) room -= (yield* table[internals].making(room)).rowBytes

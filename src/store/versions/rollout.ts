@@ -92,7 +92,7 @@ interface RolloutStatus {
 export const isPaused = ({ rollout, logFormat }: RolloutStatus): boolean =>
   rollout.stage?._tag === 'Migrating' && supports({ logFormat }, 'trials')
 
-/** What a leader knows. */
+/** The leader's view of the members and their code. */
 export interface Deployment {
   readonly leader: string
   readonly active: number
@@ -128,7 +128,7 @@ export const nextMove = ({ stage, since, result }: Rollout, { leader, active, is
   return { _tag: 'Raise', since, version, ...(result && { hash: result.hash }) }
 }
 
-/** A stage for people. */
+/** A message for operators. */
 export const describeStage = (stage: Stage, active: number): string => {
   const next = `version ${stage.version}`
   switch (stage._tag) {

@@ -132,7 +132,7 @@ function* hashOfState(work: TimeSliced<MigrationResult>): TimeSliced<number | nu
   }
 }
 
-/** The same table, which throws if it is read as a record. Its rows are no keys of it, so they would be lost. */
+/** The same table, which throws if it is read as a record. Its rows are not its properties, so they would be lost. */
 const guardTable = ({ path, table }: PlacedTable): AnyTable => {
   const refuse = (): never => {
     throw new TypeError(

@@ -35,7 +35,7 @@ export type SentBatch = LoggedReduce & { readonly isRetry?: boolean }
 /** Brings an entry or a batch into the log, and emits its result once. */
 export type Execute<Entry = StoreEntry | SentBatch> = (entry: Entry, onAttempt?: OnAttempt) => Observable<ExecutionResult>
 
-/** Between two tries, while there is no leader. */
+/** The pause between two attempts, while there is no leader. */
 export const retryMs = 50
 
 /** Proposes again after each failure, until the entry is applied here. Emits its result once. */

@@ -38,8 +38,8 @@ import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './
 import { DueReport } from './due/report.js'
 import { checkJobName, jobLog, type ProposeJob, runLog } from './log.js'
 import { failureText, Runs } from './runs.js'
-import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, Ticking, tunedSchedule } from './schedule.js'
-import { type Holder, type Holding, type JobOptions, Singletons, type Work } from './singleton.js'
+import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, ScheduleRunner, tunedSchedule } from './schedule.js'
+import { type Holder, type HeldJob, type JobOptions, Singletons, type Work } from './singleton.js'
 import { warnIfUnheld } from './unheld.js'
 
 /** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
@@ -94,7 +94,7 @@ interface Jobs {
   readonly dueReports: ReadonlySet<DueReport>
 }
 
-export const jobsOf = (context: JobsContext): Jobs => {
+export const createJobs = (context: JobsContext): Jobs => {
   const { raft, execute, store$, isStopped$, version, scheduler, onTrouble } = context
   const propose = jobLog(execute, store$, version)
   const warnings = (name: string): Observable<unknown> => warnIfUnheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
@@ -103,10 +103,10 @@ export const jobsOf = (context: JobsContext): Jobs => {
   const dueReports = new Set<DueReport>()
   const explain = once(warnOfFailure)
   /** A singleton that can still emit while it is stopped. A new version cuts no run off. */
-  const reporting = <T>(
+  const runSingleton = <T>(
     name: string,
     version$: Observable<number>,
-    work: (holding: Holding, emit: (event: T) => void) => Observable<T>,
+    work: (holding: HeldJob, emit: (event: T) => void) => Observable<T>,
   ): Observable<T> =>
     new Observable((subscriber) =>
       singletons.run(name, (holding) => work(holding, (event) => subscriber.next(event)), version$.pipe(take(1))).subscribe(subscriber),
@@ -127,12 +127,12 @@ export const jobsOf = (context: JobsContext): Jobs => {
       checkJobName(name)
       const tuned = tunedSchedule(options)
       fn('work', work)
-      return reporting<ScheduleEvent>(name, versionsFor(options, context), (holding, emit) => {
+      return runSingleton<ScheduleEvent>(name, versionsFor(options, context), (holding, emit) => {
         const onCutOff = (at: number): void => {
           onTrouble(`The run of the schedule ${JSON.stringify(name)} for the time ${at} was cut off.`)
           emit({ _tag: 'CutOff', at })
         }
-        return new Ticking(name, tuned, work, holding, propose, scheduler, runs, onCutOff).event$
+        return new ScheduleRunner(name, tuned, work, holding, propose, scheduler, runs, onCutOff).event$
       })
     },
     due: (name, options) => {
@@ -142,7 +142,7 @@ export const jobsOf = (context: JobsContext): Jobs => {
       return defer(() => {
         const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
         dueReports.add(report)
-        return reporting<DueEvent>(name, version$, (holding, emit) => {
+        return runSingleton<DueEvent>(name, version$, (holding, emit) => {
           const onCutOff = (event: DueEvent): void => {
             report.add(event)
             emit(event)
@@ -154,7 +154,7 @@ export const jobsOf = (context: JobsContext): Jobs => {
         }).pipe(finalize(() => dueReports.delete(report)))
       })
     },
-    claimTick: claiming(context, propose),
+    claimTick: createClaimTick(context, propose),
   }
   return { jobs, dueReports, raft: withDrain(raft, runs, () => singletons.resign()) }
 }
@@ -177,7 +177,10 @@ const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Jo
   )
 }
 
-const claiming = ({ raft, maxPending, scheduler, random = Math.random }: JobsContext, propose: ProposeJob): StoreJobs['claimTick'] => {
+const createClaimTick = (
+  { raft, maxPending, scheduler, random = Math.random }: JobsContext,
+  propose: ProposeJob,
+): StoreJobs['claimTick'] => {
   const wallNow = wallNowOf(scheduler)
   const unsure = (cause: unknown): never => {
     throw new DispatchError({ _tag: 'Indeterminate' }, { cause })

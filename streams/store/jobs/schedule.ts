@@ -23,7 +23,7 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import type { ProposeJob } from './log.js'
 import { failureText, type Runs } from './runs.js'
-import type { Holder, Holding, JobOptions, Work } from './singleton.js'
+import type { Holder, HeldJob, JobOptions, Work } from './singleton.js'
 import { kindOf } from '../../../src/options/kind.js'
 
 /** When a job runs, and how often each tick. Give `everyMs` or `next`. Times are milliseconds since 1970. */
@@ -105,7 +105,7 @@ export const isAhead = (last: Pick<TickClaim, 'name' | 'at'> | null, nowMs: numb
 }
 
 /** One holder's run of a schedule. A tick runs only after the log has granted its claim, and one after the other. */
-export class Ticking {
+export class ScheduleRunner {
   /** The ticks up to this time are claimed or missed. */
   private cursor = 0
   /** The cursor that was last reported as `Ahead`. */
@@ -116,7 +116,7 @@ export class Ticking {
     private readonly name: string,
     private readonly options: ReturnType<typeof tunedSchedule>,
     private readonly work: (tick: Required<Tick>) => Work<unknown>,
-    private readonly holding: Holding,
+    private readonly holding: HeldJob,
     private readonly propose: ProposeJob,
     private readonly scheduler: SchedulerLike,
     private readonly runs: Runs,

@@ -49,7 +49,8 @@ export interface JobOptions {
 // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- work may end with its signal alone
 export type Work<T> = ObservableInput<T> | void
 
-export interface Holding extends Omit<Holder, 'version'> {
+/** A job whose fencing token the log has granted to this leader. */
+export interface HeldJob extends Omit<Holder, 'version'> {
   /** The holder for a run that begins now. */
   readonly holder: () => Required<Holder>
   readonly term: number
@@ -98,7 +99,7 @@ export class Singletons {
    *   token     ---a----------b---     from the log
    *   work      ---^-----!----^---
    */
-  run<T>(name: string, work: (holding: Holding) => Work<T>, turn$: Observable<unknown>): Observable<T> {
+  run<T>(name: string, work: (holding: HeldJob) => Work<T>, turn$: Observable<unknown>): Observable<T> {
     return defer(() => {
       if (this.running.has(name))
         throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
@@ -122,12 +123,12 @@ export class Singletons {
     })
   }
 
-  private hold<T>(name: string, term: number, work: (holding: Holding) => Work<T>): Observable<T> {
+  private hold<T>(name: string, term: number, work: (holding: HeldJob) => Work<T>): Observable<T> {
     const controller = new AbortController()
     const { signal } = controller
     return this.propose({ _tag: 'Hold', term, name, wallMs: Math.floor(this.wallNow()) }).pipe(
       filter(({ verdict }) => verdict === 'Granted'),
-      map(({ token, last }): Holding => ({ token, signal, term, last, holder: () => ({ token, signal, version: this.version() }) })),
+      map(({ token, last }): HeldJob => ({ token, signal, term, last, holder: () => ({ token, signal, version: this.version() }) })),
       // Work that has completed holds on, so that its signal ends what it has started.
       concatMap((holding) => concat(work(holding) ?? EMPTY, NEVER)),
       finalize(() => controller.abort()),

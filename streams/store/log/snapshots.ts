@@ -73,11 +73,11 @@ const Header = t.type({
 })
 type Header = t.TypeOf<typeof Header>
 
-/** The replica as a snapshot, some of it a turn. It is an immutable value, so commands may be reduced meanwhile. */
+/** Serializes the replica in time slices. It is immutable, so entries may be applied meanwhile. */
 export const snapshotOf = (replica: ReplicaState, scheduler: SchedulerLike): Observable<Snapshot> =>
   wholeSnapshot(inPieces(replica), scheduler)
 
-/** The same for the storage of a server alone. */
+/** Like `snapshotOf`, but streamed to the storage in pieces. */
 export const streamedSnapshotOf = (replica: ReplicaState, scheduler: SchedulerLike): Observable<Snapshot> =>
   streamedSnapshot(inPieces(replica), scheduler)
 
@@ -157,9 +157,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
   }
 }
 
-/**
- * The replica in a snapshot, some of it a turn. Fails with a `StateMachineError` if this server cannot begin with it.
- */
+/** Restores a replica in time slices. Fails with a `StateMachineError` if this server cannot use the snapshot. */
 export const replicaOf = (snapshot: Snapshot, config: MachineConfig, scheduler: SchedulerLike): Observable<ReplicaState> =>
   inTimeSlices(scheduler, () => byTime(scheduler, restoreReplica(snapshot, config)))
 

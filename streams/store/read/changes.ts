@@ -17,7 +17,7 @@ import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
 
 /**
  * A value of `changes`: a command, or a whole state that replaces all that came before. `state` is the state after it.
- * Positions are texts that rise with each change.
+ * Positions are strings that rise with each change.
  *
  * @example
  * store.changes().subscribe((change) => console.log(change.position, change._tag === 'Command' ? change.patches : change.state))

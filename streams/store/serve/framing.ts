@@ -1,6 +1,6 @@
 /**
- * A page notices only whole messages, and takes a long wait for one as silence. So a message has about this many
- * characters at most.
+ * Long messages are split into parts of about this length. A browser reports only whole messages, so the page would
+ * mistake a slow download for a dead server.
  */
 export const partLength = 1 << 14
 

@@ -18,6 +18,10 @@ import { type CaughtUp, failed, type Failed } from '../../../src/store/page/serv
 import { awaitReadIndex } from '../read/linearizableReads.js'
 import type { StoreInternals } from '../internals.js'
 
+/*
+ * Keeps pages away from a server whose state is stale: one that is partitioned from the majority, or behind the page.
+ */
+
 /** How long a majority may take to answer. Then the page is sent to another server, which may reach one. */
 export const majorityMs = 10_000
 

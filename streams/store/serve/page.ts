@@ -94,7 +94,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
   )
 }
 
-/** Bun shows no bytes on the wire, so whole frames count too. `fromEvent` would miss pongs: they are no DOM events. */
+/** Bun shows no bytes on the wire, so whole frames count too. `fromEvent` would miss pongs: they are not DOM events. */
 const signsOfLife = (socket: WebSocket, wire: EventEmitter): Observable<void> =>
   new Observable((subscriber) => {
     const heard = (): void => subscriber.next()

@@ -53,7 +53,7 @@ export const validateBatch = (
     accepted.push(next)
   }
   const hasSchema = commands.some(({ type }) => rootReducer.reducerOf(type)!.schema !== undefined)
-  // Versions are no part of what makes a retry the same batch: another server may log none, or have another default.
+  // Versions are not part of what makes a retry the same batch: another server may log none, or have another default.
   const hasVersions = accepted.some(({ version }) => version !== undefined)
   const bare = (): LoggedReduce => reduceEntry({ session, serial, commands: accepted.map(({ version: _, ...command }) => command) })
   let hash: number | undefined

@@ -7,8 +7,8 @@ interface Item<Change> {
 }
 
 /**
- * The last changes of the whole state. All pages read from it, so a page that is behind needs no queue of its own. A
- * position is the number of changes before it.
+ * A ring buffer of the last changes of the whole state. All pages read from it, so a page that is behind needs no queue
+ * of its own. A position is the number of changes before it.
  *
  *   changes    0 1 2 3 4 5 6
  *   kept             3 4 5 6     `first` is 3, `end` is 7

@@ -24,11 +24,13 @@ export class Sender implements PageConnection {
   feed: Feed | null = null
   /** The welcome and heartbeats. */
   private readonly messages: string[] = []
-  /** It waits for the text that is being written, which usually has its batch. A page has one request at a time. */
+  /**
+   * An answer waits for the transfer in progress, which usually includes its batch. A page has one request at a time.
+   */
   private readonly answers: string[] = []
   /** True for a page of a release before tables. It reads no bare mark, no path with `__proto__`, and no `Long`. */
   private readonly isLegacy: boolean
-  /** Holds a text of the feed while it is written and sent. */
+  /** Set while a snapshot or a large change is serialized and sent. */
   private transfer: Subscription | null = null
   /** The messages that are being sent in parts. Nothing may come between the parts of one. */
   private readonly parts: Iterator<string, void>[] = []
@@ -67,7 +69,7 @@ export class Sender implements PageConnection {
     })
   }
 
-  /** A text that was begun for the former rights cannot be broken off. */
+  /** If the permissions change during a transfer, the connection is closed: a message cannot be broken off. */
   renew(user: User | null): void {
     const isBusy = this.transfer !== null
     if (this.feed!.updateUser(user) && isBusy) this.close('rightsChanged')
@@ -139,7 +141,7 @@ export class Sender implements PageConnection {
       else this.parts.push(this.partsOf(text))
       this.pump()
     }
-    // A text that another page holds comes at once.
+    // A snapshot that is cached for another page arrives synchronously.
     const transfer = (this.transfer = new Subscription())
     transfer.add(text$.pipe(defaultIfEmpty(null)).subscribe({ next, error: this.fail }))
   }

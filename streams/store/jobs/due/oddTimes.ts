@@ -5,7 +5,7 @@ import type { TableChanges } from '../../../../src/store/table/changes.js'
 import { isRecord, partAt } from '../../../../src/store/values/state.js'
 import { timeOf } from './queue.js'
 
-/* Times that cannot be meant as milliseconds since 1970. Each function describes one such row, or gives null. */
+/* Detects due times in a wrong unit or of a wrong type. Each function returns a warning about one such row, or null. */
 
 /** A smaller time is one in seconds, or a duration. */
 const in1973 = 1e11

@@ -6,8 +6,8 @@ import type { TunedDue } from './options.js'
 import { timeOf } from './queue.js'
 
 /**
- * Those of the entries that one of these commands has taken out of the index. A later one may have put them back, and
- * the index alone does not show that.
+ * The index entries that one of these commands has removed. A later command may have recreated the row with the same
+ * due time, and the index alone would not show that.
  */
 export const removedBy = (
   changes: ReadonlyArray<Pick<ReplicaChange, 'patches'>>,

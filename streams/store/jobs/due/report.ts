@@ -49,6 +49,6 @@ const troubleOf = (event: Exclude<DueEvent, { readonly _tag: 'Done' }>): string 
     case 'Remade':
       return `ended after the row was made anew with the same time. Its commands are dropped, and the new row runs with the same key, ${event.key}.`
     case 'Paused':
-      return `is paused for ${Math.ceil(event.forMs / 1_000)} s, because ${event.lostRuns} holders were lost while it ran. Does its work end or block the process? Mend the work or the row. With another time, it runs then.`
+      return `is paused for ${Math.ceil(event.forMs / 1_000)} s, because ${event.lostRuns} holders were lost while it ran. Does its work end or block the process? Fix the work or the row. With another time, it runs then.`
   }
 }

@@ -52,7 +52,7 @@ export class CommandRecords {
     if (this.unsaved.size > 0) await this.put(records, [...this.unsaved], [])
   }
 
-  /** Apart from `save`, because a full database still lets it happen. */
+  /** Separate from `save`, because a full database still lets it happen. */
   deleteEnded(records: Records): Promise<void> {
     return this.delete(records, (command) => !this.wanted.has(command))
   }

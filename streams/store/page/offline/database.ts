@@ -114,7 +114,7 @@ export const database = (name: string, scheduler: SchedulerLike, onDeleted?: () 
 export const isLost = (error: unknown): boolean =>
   error instanceof Unanswered || ['InvalidStateError', 'UnknownError'].includes((error as Error | null)?.name ?? '')
 
-interface Deleting {
+interface DeleteRequest {
   readonly error: Error
   onsuccess: () => void
   onerror: () => void
@@ -123,7 +123,7 @@ interface Deleting {
 /** The connections of other tabs close by themselves. */
 export const deleteDatabase = (name: string, scheduler: SchedulerLike): Promise<void> => {
   const deleted$ = new Observable<void>((subscriber) => {
-    const request = (globalThis as unknown as { indexedDB: { deleteDatabase(name: string): Deleting } }).indexedDB.deleteDatabase(name)
+    const request = (globalThis as unknown as { indexedDB: { deleteDatabase(name: string): DeleteRequest } }).indexedDB.deleteDatabase(name)
     request.onsuccess = () => subscriber.next()
     request.onerror = () => subscriber.error(request.error)
   })

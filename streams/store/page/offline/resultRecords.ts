@@ -47,7 +47,7 @@ export class ResultRecords {
     this.results.restore(restored)
   }
 
-  /** Apart from `store`, because a full database still lets it happen. */
+  /** Separate from `store`, because a full database still lets it happen. */
   async deleteOthers(records: Records, { history, appliedIndex }: PageState): Promise<void> {
     if (this.refusals < this.results.refusals) {
       this.refusals = this.results.refusals

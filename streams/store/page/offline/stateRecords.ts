@@ -38,7 +38,7 @@ export class StateRecords {
    * `place`, so the first connection brings a snapshot: the page may have other slices by now.
    */
   restore(records: Records, page: PageState): Promise<PageState | null> {
-    return this.alone(async () => {
+    return this.withLock(async () => {
       const [record] = await firstValueFrom(records.get(['state']))
       const stored = valueIn(StoredState, record)
       if (record !== undefined && stored === null) damaged()
@@ -63,7 +63,7 @@ export class StateRecords {
     if (state === this.stored || !matchesVersion(version, this.options.builtFor)) return
     const { tab, shape } = this.options
     const position = { history, appliedIndex }
-    await this.alone(async () => {
+    await this.withLock(async () => {
       const other = await read(records, 'position', StoredPosition)
       if (isLater(other, position)) return
       const before = other?.tab === tab ? this.stored : null
@@ -80,7 +80,7 @@ export class StateRecords {
   }
 
   /** A state with tables takes several requests. No other tab may write between them. */
-  private alone<T>(work: () => Promise<T>): Promise<T> {
+  private withLock<T>(work: () => Promise<T>): Promise<T> {
     const { name, rootReducer, scheduler } = this.options
     if (rootReducer.tables.length === 0) return work()
     const held$ = defer(() => locked(`${name} state`)).pipe(
