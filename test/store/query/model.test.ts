@@ -98,11 +98,11 @@ it('a write is compared with few of a thousand ranges', () => {
   const computations = new ComputationCache<number>({ rows })
   const windowIn = (run: TrackedRun, at: number) => (run.tracked()['rows'] as Rows).range('at', { from: at, to: at + 1 })
   for (let at = 0; at < 1_000; at++) computations.track(at, (compute) => compute(String(at), (run) => windowIn(run, at)))
-  type Node = { readonly below: ReadonlyMap<unknown, unknown> }
+  type Node = { readonly children: ReadonlyMap<unknown, unknown> }
   const compared = jest.spyOn(DependencyIndex.prototype as unknown as { collectRangesWith(): void }, 'collectRangesWith')
   const next = edited(rows, [['b', { room: 'x', at: 500, tags: [], edits: 0 }]])
   expect([...computations.update({ rows: next }, false)]).toEqual([500])
-  expect((compared.mock.contexts as Node[]).reduce((sum, { below }) => sum + below.size, 0)).toBeLessThan(50)
+  expect((compared.mock.contexts as Node[]).reduce((sum, { children }) => sum + children.size, 0)).toBeLessThan(50)
   compared.mockRestore()
 })
 

@@ -245,7 +245,7 @@ describe('a refusal', () => {
     ['throws', undefined, 'Failed', 'log says why', 'TypeError'],
     ['unguarded', undefined, 'Failed', 'log says why', 'needs `allow`'],
     ['table', undefined, 'Failed', 'log says why', 'return a selection'],
-    ['promise', undefined, 'Failed', 'log says why', 'no promise'],
+    ['promise', undefined, 'Failed', 'log says why', 'not a promise'],
     ['date', undefined, 'Failed', 'log says why', 'class Date'],
   ])('%# ends only the query %s, and says why', async (name, args, reason, message, ...warning) => {
     const { open, run, warnings } = await site({ queries: odd })

@@ -222,7 +222,7 @@ describe('a table that is treated as a record', () => {
     ['`keys()`', (rows) => Object.keys(rows).length],
   ])('throws, and names %s', (advice, use) => {
     const recipe = ({ rows }: Shop): void => void use(rows as never)
-    expect([after(recipe).problem, after(recipe, former).problem]).toEqual([expect.stringContaining(`no record: use ${advice}`), null])
+    expect([after(recipe).problem, after(recipe, former).problem]).toEqual([expect.stringContaining(`not a record: use ${advice}`), null])
   })
 
   it('is refused as a spread in `tableFrom`', () =>
