@@ -118,7 +118,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { version, scheduler, onTrouble, heap } = tuned
+  const { version, scheduler, onTrouble, heap, maxHistory } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes })
   const { rootReducer } = code
@@ -135,15 +135,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
   const outbox = new Outbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const reader = createStoreReader({
-    store$: served$,
-    stopped$,
-    outbox,
-    rootReducer,
-    version,
-    scheduler,
-    maxHistory: tuned.maxHistory,
-  }) as StoreReader<StateOf<Slices>>
+  const served = { store$: served$, stopped$ }
+  const reader = createStoreReader({ ...served, outbox, rootReducer, version, scheduler, maxHistory }) as StoreReader<StateOf<Slices>>
   let background: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
@@ -155,14 +148,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       warning?.unsubscribe()
       raft.start()
       const work$ = merge(writes.run(), outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft))
-      background ??= merge(
-        work$,
-        timeWarnings(raft, store$),
-        codeSkewWarnings(store$, scheduler),
-        sizeWarnings(raft, store$, heap, scheduler),
-      )
-        .pipe(takeUntil(stopped$))
-        .subscribe(onTrouble)
+      const warning$ = merge(timeWarnings(raft, store$), codeSkewWarnings(store$, scheduler), sizeWarnings(raft, store$, heap, scheduler))
+      background ??= merge(work$, warning$).pipe(takeUntil(stopped$)).subscribe(onTrouble)
     },
     size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
     close,
@@ -178,26 +165,11 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       stateChanges({ raft, code, store$, isStopped$, scheduler }, callOptions) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...reader,
     ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : reader.getState()), scheduler, maxReads }),
-    ...storeQueries({
-      store$: served$,
-      stopped$,
-      getState: reader.getState,
-      read: (select, callOptions) => store.read(select, callOptions),
-    }),
+    ...storeQueries({ ...served, getState: reader.getState, read: (select, callOptions) => store.read(select, callOptions) }),
     ...(jobs as StoreJobs<StateOf<Slices>>),
     ...versions.api,
     ...disposing(close),
   }
-  const reads = { readIndex, settledReadIndex: versions.readIndex }
-  return attachInternals(store, {
-    ...code,
-    ...reads,
-    replica$: served$,
-    execute,
-    maxCommandBytes,
-    scheduler,
-    stopped$,
-    isStopped$,
-    dueReports,
-  })
+  const reads = { replica$: served$, readIndex, settledReadIndex: versions.readIndex }
+  return attachInternals(store, { ...code, ...reads, execute, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
 }
