@@ -37,6 +37,6 @@ it('the linter finds a fault for each kind of rule', () => {
   expect(status).toBe(1)
 }, 120_000)
 
-it('it checks only the given files', () => {
+it('the linter checks only the given files', () => {
   expect(lint('streams/clean.ts')).toMatchObject({ status: 0 })
 }, 120_000)
