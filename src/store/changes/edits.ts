@@ -44,7 +44,8 @@ export type RowEdit = readonly [head: string, next: string | Delta | null]
 export const computeEdit = (before: State, { state: after, usedRows }: ReduceResult, name: string): readonly [Edit | null, LazyPatches] => {
   if (after === before) return [null, noPatches]
   const places = tablesOfSlice(name, before[name])
-  const [delta, patches] = deltaOf(withoutTables(before, places)[name], withoutTables(after, places)[name])
+  const hasTableFields = places[0]?.path.length === 2
+  const [delta, patches] = deltaOf(withoutTables(before, places)[name], withoutTables(after, places)[name], hasTableFields)
   const computed = places.flatMap((place) => {
     const table = partAt(after, place.path) as AnyTable
     return table === place.table ? [] : [computeTableEdit(place, table, usedRows?.get(place.path[1]))]

@@ -1,5 +1,5 @@
 import type { Patch } from 'immer'
-import { diff } from './diff.js'
+import { type AnyRecord, diff, diffObjects } from './diff.js'
 import { applyPatches } from './applyPatches.js'
 import { isBytes } from './plain.js'
 import { copyOfBytes } from './json.js'
@@ -29,9 +29,13 @@ const longLeaf = 256
 
 const isLong = (value: unknown): value is Leaf => (typeof value === 'string' || isBytes(value)) && value.length >= longLeaf
 
-/** The delta between two values without tables, and the same as patches for readers. */
-export const deltaOf = (before: unknown, after: unknown): readonly [Delta, ReadonlyArray<Patch>] => {
-  const all = diff(before, after, [])
+/**
+ * The delta between two values without tables, and the same as patches for readers. `keepsRoot` is for two records
+ * whose tables were taken out: a reader would get those again if the record were replaced.
+ */
+export const deltaOf = (before: unknown, after: unknown, keepsRoot = false): readonly [Delta, ReadonlyArray<Patch>] => {
+  const isKept = keepsRoot && (Object.getPrototypeOf(before) === null) === (Object.getPrototypeOf(after) === null)
+  const all = isKept ? diffObjects(before as AnyRecord, after as AnyRecord, []) : diff(before, after, [])
   const isOfLongLeaf = (patch: Patch): boolean => patch.op === 'replace' && isLong(patch.value)
   if (!all.some(isOfLongLeaf)) return [{ patches: all }, all]
   // The path of a patch is the place in `after`. So the other patches bring each former leaf to that place.

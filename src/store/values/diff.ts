@@ -1,5 +1,5 @@
 import type { Patch } from 'immer'
-import { isBytes } from './plain.js'
+import { isBytes, minJsonLength } from './plain.js'
 import { gapsBetween } from './gaps.js'
 import { type AnyTable, internals, isTable } from './tableInternals.js'
 import { stateToJson } from './json.js'
@@ -12,7 +12,7 @@ export const shapeOf = (value: unknown): 'array' | 'object' | 'table' | 'leaf' =
   return isTable(value) ? 'table' : 'object'
 }
 
-/** Up to this many patches are always kept. If more outnumber the items of their parent, it is replaced whole. */
+/** Up to this many patches are always kept. More may cost more than replacing their parent. */
 const fewPatches = 8
 
 /**
@@ -37,8 +37,21 @@ export const diff = (before: unknown, after: unknown, path: Patch['path']): Read
       ? diffArrays(before as unknown[], after as unknown[], path)
       : diffObjects(before as AnyRecord, after as AnyRecord, path)
   if (patches.length <= fewPatches) return patches
+  if (outweigh(patches, after as object)) return replaced
   const own = patches.filter((patch) => patch.path.length === path.length + 1)
   return own.length <= sizeOf(after) && (kind === 'object' || movesOf(own, sizeOf(before)) <= maxMoves) ? patches : replaced
+}
+
+/** The characters of a patch as JSON, without its path and its value. */
+const patchLength = 36
+/** Readers prefer exact patches, so a small saving does not count. */
+const minSavedLength = 1_024
+
+/** True if the patches are longer than the value that they make, even without their own values. */
+const outweigh = (patches: ReadonlyArray<Patch>, after: object): boolean => {
+  const length = patches.reduce((sum, { path }) => sum + patchLength + path.join().length, -minSavedLength)
+  if (length <= 0 || Object.values(after).some(isTable)) return false
+  return minJsonLength(after, length) < length && stateToJson(after).length < length
 }
 
 /** Each item that is added to a list, or removed from it, moves those behind it. This many moves take some 50 ms. */
@@ -63,7 +76,7 @@ const diffArrays = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown
 /**
  * A key is added at the end. So from the first key that is out of the former order on, each is removed and added again.
  */
-const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['path']): ReadonlyArray<Patch> => {
+export const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['path']): ReadonlyArray<Patch> => {
   const former = Object.keys(before)
   const removed = former.filter((key) => !Object.hasOwn(after, key)).map((key): Patch => ({ op: 'remove', path: [...path, key] }))
   let next = 0

@@ -19,7 +19,9 @@ export const removedBy = (
   const takesTime = (entry: string, { op, path: whole, value }: Patch): boolean => {
     const [key, field, deeper] = whole.slice(path.length)
     if (key !== keyOfHead(headOfEntry(entry))) return false
-    return field === undefined ? op === 'remove' : field === timeField && deeper === undefined && ![value].flat().includes(timeOf(entry))
+    const lacksTime = (times: unknown): boolean => ![times].flat().includes(timeOf(entry))
+    if (field !== undefined) return field === timeField && deeper === undefined && lacksTime(value)
+    return op === 'remove' || (op === 'replace' && lacksTime(Reflect.get(Object(value) as object, timeField)))
   }
   return entries.filter((entry) => patches.some((patch) => takesTime(entry, patch)))
 }
