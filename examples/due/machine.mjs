@@ -36,13 +36,17 @@ const doors = slice({
         draft.set(id, next(draft.get(id) ?? rowOf(initialTransition(door), {}, now), { type }, now))
       },
     ),
-    elapsed: reducer(z.object({ id: z.string(), at: z.number() }), (draft, { id, at }, { now }) => {
-      for (const name of Object.keys(draft.get(id).delays)) {
-        const { [name]: delay, ...delays } = draft.get(id).delays
-        if (delay?.at === at)
-          draft.set(id, next({ ...draft.get(id), delays }, delay.event, Math.max(now, at + 1)))
-      }
-    }),
+    elapsed: reducer(
+      z.object({ id: z.string(), at: z.number() }),
+      (draft, { id, at }, { now }) => {
+        for (const name of Object.keys(draft.get(id).delays)) {
+          const { [name]: delay, ...delays } = draft.get(id).delays
+          if (delay?.at === at)
+            draft.set(id, next({ ...draft.get(id), delays }, delay.event, Math.max(now, at + 1)))
+        }
+      },
+      { internal: true },
+    ),
   }),
 })
 

@@ -10,12 +10,19 @@ const online = slice({
   name: 'online',
   initial: table<{ until: number }>().index('until'),
   reducers: (reducer) => ({
-    seen: reducer((draft, _, { user, now }) => {
-      if (user !== null) draft.set(user, { until: now + awayAfterMs })
-    }),
-    left: reducer(z.string(), (draft, user, { now }) => {
-      if ((draft.get(user)?.until ?? Infinity) <= now) draft.delete(user)
-    }),
+    seen: reducer(
+      (draft, _, { user, now }) => {
+        if (user !== null) draft.set(user, { until: now + awayAfterMs })
+      },
+      { internal: true },
+    ),
+    left: reducer(
+      z.string(),
+      (draft, user, { now }) => {
+        if ((draft.get(user)?.until ?? Infinity) <= now) draft.delete(user)
+      },
+      { internal: true },
+    ),
   }),
 })
 

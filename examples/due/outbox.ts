@@ -15,7 +15,7 @@ const club = slice({
       members.set(name, { since: now })
       outbox.set(`welcome-${name}`, { text: `Welcome, ${name}`, at: now })
     }),
-    sent: reducer(z.string(), ({ outbox }, id) => void outbox.delete(id)),
+    sent: reducer(z.string(), ({ outbox }, id) => void outbox.delete(id), { internal: true }),
   }),
 })
 

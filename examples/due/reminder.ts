@@ -10,9 +10,13 @@ const reminders = slice({
     set: reducer(z.object({ id: z.string(), inMs: z.int() }), (draft, { id, inMs }, { now }) =>
       draft.set(id, { at: now + inMs }),
     ),
-    shown: reducer(z.object({ id: z.string(), at: z.number() }), (draft, { id, at }) => {
-      if (draft.get(id)?.at === at) draft.delete(id) // It may have been set anew meanwhile.
-    }),
+    shown: reducer(
+      z.object({ id: z.string(), at: z.number() }),
+      (draft, { id, at }) => {
+        if (draft.get(id)?.at === at) draft.delete(id) // It may have been set anew meanwhile.
+      },
+      { internal: true },
+    ),
   }),
 })
 

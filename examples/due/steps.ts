@@ -27,6 +27,7 @@ const orders = slice({
         // Each step needs its own time.
         order.at = isStep(order.status) ? Math.max(now, at + 1) : null
       },
+      { internal: true },
     ),
   }),
 })

@@ -1,7 +1,7 @@
-import { queryFor } from 'rxraft/store'
+import { queryFor, type StoreCommand } from 'rxraft/store'
 import { where } from 'rxraft/ws'
 import { z } from 'zod'
-import { IssueRef, keyOf, Name, type State, Status } from '../app.js'
+import { IssueRef, keyOf, Name, type State, Status, work } from '../app.js'
 
 /* What a page may see and send. Pages import only the type of `queries`, so this code stays at the server. */
 
@@ -43,13 +43,16 @@ export const queries = {
   }),
 }
 
+/** The commands that a page may send. Each of their reducers checks the rights of its user. */
+const pageCommands = [work.founded, work.added, work.removed, work.filed, work.edited, work.commented]
+
 /** Options of `serveStore`. */
 export const access = {
   /** A placeholder: the token is the user's name. Verify a session or a JWT here before you serve anyone. */
   authenticate: (token: string | null): User | null => (token !== null && Name.safeParse(token).success ? { id: token } : null),
   /** Each page has the memberships of its user, because its reducers check them. */
   view: ({ work }: State, user: User) => ({ work: { members: where(work.members, 'user', user.id) } }),
-  /** Each reducer checks the rights of its user. */
-  mayDispatch: () => true,
+  mayDispatch: (command: StoreCommand): true | string =>
+    pageCommands.some(({ match }) => match(command)) || `${command.type} is not one of the pageCommands in server/access.ts.`,
   queries,
 }

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import type { Filled } from '../../filled.js'
-import { fn, record, whole } from '../../options/checks.js'
+import { flag, fn, record, whole } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { checkSpelling } from '../../options/misspelt.js'
 import { isStandardSchema, type StandardSchema } from '../../options/standardSchema.js'
@@ -48,16 +48,20 @@ export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A
   /** Makes the payload where the command is made. Null: the argument is the payload. */
   readonly prepare: ((...args: Args) => A) | null
   readonly since: number
+  /** True if no page may dispatch it. */
+  readonly internal?: boolean
 }
 
 export type AnyReducer<D = any> = Reducer<D, any, any, Returned<D>>
 
-/** How the payload of a command comes about, and from which version on it may be dispatched. */
+/** How the payload of a command comes about, and who may dispatch it from which version on. */
 export interface ReducerOptions<A, Args extends ReadonlyArray<unknown> = [payload: A]> {
   /** Makes the payload, once, where the command is made. Randomness belongs here, and never in a reducer. */
   readonly prepare?: (...args: Args) => A
   /** The version of the store that brought this reducer. Default 1. */
   readonly since?: number
+  /** True: only servers may dispatch it, whatever `mayDispatch` says. For webhooks, backfills and due work. */
+  readonly internal?: boolean
 }
 
 /** A payload that may be `undefined` may be left out. */
@@ -78,7 +82,10 @@ export interface ReducerFor<D> {
     options?: ReducerOptions<NoInfer<Input>, Args>,
   ): Reducer<D, Output, NoInfer<Args>, R> & { readonly schema: StandardSchema }
   /** For a command without a payload. */
-  <R extends Returned<D> = void>(recipe: Recipe<D, void, R>, options?: Pick<ReducerOptions<void>, 'since'>): Reducer<D, void, [], R>
+  <R extends Returned<D> = void>(
+    recipe: Recipe<D, void, R>,
+    options?: Pick<ReducerOptions<void>, 'since' | 'internal'>,
+  ): Reducer<D, void, [], R>
 }
 
 /**
@@ -116,12 +123,13 @@ export function reducer(payload: unknown, recipe?: unknown, options?: unknown): 
 
 const reducerOf = (payload: unknown, recipe: unknown, options: unknown = {}): unknown => {
   record('options', options)
-  checkSpelling(options as object, ['prepare', 'since'])
-  const { prepare, since = 1 } = options as ReducerOptions<unknown, any>
+  checkSpelling(options as object, ['prepare', 'since', 'internal'])
+  const { prepare, since = 1, internal = false } = options as ReducerOptions<unknown, any>
   if (prepare !== undefined) fn('prepare', prepare)
   whole()('since', since)
+  flag('internal', internal)
   const checks = isStandardSchema(payload) && !isCodec(payload) ? { codec: t.unknown, schema: payload } : { codec: payload }
-  return checkedReducer('', { ...checks, recipe, prepare: prepare ?? null, since })
+  return checkedReducer('', { ...checks, recipe, prepare: prepare ?? null, since, ...(internal && { internal }) })
 }
 
 export const isCodec = (value: unknown): boolean =>

@@ -42,6 +42,8 @@ export const validateBatch = (
     if (version !== undefined && !KnownVersion.is(version)) return { _tag: 'Refused', at, message: 'A version is a whole number from 1.' }
     if (!isRetry && isOutdated(store, version, replica)) return { _tag: 'Refused', at, message: outdatedProblem }
     if (version !== undefined && version > replica.version) return { _tag: 'Refused', at, message: `Version ${version} is not active yet.` }
+    if (!isRetry && rootReducer.reducerOf(command.type)?.internal === true)
+      return { _tag: 'Refused', at, message: `${command.type}: this reducer is internal, so only a server may dispatch it` }
     const logged = validatePageCommand(rootReducer, command, replica.version)
     if (logged._tag === 'Left') return { _tag: 'Refused', at, message: logged.left }
     const next = normalizeCommand({ ...logged.right, user: user?.id, version: supports(replica, 'commandVersions') ? version : undefined })

@@ -24,3 +24,15 @@ it('a server that lacks a reducer knows the retry of a batch that another server
   const others = [isLogged(batch, { id: 'ben' }, other), isLogged({ ...batch, commands: [counter.added(2)] }, ann, other)]
   expect([isLogged(batch, ann, other), others]).toEqual([true, [false, false]])
 })
+
+it('a page may not dispatch an internal reducer, but still gets the answer of one that an older release has taken', () => {
+  const plan = slice({ name: 'plan', initial: 'free', reducers: (reducer) => ({ paid: reducer(() => 'pro', { internal: true }) }) })
+  const rootReducer = new RootReducer({ counter, plan })
+  const batch = { _tag: 'Reduce' as const, session: 5, serial: 1, commands: [counter.added(1), plan.paid()] }
+  expect(validateBatch(batch, null, serverWith(rootReducer))).toEqual({
+    _tag: 'Refused',
+    at: 1,
+    message: expect.stringContaining('is internal'),
+  })
+  expect(validateBatch(batch, null, serverWith(rootReducer, 7))._tag).toBe('Entry')
+})
