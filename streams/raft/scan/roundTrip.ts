@@ -25,6 +25,12 @@ const isObject = (value: unknown): value is Fields => typeof value === 'object' 
 /** By name, since a value may come from another realm. */
 const constructorOf = (value: object): string | undefined => (Object.getPrototypeOf(value) as object | null)?.constructor?.name
 
+/** True for what a literal makes, in any realm. `Object.assign` with a field `__proto__` gives another prototype. */
+const isLiteral = (value: object): boolean => {
+  const prototype = Object.getPrototypeOf(value) as object | null
+  return Array.isArray(value) || (prototype !== null && Object.getPrototypeOf(prototype) === null)
+}
+
 const describe = (value: unknown): string => {
   if (typeof value === 'number') return String(value)
   return isObject(value) ? `an instance of ${constructorOf(value) ?? 'Object'}` : kindOf(value)
@@ -47,6 +53,8 @@ const toJsonValue = (value: unknown, previous: unknown, path: Path): unknown => 
     )
   checkDepth(path)
   const isArray = Array.isArray(value)
+  if (isArray && Object.values(value).length > value.length)
+    throw new InvalidState(`${printPath(path)} is an array with the key ${Object.keys(value).at(-1)!}, which JSON loses: check the index.`)
   const before = isObject(previous) ? previous : {}
   const replaced = new Map<string | number, unknown>()
   for (const key of isArray ? value.keys() : Object.keys(value)) {
@@ -57,7 +65,7 @@ const toJsonValue = (value: unknown, previous: unknown, path: Path): unknown => 
       if (restored !== part) replaced.set(key, restored)
     }
   }
-  if (replaced.size === 0 && constructorOf(value) !== undefined) return value
+  if (replaced.size === 0 && isLiteral(value)) return value
   if (isArray) return value.map((part: unknown, i) => replaced.get(i) ?? part)
   return Object.fromEntries(definedFields(value).map(([key, part]) => [key, replaced.get(key) ?? part]))
 }
@@ -94,7 +102,7 @@ const compare = (value: unknown, restored: unknown, path: Path): 'identical' | '
   const hasSameKeys = ourKeys.length === theirKeys.length && ourKeys.every((key, i) => key === theirKeys[i])
   const keys = hasSameKeys ? ourKeys : [...new Set([...ourKeys, ...theirKeys])]
   const parts = keys.map((key) => compare(ours[key], theirs[key], [...path, key]))
-  return hasSameKeys && constructorOf(value) === constructorOf(restored) && !parts.includes('equivalent') ? 'identical' : 'equivalent'
+  return hasSameKeys && isLiteral(value) === isLiteral(restored) && !parts.includes('equivalent') ? 'identical' : 'equivalent'
 }
 
 /** The contents of an object as fields, also if its class hides them. */

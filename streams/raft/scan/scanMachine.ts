@@ -6,6 +6,7 @@ import { isStandardSchema } from '../../../src/options/standardSchema.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json } from '../wire/codec.js'
+import { copyMutableParts, isMutable } from './mutableParts.js'
 import { type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
 
 /** The options of `scanMachine`. */
@@ -67,8 +68,14 @@ export function scanMachine<S, C>(
   const immer = new Immer({ autoFreeze: false })
   if (options.codec !== undefined) enableMapSet()
 
+  const produce = (state: S, command: C): S => {
+    const recipe = (draft: unknown): unknown => refusePromise(reducer(draft as never, command))
+    if (!isMutable(state)) return immer.produce(state, (draft) => recipe(draft) as Draft<S>)
+    const returned = recipe(state)
+    return returned === undefined ? state : (returned as S)
+  }
   const reduce: ScanMachine<C, S, unknown>['reduce'] = (previous, command) => {
-    const produced = immer.produce(previous, (draft) => refusePromise(reducer(draft as never, command)) as Draft<S>)
+    const produced = produce(options.codec === undefined ? previous : copyMutableParts(previous, codec), command)
     const state = freeze(roundTrip(produced, previous), true)
     return { state, result: result(state, command, previous) }
   }

@@ -159,6 +159,15 @@ describe('the state of a scanMachine', () => {
       )
     })
 
+    it('refuses a write to the index -1', () => {
+      expect(() => machine.reduce(machine.seed(), Object.assign([], { [-1]: 'lost' }))).toThrow('state.x')
+    })
+
+    it('inherits nothing from the field __proto__ of a command', () => {
+      const user: unknown = Object.assign({}, JSON.parse('{ "__proto__": { "isAdmin": true } }'))
+      expect(machine.reduce(machine.seed(), user).state).not.toHaveProperty('x.isAdmin')
+    })
+
     it('leaves out a field that is undefined', () => {
       expect(machine.reduce(machine.seed(), [{ note: undefined }]).state).toStrictEqual({ x: [{}] })
     })
@@ -174,6 +183,29 @@ describe('the state of a scanMachine', () => {
     const first = machine.reduce(machine.seed(), 'a').state
     expect(machine.reduce(first, 'b').state.get('a')).toBe(first.get('a'))
     expect(first.size).toBe(1)
+  })
+
+  it('keeps bytes from a reducer that throws, and from later commands', () => {
+    const seed = { counts: [Uint8Array.of(0)], names: ['a'] }
+    const codec: Codec<typeof seed> = { encode: ({ counts }) => counts[0]!, decode: (data) => ({ counts: [data.slice()], names: ['a'] }) }
+    const count = ({ counts }: typeof seed, fails: boolean) => {
+      counts[0]![0]!++
+      if (fails) throw new Error('refused')
+    }
+    const machine = scanMachine(count, seed, { codec })
+    const first = machine.seed()
+    expect(() => machine.reduce(first, true)).toThrow('refused')
+    const second = machine.reduce(first, false).state
+    expect([first, second].map(({ counts }) => counts[0]![0])).toEqual([0, 1])
+    expect(second.names).toBe(first.names)
+  })
+
+  it('may be an instance of a class', () => {
+    const time = json<number>()
+    const codec: Codec<Date> = { encode: (date) => time.encode(date.getTime()), decode: (data) => new Date(time.decode(data)) }
+    const machine = scanMachine((date, ms: number) => void date.setTime(ms), new Date(0), { codec })
+    const first = machine.seed()
+    expect([first, machine.reduce(first, 5).state]).toEqual([new Date(0), new Date(5)])
   })
 
   it('fits its codec of io-ts after each command', () => {

@@ -1,0 +1,26 @@
+import { isDraftable } from 'immer'
+import { classOf } from '../../../src/options/kind.js'
+import type { Codec } from '../wire/codec.js'
+
+/** True for an object that immer can neither draft nor freeze: a `Date`, bytes, or an instance of a class. */
+export const isMutable = (value: unknown): boolean => typeof value === 'object' && value !== null && !isDraftable(value)
+
+/** The state with copies of its mutable parts. A reducer may write to them and throw, and the state stays as it is. */
+export const copyMutableParts = <S>(state: S, codec: Codec<S>): S =>
+  hasMutablePart(state) ? (takeMutableParts(state, codec.decode(codec.encode(state))) as S) : state
+
+const isCollection = (value: unknown): value is Iterable<unknown> => ['Map', 'Set'].includes(classOf(value))
+
+const hasMutablePart = (value: unknown): boolean => {
+  if (!isDraftable(value)) return isMutable(value)
+  return (isCollection(value) ? [...value] : Object.values(value as object)).some(hasMutablePart)
+}
+
+/** The other parts keep their identity. */
+const takeMutableParts = (value: unknown, copy: unknown): unknown => {
+  if (!hasMutablePart(value)) return value
+  const take = (part: unknown, key: string | number): unknown => takeMutableParts(part, Reflect.get(copy as object, key))
+  if (Array.isArray(value)) return value.map(take)
+  if (Object.getPrototypeOf(value) !== Object.prototype) return copy
+  return Object.fromEntries(Object.entries(value as object).map(([key, part]) => [key, take(part, key)]))
+}
