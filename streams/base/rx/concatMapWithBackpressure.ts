@@ -54,10 +54,12 @@ export const concatMapWithBackpressure = <T, O extends ObservableInput<unknown>>
       const finish = (task: Task<T>): void => {
         if (unfinished.delete(task)) task.resume?.()
       }
-      // A result leaves with the valve of its value, so that a later stage can pause the same source.
+      // A result leaves with the valve of its value, so that a later stage can pause the same source. That does not
+      // pause the work itself, so only a bounded number of its results do.
       const run = (task: Task<T>, index: number): Observable<unknown> =>
         defer(() => project(task.value, index)).pipe(
-          tap({ next: (result) => emitWithValve(task.valve, subscriber, result), complete: () => finish(task) }),
+          map((result, count) => emitWithValve(count < maxBuffered ? task.valve : null, subscriber, result)),
+          tap({ complete: () => finish(task) }),
         )
 
       source$.pipe(map(accept), concatMap(run), ignoreElements()).subscribe(subscriber)

@@ -27,7 +27,7 @@ export class IteratorOverrun extends Error {
  * for await (const leader of iterate(server.leader$)) console.log(leader)
  */
 export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 } = {}): AsyncIterableIterator<T> => {
-  const buffer: { readonly value: T; readonly resume: (() => void) | undefined }[] = []
+  const buffer: { readonly value: T; readonly resume?: () => void }[] = []
   const readers: { readonly resolve: (r: IteratorResult<T>) => void; readonly reject: (e: unknown) => void }[] = []
   let ending: { readonly error: unknown } | 'complete' | null = null
 
@@ -47,8 +47,10 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
     .subscribe({
       next: (value) => {
         const reader = readers.shift()
+        const valve = currentValve()
         if (reader !== undefined) reader.resolve({ done: false, value })
-        else if (buffer.length < maxBuffered) buffer.push({ value, resume: currentValve()?.pause() })
+        else if (buffer.length < maxBuffered) buffer.push({ value })
+        else if (valve !== null) buffer.push({ value, resume: valve.pause() })
         else finish({ error: new IteratorOverrun(maxBuffered) })
       },
       error: (error: unknown) => finish({ error }),

@@ -64,6 +64,14 @@ describe('concatMapWithBackpressure', () => {
     expect(values).toEqual([1, 2, 3])
   })
 
+  it('fails before the results of one value fill the memory', () => {
+    const { index$, run } = logOf(1)
+    const result$ = index$.pipe(concatMapWithBackpressure(() => range(70_000)))
+    const values = seen(result$.pipe(concatMapWithBackpressure(() => NEVER)))
+    run(1)
+    expect(values).toEqual(['#'])
+  })
+
   it('fails before a source that cannot pause fills the memory', async () => {
     await expect(lastValueFrom(range(70_000).pipe(concatMapWithBackpressure(() => NEVER)))).rejects.toThrow('cannot pause')
   })
@@ -74,5 +82,14 @@ it('iterate pauses the log, also behind a pipe', async () => {
   const iterator = iterate(index$, { maxBuffered: 2 })
   run(1)
   for (const value of [1, 2, 3, 4]) expect(await iterator.next()).toEqual({ done: false, value })
-  expect(read).toHaveLength(5)
+  expect(read).toHaveLength(6)
+})
+
+it('iterate holds up no other subscriber while its buffer has room', () => {
+  const { index$, run } = logOf(3)
+  const shared$ = index$.pipe(share())
+  iterate(shared$)
+  const values = seen(shared$)
+  run(1)
+  expect(values).toEqual([1, 2, 3])
 })
