@@ -119,8 +119,8 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
   readonly apply$: IterableObservable<ApplyMsg<C>>
   /**
    * Every command after a position, once and in order, when it is applied here. Where the log no longer has the next
-   * one, the state comes in its place. It pauses for `concatMapWithBackpressure` and `for await`. It completes only when
-   * the server is closed or killed, and fails with a `ChangesError`. Throws `InvalidOption` if `after` is invalid.
+   * one, the state comes in its place. It pauses for `concatMapWithBackpressure` and `for await`. It completes only
+   * when the server is closed or killed, and fails with a `ChangesError`. An invalid `after` throws `InvalidOption`.
    */
   changes(options?: ChangesOptions): IterableObservable<Change<C>>
   /**

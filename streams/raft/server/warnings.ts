@@ -51,16 +51,16 @@ export const warnOfSkippedCommands = <C>(
     if (hasWarned || unseenIndex === null) return
     hasWarned = true
     warn(
-      `apply$ skips the commands up to index ${unseenIndex}, which a snapshot has replaced. A state that you compute from apply$ lacks them: use scanMachine or changes(), or subscribe to restore$ too.`,
+      `apply$ skips the commands up to index ${unseenIndex}, which a snapshot has replaced. A state that you compute from apply$ lacks them: use scanMachine or changes(), or subscribe to restore$ before the start.`,
     )
   }
   machine.restore$.subscribe(({ index }) => {
     unseenIndex = snapshots.isObserved() ? null : index
     if (commands.isObserved()) check()
   })
-  // `openRaft` may have read its snapshot before the program can subscribe.
+  // `openRaft` may have read its snapshot before the program can subscribe, and `restore$` does not replay it.
   const apply$ = defer(() => {
-    if (!snapshots.isObserved()) check()
+    check()
     return commands.stream$
   })
   return { apply$, restore$: snapshots.stream$ }

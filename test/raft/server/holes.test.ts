@@ -28,11 +28,11 @@ describe('a snapshot that replaces commands', () => {
   const reading: Partial<Options> = { snapshots, stateMachine: (apply$, snapshot) => shouting(apply$, snapshot && { ...snapshot }) }
 
   it.each([
-    ['apply$', 1, ({ apply$ }: Server) => [apply$, apply$]],
-    ['apply$ and restore$', 0, ({ apply$, restore$ }: Server) => [restore$, apply$]],
-    ['changes()', 0, (server: Server) => [server.changes()]],
-    ['applyFrom', 0, (server: Server) => [server.applyFrom(9)]],
-  ])('with a subscriber of %s causes %i warnings, before or after the start', (_, count, streamsOf) => {
+    ['apply$', 1, 1, ({ apply$ }: Server) => [apply$, apply$]],
+    ['apply$ and restore$', 0, 1, ({ apply$, restore$ }: Server) => [restore$, apply$]],
+    ['changes()', 0, 0, (server: Server) => [server.changes()]],
+    ['applyFrom', 0, 0, (server: Server) => [server.applyFrom(9)]],
+  ])('with a subscriber of %s causes %i warnings before the start, and %i after it', (_, early, late, streamsOf) => {
     for (const isLate of [false, true]) {
       const { server, run } = restarted(reading)
       if (isLate) server.start()
@@ -40,7 +40,9 @@ describe('a snapshot that replaces commands', () => {
       for (const stream$ of streamsOf(server)) seen<unknown>(stream$)
       server.start()
       run(20_000)
-      expect(warnings.splice(0)).toEqual(Array(count).fill(expect.stringContaining('apply$ skips the commands up to index 4')))
+      expect(warnings.splice(0)).toEqual(
+        Array(isLate ? late : early).fill(expect.stringContaining('apply$ skips the commands up to index 4')),
+      )
     }
   })
 
