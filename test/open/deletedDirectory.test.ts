@@ -1,10 +1,11 @@
 import { afterAll, expect, it } from '@jest/globals'
-import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { closeSync, cpSync, mkdtempSync, openSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { firstValueFrom } from 'rxjs'
+import { defer, firstValueFrom, of, throwError } from 'rxjs'
 import { scanMachine } from '../../streams/index.js'
 import { openRaft } from '../../streams/node.js'
+import { failWhenDeleted } from '../../streams/raft/storage/disk/deletion.js'
 
 const root = mkdtempSync(join(tmpdir(), 'rxraft-deleted-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -31,4 +32,19 @@ it.each([
     message: expect.stringContaining('deleted or moved'),
   })
   expect(server.health().isReady).toBe(false)
+})
+
+it('a change of the working directory is not taken for a deletion', async () => {
+  const home = process.cwd()
+  const file = { path: 'package.json', fd: openSync('package.json', 'r') }
+  const pauses = [of(0), throwError(() => new Error('the first look has passed'))]
+  const pause$ = defer(() => pauses.shift()!)
+  const deleted$ = failWhenDeleted(() => [file], pause$)
+  process.chdir(root)
+  try {
+    await expect(firstValueFrom(deleted$)).rejects.toThrow('the first look has passed')
+  } finally {
+    process.chdir(home)
+    closeSync(file.fd)
+  }
 })

@@ -1,5 +1,6 @@
 import { fstat } from 'node:fs'
 import { stat } from 'node:fs/promises'
+import { isAbsolute, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { concatMap, filter, type Observable, repeat } from 'rxjs'
 import { refuse } from '../refuse.js'
@@ -18,15 +19,18 @@ export interface OpenFile {
  * Fails when one of the open files has lost its name. Writes to such a file still succeed, so the server would go on
  * acknowledging commands that the next start cannot find. `pause$` emits once, after the time between two looks.
  */
-export const failWhenDeleted = (openFiles: () => ReadonlyArray<OpenFile>, pause$: Observable<unknown>): Observable<never> =>
-  pause$.pipe(
+export const failWhenDeleted = (openFiles: () => ReadonlyArray<OpenFile>, pause$: Observable<unknown>): Observable<never> => {
+  // The program may change its working directory later. With absolute paths, that directory need not even exist.
+  const workingDirectory = openFiles().every(({ path }) => isAbsolute(path)) ? '' : resolve()
+  return pause$.pipe(
     concatMap(openFiles),
-    concatMap(async (file) => ((await isDeleted(file)) ? file.path : null)),
+    concatMap(async ({ path, fd }) => ((await isDeleted({ path: resolve(workingDirectory, path), fd })) ? path : null)),
     // The writer may have finished a segment meanwhile, and removed it itself.
     filter((deleted) => openFiles().some(({ path }) => path === deleted)),
     concatMap((path) => refuse(storageError('StorageFailed', `${String(path)} ${advice}`))),
     repeat(),
   )
+}
 
 const advice =
   'was deleted or moved while the server ran, so nothing more is written. If it was moved, move it back and start again. Otherwise this server has lost its disk: see docs/membership.md, "Replace a disk".'
