@@ -1,7 +1,7 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import { asyncScheduler, EMPTY, endWith, finalize, ignoreElements, interval, map, NEVER, of, tap, timer, timestamp } from 'rxjs'
+import { asyncScheduler, concatMap, EMPTY, endWith, finalize, ignoreElements, interval, map, NEVER, of, tap, timer, timestamp } from 'rxjs'
 import { scanMachine, type StateMachine, utf8, whileLeading } from 'rxraft'
-import { drawMarbles, marbles } from 'rxraft/testing'
+import { drawMarbles, marbles, searchMarbles } from 'rxraft/testing'
 
 /** n1 leads from 7 ms on. */
 const cluster = (...rows: string[]) => ['cluster  3', 'n1 timeout  5ms', ...rows].join('\n')
@@ -155,5 +155,21 @@ describe('your own rows in a cluster', () => {
     expect(svg).toContain('>n1 job</text>')
     expect(svg.match(/>A<\/text>/g)).toHaveLength(2)
     expect(svg).toContain('A = &#34;&#60;b&#62;&#34;')
+  })
+})
+
+describe('an async state machine', () => {
+  const stateMachine: StateMachine<string> = (apply$) => apply$.pipe(concatMap(({ index }) => Promise.resolve({ index, result: 'X' })))
+
+  it('is named when a row differs', () => {
+    const diagram = cluster('n1 client  ---------x', 'n1 answer  -----------X--')
+    expect(() => marbles(diagram, { stateMachine })).toThrow('The state machine has answered no command')
+    expect(() => marbles(diagram.replace('X', 'Y'), { stateMachine: echo })).toThrow(/▲ 11 ms$/)
+  })
+
+  it('passes no search', () => {
+    const options = { commands: { x: 'x' }, never: () => NEVER, runs: 10 }
+    expect(() => searchMarbles('cluster  3', { ...options, stateMachine })).toThrow('The state machine has answered no command')
+    expect(searchMarbles('cluster  3', { ...options, stateMachine: echo })).toEqual({ runs: 10 })
   })
 })

@@ -61,6 +61,10 @@ describe('marbles of rxraft/testing', () => {
     expect(() => marbles(scenario('Right', 'f----c-L') + scenario('Wrong', 'f----cL-'))).toThrow('The marbles of "Wrong" differ')
   })
 
+  it('takes a quote and a backslash as signs', () => {
+    expect(() => marbles('given  "\\--\nlater  --"\\', later)).not.toThrow()
+  })
+
   it('says how an empty diagram begins', () => {
     expect(() => marbles('')).toThrow('begin with a row such as `cluster  3`')
   })

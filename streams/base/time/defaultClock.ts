@@ -3,7 +3,7 @@ import { endTimeSlice, realClock, wallNowOf } from './clock.js'
 import { TestClock, type TestScheduler } from './testClock.js'
 
 /** The clock of RxJS, which has no export. Within `TestScheduler.run`, its delegate is that scheduler. */
-const provider = (new ReplaySubject(1) as unknown as { readonly _timestampProvider?: { readonly delegate?: SchedulerLike } })
+export const rxjsClock = (new ReplaySubject(1) as unknown as { readonly _timestampProvider?: { readonly delegate?: SchedulerLike } })
   ._timestampProvider
 
 const testClocks = new WeakMap<SchedulerLike, TestClock>()
@@ -21,12 +21,12 @@ export const withClock = <O extends { readonly scheduler: SchedulerLike }>(optio
   scheduler: clockOf(options.scheduler),
 })
 
-const clockInForce = (): SchedulerLike => (provider?.delegate === undefined ? realClock : clockOf(provider.delegate))
+const clockInForce = (): SchedulerLike => (rxjsClock?.delegate === undefined ? realClock : clockOf(rxjsClock.delegate))
 const realWallNow = wallNowOf(realClock)
 
 const switching: SchedulerLike & { readonly wallNow: () => number; readonly endTimeSlice: () => void } = {
   now: () => clockInForce().now(),
-  wallNow: () => provider?.delegate?.now() ?? realWallNow(),
+  wallNow: () => rxjsClock?.delegate?.now() ?? realWallNow(),
   endTimeSlice: () => endTimeSlice(clockInForce()),
   schedule: (work: never, delay?: number, state?: never) => clockInForce().schedule(work, delay ?? 0, state),
 }

@@ -10,7 +10,7 @@ import { lengthOf, type Ruler, rulerIn, valueRow } from './row.js'
 import { isGiven, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
 import type { Failure } from './userProgram.js'
-import { playWith, printFailure } from './userRun.js'
+import { answeredCommand, gotCommand, noAnswer, playWith, printFailure } from './userRun.js'
 
 /** A scenario that was played. */
 export interface Played {
@@ -112,6 +112,8 @@ export const playScenario = (scenario: Scenario, testedOf: () => Tested): Played
       ...differences,
       ...(differences.length === 0 || lists.text === '' ? [] : [`  where ${lists.text}`]),
     ]
+    if (differences.length > 0 && problem === undefined && gotCommand(happenings) && !answeredCommand(happenings))
+      lines.push(`  ${noAnswer}`)
     return {
       scenario,
       happenings,

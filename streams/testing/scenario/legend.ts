@@ -21,7 +21,7 @@ export const marbleOf = (value: unknown): Marble => ({ printed: printed(value) }
 const spare = Array.from('ABCDEFGHIJKMOPQRTVWXYZabdeghijklmnqrsuvwyz')
 
 /** The character of a value that needs no letter: a string of one character, or a number from 0 to 9. */
-const ownSign = (printed: string): string | undefined => /^\d$|(?<=^").(?="$)/.exec(printed)?.[0]
+const ownSign = (printed: string): string | undefined => /^\d$|(?<=^").(?="$)|(?<=^"\\)["\\](?="$)/.exec(printed)?.[0]
 
 /** The values that letters stand for: those of a test, those of the rows `value`, and new ones for all other values. */
 export class Legend {

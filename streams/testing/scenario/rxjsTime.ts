@@ -1,7 +1,5 @@
-import { asapScheduler, asyncScheduler, ReplaySubject, type SchedulerLike } from 'rxjs'
-
-/** The clock of RxJS, which has no export. */
-const clockOfRxjs = (): { delegate: unknown } => Reflect.get(new ReplaySubject(1), '_timestampProvider') as { delegate: unknown }
+import { asapScheduler, asyncScheduler, type SchedulerLike } from 'rxjs'
+import { rxjsClock } from '../../base/time/defaultClock.js'
 
 /**
  * Runs `work` while the timers and the clock of RxJS are those of `scheduler`. `TestScheduler.run` does the same, but
@@ -10,7 +8,7 @@ const clockOfRxjs = (): { delegate: unknown } => Reflect.get(new ReplaySubject(1
 export const withRxjsTime = <A>(scheduler: SchedulerLike, work: () => A): A => {
   const schedule = scheduler.schedule.bind(scheduler)
   const undos = [
-    replace(clockOfRxjs(), 'delegate', scheduler),
+    replace(rxjsClock!, 'delegate', scheduler),
     replace(asyncScheduler, 'schedule', schedule),
     replace(asapScheduler, 'schedule', schedule),
   ]

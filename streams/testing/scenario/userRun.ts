@@ -1,5 +1,6 @@
 import { isObservable, map, NEVER, Subject, Subscription, take } from 'rxjs'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { Server } from '../../../src/raft/state/server.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import { print } from '../marbleText.js'
@@ -68,3 +69,16 @@ const verbs = { RuleBroken: 'is broken', RowFailed: 'fails', ServerStopped: 'sto
 
 /** Two lines: what went wrong when, and the value or the exception. */
 export const printFailure = ({ _tag, at, subject, message }: Failure): string => `${subject} ${verbs[_tag]} at ${at} ms:\n  ${message}`
+
+/** True if a state machine got a command. */
+export const gotCommand = (happenings: ReadonlyArray<Happening>): boolean =>
+  happenings.some((h) => h._tag === 'Emitted' && h.row === 'apply' && h.marble !== 'S')
+
+/** True if a state machine answered a command. */
+export const answeredCommand = (happenings: ReadonlyArray<Happening>): boolean =>
+  happenings.some((h) => h._tag === 'Stepped' && hasAppliedCommand(h.step.after))
+
+const hasAppliedCommand = ({ log, lastApplied }: Server): boolean =>
+  [...log].slice(0, Math.max(0, lastApplied - log.base.index)).some(({ kind }) => kind === 'command')
+
+export const noAnswer = 'The state machine has answered no command. It must not be async: a promise does not resolve in virtual time.'

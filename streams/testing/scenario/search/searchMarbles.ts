@@ -7,7 +7,7 @@ import { checkCluster, type MarbleCluster } from '../options.js'
 import { resultOf } from '../results.js'
 import { rulerIn } from '../row.js'
 import { isGiven, setupOf } from '../setup.js'
-import { playWith, printFailure, type UserRun } from '../userRun.js'
+import { answeredCommand, gotCommand, noAnswer, playWith, printFailure, type UserRun } from '../userRun.js'
 import { printCounterexample } from './counterexample.js'
 import { drawPlan, type MarbleFault, marbleFaults, type Plan, rowsOfPlan, type Space } from './plan.js'
 import { shrinkPlan } from './shrink.js'
@@ -59,12 +59,16 @@ const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly run
   const random = seeded(seed)
   const silent = new Set(Object.keys(options.rows ?? {}))
   let hadLeader = false
+  let hadCommand = false
+  let hadAnswer = false
 
   for (let count = 1; count <= runs; count++) {
     const plan = drawPlan(random, space).filter(({ row }) => !rows.some(({ name }) => name === row))
     const { failures, emitted, happenings } = run(plan)
     for (const row of emitted) silent.delete(row)
     hadLeader ||= happenings.some((h) => h._tag === 'Stepped' && h.step.after.role._tag === 'Leader')
+    hadCommand ||= gotCommand(happenings)
+    hadAnswer ||= hadCommand && answeredCommand(happenings)
     if (failures[0] === undefined) continue
     const shrunk = shrinkPlan({ plan, failure: failures[0] }, space, (smaller, untilMs) => run(smaller, untilMs).failures[0])
     const { cause, at } = shrunk.failure
@@ -74,6 +78,7 @@ const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly run
   }
   const unchecked = `in ${runs} runs of ${lengthMs} ms, so the rule was not checked. Give the runs more time, with a row such as \`column  50ms\`.`
   if (!hadLeader) throw new Error(`No server led ${unchecked}`)
+  if (hadCommand && !hadAnswer) throw new Error(noAnswer)
   if (silent.size > 0) throw new Error(`The row ${[...silent][0]!} never emitted ${unchecked} A promise does not resolve in virtual time.`)
   return { runs }
 }
