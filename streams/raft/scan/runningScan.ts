@@ -28,7 +28,7 @@ export class RunningScan<C, S, R> {
       this.value = this.definition.codec.decode(snapshot.data)
     }
     this.value$.next(this.value)
-    return apply$.pipe(map(this.apply))
+    return apply$.pipe(map((msg) => this.apply(msg)))
   }
 
   readonly take = (): Observable<Snapshot> => defer(() => of({ index: this.index, data: this.definition.codec.encode(this.value) }))

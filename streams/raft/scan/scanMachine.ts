@@ -61,7 +61,7 @@ export function scanMachine<S, C>(
   options: ScanOptions<C, S, unknown> = {},
 ): ScanMachine<C, S, unknown> {
   checkArguments(reducer, options)
-  const { result = (state) => state } = options
+  const { result = (state: S): S => state } = options
   const codec = codecOf(options.codec)
   const roundTrip = options.codec === undefined ? throughJson : throughCodec(codec)
   const seedBytes = encodeSeed(seed, codec, roundTrip)

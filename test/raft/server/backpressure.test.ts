@@ -20,7 +20,7 @@ const logOf = (length: number) => {
 describe('concatMapWithBackpressure', () => {
   it.each<[string, (log: ReturnType<typeof logOf>) => Observable<unknown>, unknown[], number]>([
     ['map', ({ index$ }) => index$, [1, 2], 3],
-    ['bufferCount', ({ index$ }) => index$.pipe(bufferCount(2), map(String)), ['1,2', '3,4'], 6],
+    ['bufferCount', ({ index$ }) => index$.pipe(bufferCount(2), map<number[], string>(String)), ['1,2', '3,4'], 6],
     ['whileLeading', ({ index$, server }) => whileLeading(server.role$, index$), [1, 2], 3],
     ['an operator that adds values', ({ index$ }) => index$.pipe(concatMap((n) => [n, -n])), [1, -1], 2],
     ['a faster stage', ({ index$, slowly }) => index$.pipe(slowly(1)), [1, 2], 3],
