@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { type ParseErrorCode, printParseErrorCode, visit } from 'jsonc-parser'
 
-/** The first mistake in a text that is no JSON, with its line. It quotes nothing, since the text may have secrets. */
+/** The first mistake in a text that is not JSON, with its line. It quotes nothing, since the text may have secrets. */
 const mistakeIn = (text: string): string => {
   if (text.trim() === '') return 'it is empty'
   const found: string[] = []
@@ -20,5 +20,5 @@ const mistakeIn = (text: string): string => {
 export const jsonIn = (name: string, text: string): either.Either<string, unknown> =>
   either.tryCatch(
     () => JSON.parse(text) as unknown,
-    () => `${name} is no JSON (${mistakeIn(text)}).`,
+    () => `${name} is not JSON (${mistakeIn(text)}).`,
   )

@@ -7,7 +7,7 @@ import { printableLines } from '../streams/base/text/printable.js'
 
 const { stdout, stderr } = process
 const argv = process.argv.slice(2)
-// A command line with a mistake may still ask for an answer as JSON. What follows `--` is no option.
+// A command line with a mistake may still ask for an answer as JSON. What follows `--` is not an option.
 const json = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : undefined).includes('--json')
 
 const readers = new Readers({ stdout, stderr })

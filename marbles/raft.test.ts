@@ -138,7 +138,7 @@ describe('raft', () => {
     },
   )
 
-  marbles('rejected input is reported, and is no event', ({ hot, scheduler, expectObservable }) => {
+  marbles('rejected input is reported, and is not an event', ({ hot, scheduler, expectObservable }) => {
     const bad: Rejected = { _tag: 'Rejected', from: null, kind: 'frame', reason: 'too long' }
     const rejected$ = new Subject<Rejected>()
     expectObservable(rejected$).toBe('--r', { r: bad })

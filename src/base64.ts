@@ -13,7 +13,7 @@ export const base64Of = (bytes: Uint8Array): string => {
   return pieces.join('')
 }
 
-/** Throws if the text is no base64. */
+/** Throws if the text is not base64. */
 export const bytesOfBase64 = (text: string): Uint8Array => {
   const binary = decodeBase64(text)
   const bytes = new Uint8Array(binary.length)

@@ -125,7 +125,7 @@ export const withoutSpace = (name: string, { folder }: Scratch, error: unknown):
 const sentence = (file: string, error: SnapshotError): Outcome => {
   switch (error._tag) {
     case 'NoSnapshot':
-      return refused(error._tag, `${file} is no backup: name a file that \`rxraft backup\` made.`)
+      return refused(error._tag, `${file} is not a backup: name a file that \`rxraft backup\` made.`)
     case 'DamagedSnapshot':
       return damaged(file, error.reason)
     case 'UnknownSnapshotVersion':

@@ -41,6 +41,6 @@ export const entryIn = ({ number, text }: Line): KvEntry => {
   const { right } = entry
   // Node would drop or replace what it cannot read, and store the rest.
   if ('value' in right ? /\p{Surrogate}/u.test(right.value) : !/^[\w+/-]*={0,2}$/.test(right.base64.replace(/\s/g, '')))
-    throw new UnfitLine(`line ${number} has ${'value' in right ? 'half of a surrogate pair' : 'a value that is no base64'}: correct it`)
+    throw new UnfitLine(`line ${number} has ${'value' in right ? 'half of a surrogate pair' : 'a value that is not base64'}: correct it`)
   return { key: right.key, value: 'value' in right ? right.value : Buffer.from(right.base64, 'base64') }
 }

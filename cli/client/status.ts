@@ -123,7 +123,7 @@ const strangersIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<strin
   if (leader?.followers === undefined) return []
   const members = [leader, ...leader.followers].map(({ id }) => id)
   return statuses.flatMap(({ id }) =>
-    members.includes(id) ? [] : [`${id} is no member. If it was removed, stop it. If it is new, say \`rxraft member add\`.\n`],
+    members.includes(id) ? [] : [`${id} is not a member. If it was removed, stop it. If it is new, say \`rxraft member add\`.\n`],
   )
 }
 

@@ -28,7 +28,7 @@ export const askTransfer = async (
     return unknown('Indeterminate', `${endpoint} took the request and did not answer. \`rxraft status\` tells who leads.`)
   const body = decoded(t.UnknownRecord, asked.body.toString())
   if (asked.status === 200 && Transferred.is(body)) return transferred(body)
-  if (!Problem.is(body)) return refused('NotUnderstood', `The server at ${endpoint} is no rxraft of this version.`)
+  if (!Problem.is(body)) return refused('NotUnderstood', `The server at ${endpoint} does not run this version of rxraft.`)
   const { error, ...details } = body as typeof body & Readonly<Record<string, Json>>
   const failure = asked.status === 504 ? unknown : refused
   return failure(error.tag, error.message, details as Details)

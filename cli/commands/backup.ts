@@ -15,7 +15,7 @@ import { backupCommand, backupMs, type WithBackup } from '../client/savingBackup
 import type { Settings } from '../config/settings.js'
 import { done, exitCodeOf, type Outcome, refused, unansweredCode } from '../outcome.js'
 
-const noBackupSent = refused('NoSnapshot', 'What the server sent is no backup: check that --endpoints names HTTP ports of rxraft.')
+const noBackupSent = refused('NoSnapshot', 'What the server sent is not a backup: check that --endpoints names HTTP ports of rxraft.')
 
 /** Gets all groups and checks them, before `use` sees any. */
 const withBackup: WithBackup = ({ settings, options, io }, name, use, folder) => {

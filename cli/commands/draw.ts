@@ -62,7 +62,7 @@ const read = async (file: string, span: Span): Promise<either.Either<Outcome, Re
     return either.left(
       refused(
         'NoTrace',
-        `Line ${lines.left.line} of ${file} is no line of a trace (${lines.left.why}): \`toNdjson\` of rxraft/testing writes them.`,
+        `Line ${lines.left.line} of ${file} is not a line of a trace (${lines.left.why}): \`toNdjson\` of rxraft/testing writes them.`,
       ),
     )
   const inOneTime = onOneClock(lines.right)

@@ -42,7 +42,7 @@ const actions: Readonly<Record<string, Action>> = {
       roles.flatMap(({ permissions: its }) => its.map((permission) => `${permissionText(permission)}\n`)).join(''),
     ),
   add: (call, name) => changeAuth(call, { type: 'addRole', name }, `${name} is a role`),
-  delete: (call, name) => changeAuth(call, { type: 'deleteRole', name }, `${name} is no role any more`),
+  delete: (call, name) => changeAuth(call, { type: 'deleteRole', name }, `${name} is no longer a role`),
   ...permissions,
 }
 

@@ -19,7 +19,7 @@ export const sim: Command = async (call) => {
   if (seed !== null) return one(settings.right, seed, call)
   const ledger = file === null ? either.right(emptyLedger) : openLedger(file)
   if (either.isLeft(ledger))
-    return refused('LedgerUnusable', `${file ?? ''} is no ledger of simulations, ${ledger.left}: name another file with --ledger.`)
+    return refused('LedgerUnusable', `${file ?? ''} is not a ledger of simulations, ${ledger.left}: name another file with --ledger.`)
   const known = alreadyKnown(settings.right, ledger.right)
   if (known !== null) return known
   try {

@@ -37,7 +37,7 @@ const actions: Readonly<Record<string, Action>> = {
         ? changeAuth(call, { type: 'addUser', name }, `${name} is a user, without a password`)
         : withPassword(call, name, 'addUser', `${name} is a user`),
   },
-  delete: { takes: ['user'], run: (call, name) => changeAuth(call, { type: 'deleteUser', name }, `${name} is no user any more`) },
+  delete: { takes: ['user'], run: (call, name) => changeAuth(call, { type: 'deleteUser', name }, `${name} is no longer a user`) },
   passwd: { takes: ['user'], run: (call, name) => withPassword(call, name, 'changePassword', `${name} has a new password`) },
   'grant-role': {
     takes: ['user', 'role'],

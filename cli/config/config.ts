@@ -69,7 +69,7 @@ const misspelt = (env: Sources['env']): Layer => {
   const known = new Map(settingNames.map((name) => [bare(variableOf(name)), variableOf(name)]))
   const mistakes = Object.keys(env).flatMap((variable) => {
     const meant = variable.startsWith('RXRAFT') ? known.get(bare(variable)) : undefined
-    return meant === undefined || meant === variable ? [] : [`${variable} is no setting: did you mean ${meant}?`]
+    return meant === undefined || meant === variable ? [] : [`${variable} is not a setting: did you mean ${meant}?`]
   })
   return mistakes.length > 0 ? either.left(mistakes) : either.right({})
 }
@@ -93,7 +93,9 @@ const fromFile = (file: string, text: string): Layer => {
   if (!t.UnknownRecord.is(json.right) || Array.isArray(json.right))
     return either.left([`${file} holds ${shown(json.right)}, not an object of settings`])
   const given = Object.entries(json.right)
-  const strange = given.filter(([name]) => !Object.hasOwn(codecs, name)).map(([name]) => `${file}: ${name} is no setting${hintFor(name)}`)
+  const strange = given
+    .filter(([name]) => !Object.hasOwn(codecs, name))
+    .map(([name]) => `${file}: ${name} is not a setting${hintFor(name)}`)
   const decoded = decodeAll(
     given
       .filter(([name]) => Object.hasOwn(codecs, name))

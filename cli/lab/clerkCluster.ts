@@ -107,7 +107,7 @@ export abstract class ClerkCluster extends Cluster<LabKvServer> {
       input._tag === 'Get' ? clerk.get(key) : input._tag === 'Put' ? clerk.put(key, input.value) : clerk.append(key, input.value)
     const heard = yield* answerOf<unknown>(answer, this.scheduler)
     this.asked.delete(question)
-    if (input._tag === 'Get' && typeof (heard ?? '') !== 'string') this.fail(`\`get\` of a clerk answers a text. It was ${kindOf(heard)}`)
+    if (input._tag === 'Get' && typeof (heard ?? '') !== 'string') this.fail(`\`get\` of a clerk answers a string. It was ${kindOf(heard)}`)
     // An empty text stands for a key that is not there.
     const output = input._tag === 'Get' && typeof heard === 'string' && heard !== '' ? heard : null
     this.log(`client ${client} hears: ${keyValueModel.print(input, output)}`)

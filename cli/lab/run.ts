@@ -36,7 +36,7 @@ interface Play {
 export const reasonOf = (error: unknown): string => {
   // An error of another thread has lost its class.
   if (error instanceof Error && error.name === LabFailure.name) return error.message
-  if (!(error instanceof Error)) return `something was thrown that is no error: ${String(error)}`
+  if (!(error instanceof Error)) return `something was thrown that is not an error: ${String(error)}`
   const frames = (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line) && !/node:internal|\/dist\/cli\//.test(line))
   return [`${error.name}: ${error.message}`, ...frames.slice(0, maxFrames).map((frame) => frame.trim())].join('\n')
 }

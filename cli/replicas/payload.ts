@@ -17,7 +17,7 @@ export const payloadIn = async (argument: string, io: Io): Promise<either.Either
 /** Where a payload comes from. Only an argument has passed a shell. */
 export type Source = 'argument' | 'stdin' | 'line'
 
-/** Why a payload is no JSON, or would arrive changed; null if it fits. */
+/** Why a payload is not JSON, or would arrive changed; null if it fits. */
 export const mistakeIn = (text: string, source: Source): string | null => {
   try {
     const json = jsonIn(name, text)
@@ -37,7 +37,7 @@ const adviceOn = (text: string, source: Source): string => {
   if (/[:,[]\s*-?(NaN|Infinity)\s*[,\]}]/.test(text)) return ' JSON has no NaN and no Infinity: write a number or null.'
   const lacksQuotes = /^[\p{L}\d[{][^"]*$/u.test(text) && /\p{L}/u.test(text.replace(/true|false|null/g, ''))
   if (!lacksQuotes) return ''
-  return source === 'argument' ? ` A text needs double quotes, inside those of the shell: '"b17"'.` : ' A text needs double quotes.'
+  return source === 'argument' ? ` A string needs double quotes, inside those of the shell: '"b17"'.` : ' A text needs double quotes.'
 }
 
 const isWhole = (text: string): boolean => either.isRight(jsonIn(name, text))
@@ -55,7 +55,7 @@ const changesIn = (text: string): ReadonlyArray<string> => {
       if (path().at(-1) === '$bytes' && Buffer.from(String(value), 'base64').toString('base64') !== value)
         changes.push(`${name} has $bytes that are not in base64.`)
       const written = text.slice(offset, offset + length)
-      if (isRounded(written)) changes.push(`${name} has ${written}, which a number would round: write it as a text.`)
+      if (isRounded(written)) changes.push(`${name} has ${written}, which a number would round: write it as a string.`)
     },
   })
   return changes

@@ -55,10 +55,10 @@ const valuesIn = (flag: string, text: string): ReadonlyArray<IndexValue> => {
   const json = jsonIn(flag, text)
   if (either.isLeft(json) && !/^["[]/.test(text)) return [text]
   const rounded = literalsIn(text).find(isRounded)
-  if (rounded !== undefined) throw new InvalidOption(flag, `has ${rounded}, which a number would round: write it as a text, "${rounded}"`)
+  if (rounded !== undefined) throw new InvalidOption(flag, `has ${rounded}, which a number would round: write it as a string, "${rounded}"`)
   const values = either.isLeft(json) ? null : [json.right].flat()
   if (values?.every(isIndexValue) === true) return values
-  throw new InvalidOption(flag, `takes a text, a number, true or false, or a list of them in JSON, such as '["ann",7]'`)
+  throw new InvalidOption(flag, `takes a string, a number, true or false, or a list of them in JSON, such as '["ann",7]'`)
 }
 
 /** The numbers and booleans in a text of JSON, as they were typed. */

@@ -83,5 +83,5 @@ const rowAsText = (_: string, key: string, row: string): string => `${printable(
 const noteOn = ({ count, next }: NonNullable<Shown['page']>, other: string | undefined): string | null => {
   if (next !== null) return `these are the first of ${counted(count, 'row')}: go on with --after ${next}, or use --all`
   if (count > 0) return null
-  return other === undefined ? 'no row was found' : `no row was found. If ${other} is a text there, write '"${other}"'`
+  return other === undefined ? 'no row was found' : `no row was found. If ${other} is a string there, write '"${other}"'`
 }

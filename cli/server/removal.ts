@@ -21,6 +21,6 @@ export const removal = ({ id, leader$ }: Pick<Raft, 'id' | 'leader$'>, others: S
     take(1),
     map(
       () =>
-        `${id} is no member of the cluster. If it was removed, stop it: its directory is of no use. If it is new, say \`rxraft member add\`.`,
+        `${id} is not a member of the cluster. If it was removed, stop it: its directory is of no use. If it is new, say \`rxraft member add\`.`,
     ),
   )

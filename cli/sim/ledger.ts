@@ -52,7 +52,7 @@ export const ledgerOf = (text: string): either.Either<string, Ledger> => {
   for (const [i, line] of plainText(text).split('\n').entries()) {
     if (line.trim() === '') continue
     const value = parsed(line)
-    if (!isLine(value)) return either.left(`line ${i + 1} is no account of a simulation`)
+    if (!isLine(value)) return either.left(`line ${i + 1} is not an account of a simulation`)
     const { hours, commits, nextSeed, violation } = ledger
     ledger = {
       hours: hours + value.hours,

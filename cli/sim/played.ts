@@ -45,7 +45,7 @@ export const played = (call: CommandCall): Outcome | null => {
   const text = given(call)
   if (either.isLeft(text)) return text.left
   const script = scriptOf(text.right)
-  if (either.isLeft(script)) return usage('InvalidScript', `This is no run of the playground. ${script.left.message}`)
+  if (either.isLeft(script)) return usage('InvalidScript', `This is not a run of the playground. ${script.left.message}`)
   const { seed, untilMs, actions } = script.right
   const playing = new Groups(script.right)
   playing.runUntil(untilMs)

@@ -46,7 +46,7 @@ export const keys: ReadonlyArray<CommandSpec> = [
   {
     usage: 'del <key>',
     summary: 'delete a key, or with --prefix all keys that begin with KEY',
-    notes: ['A missing key is no error. With --prefix, all keys are deleted atomically, in one revision.'],
+    notes: ['A missing key is not an error. With --prefix, all keys are deleted atomically, in one revision.'],
     examples: ['rxraft del greeting', 'rxraft del --prefix users/'],
     settings: client,
     options: [['--prefix', 'all keys that begin with KEY. Prints their number']],

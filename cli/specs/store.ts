@@ -23,7 +23,7 @@ export const store: ReadonlyArray<CommandSpec> = [
     settings,
     options: [
       ['--by <FIELDS>', 'use the index that begins with these fields: owner,status (default: the order of the keys)'],
-      ['--is <VALUE>', 'with --by: only rows with this value. It is JSON, or else a text'],
+      ['--is <VALUE>', 'with --by: only rows with this value. It is JSON, or else a string'],
       ['--from <VALUE>', 'the lowest key, or with --by the lowest value'],
       ['--to <VALUE>', 'the lowest key or value above the range'],
       ['--reverse', 'the last row comes first'],

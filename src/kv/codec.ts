@@ -64,7 +64,7 @@ const hexOfWord = (word: number): string => word.toString(16).padStart(8, '0')
 /** An id of 16 hexadecimal digits, in eight bytes. */
 const id = <A extends string>(what: string, is: (text: string) => boolean): Codec<A> => ({
   write: (writer, id: string) => {
-    if (!is(id)) throw new RangeError(`${id} is no id of a ${what}: it has 16 hexadecimal digits`)
+    if (!is(id)) throw new RangeError(`${id} is not an id of a ${what}: it has 16 hexadecimal digits`)
     writer.word(parseInt(id.slice(0, 8), 16))
     writer.word(parseInt(id.slice(8), 16))
   },

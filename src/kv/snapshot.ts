@@ -71,7 +71,7 @@ export type SnapshotError =
 export const snapshotErrorMessage = (error: SnapshotError): string => {
   switch (error._tag) {
     case 'NoSnapshot':
-      return 'These bytes are no snapshot of a key/value store: give the bytes that encodeSnapshot made.'
+      return 'These bytes are not a snapshot of a key/value store: give the bytes that encodeSnapshot made.'
     case 'UnknownSnapshotVersion':
       return `This snapshot has format ${error.version}, this program reads formats ${versionWithoutHistory} to ${version}: run the version that wrote it, or a newer one.`
     case 'DamagedSnapshot':

@@ -11,7 +11,7 @@ export const checkSpelling = (options: object, known: ReadonlyArray<string>, pat
   for (const name of Object.keys(options)) {
     if (known.includes(name) || ofOthers.includes(name)) continue
     const meant = known.find((one) => !(one in options) && isMeant(one, name))
-    if (meant !== undefined) throw new InvalidOption(path + name, `is no option: did you mean ${meant}?`)
+    if (meant !== undefined) throw new InvalidOption(path + name, `is not an option: did you mean ${meant}?`)
   }
 }
 

@@ -29,7 +29,7 @@ export interface Transferring {
  *  - `NotLeader`: this server does not lead. `leader` names the leader, as far as this server knows;
  *  - `Transferring`: another transfer is in progress;
  *  - `LeadsAlready`: the server that was named leads;
- *  - `NotVoter`: the server that was named is no voter, so it cannot lead;
+ *  - `NotVoter`: the server that was named is not a voter, so it cannot lead;
  *  - `NoAnswer`: the voter `to` does not answer the leader; null: no other voter does, or there is none.
  */
 export type TransferRefusal =

@@ -73,13 +73,13 @@ const invalid = ({ why, id }: InvalidChange): string => {
     case 'NamedTwice':
       return `The change names ${id} twice: do one thing with a server at a time.`
     case 'NoMember':
-      return `${id} is no member: only a member can be promoted, demoted, readmitted or removed.`
+      return `${id} is not a member: only a member can be promoted, demoted, readmitted or removed.`
     case 'AlreadyMember':
       return `${id} is a member already: promote or demote it. If its disk is lost, remove and add it in one change. For \`rxraft serve\` that is \`rxraft member readmit ${id}\`.`
     case 'NoLearner':
       return `${id} is a voter already.`
     case 'NoVoter':
-      return `${id} is no voter: it cannot be demoted.`
+      return `${id} is not a voter: it cannot be demoted.`
     case 'NoVoterLeft':
       return 'No voter would be left: keep or promote one.'
     case 'ReplacedWithOthers':

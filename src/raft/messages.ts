@@ -186,7 +186,7 @@ const implausible = (m: Message): string | null => {
           : null
     case 'AppendEntries': {
       if (m.leaderId !== m.from) return 'leaderId is not the sender'
-      if (!Number.isSafeInteger(m.prevLogIndex + m.entries.length)) return 'the last index is no safe integer'
+      if (!Number.isSafeInteger(m.prevLogIndex + m.entries.length)) return 'the last index is not a safe integer'
       let last: number = m.prevLogTerm
       for (const entry of m.entries) {
         if (entry.term < last) return 'the terms of entries decrease'
@@ -199,13 +199,13 @@ const implausible = (m: Message): string | null => {
       if (m.lastIncludedIndex === 0) return 'a snapshot of nothing'
       if (m.lastIncludedIndex > maxIncludedIndex) return `lastIncludedIndex is above ${maxIncludedIndex}`
       if (m.lastIncludedTerm > m.term) return 'lastIncludedTerm is newer than term'
-      if (!Number.isSafeInteger(m.offset + m.data.length)) return 'the end of the chunk is no safe integer'
+      if (!Number.isSafeInteger(m.offset + m.data.length)) return 'the end of the chunk is not a safe integer'
       return m.data.length === 0 && !m.done ? 'a chunk of no bytes' : null
     case 'Propose':
       return m.commands.length === 0 ? 'it proposes nothing' : null
     case 'ProposeReply':
       if ((m.count === 0) !== (m.firstIndex === 0)) return 'firstIndex and count do not agree'
-      if (!Number.isSafeInteger(m.firstIndex + m.count)) return 'the last index is no safe integer'
+      if (!Number.isSafeInteger(m.firstIndex + m.count)) return 'the last index is not a safe integer'
       return m.count === 0 && m.refusal === null ? 'nothing was appended or refused' : null
     case 'TimeoutNow':
       return m.leaderId !== m.from ? 'leaderId is not the sender' : null

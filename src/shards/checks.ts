@@ -79,7 +79,7 @@ export const divideProblem = ({ groups }: ShardMap, prefix: string): string | nu
   return prefixProblem(prefix) ?? (groups.length < maxInMap ? null : `The store has ${maxInMap} groups, and can have no more.`)
 }
 
-/** The map without the groups whose prefix is no key. No log could give them keys, so they have none. */
+/** The map without the groups whose prefix is not a key. No log could give them keys, so they have none. */
 export const withoutUnfitGroups = (map: ShardMap): ShardMap => ({ ...map, groups: map.groups.filter(({ prefix }) => isBinary(prefix)) })
 
 /** A name in the map that no machine can have, and that can leave. The leader of the map removes it. */

@@ -28,7 +28,7 @@ export type Question =
 
 export const encodeJson = (value: unknown): Uint8Array => encodeUtf8(JSON.stringify(value))
 
-/** Undefined if these bytes are no JSON. */
+/** Undefined if these bytes are not JSON. */
 export const decodeJson = (json: Uint8Array): unknown => {
   try {
     return JSON.parse(decodeUtf8(json))

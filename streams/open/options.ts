@@ -106,7 +106,8 @@ const healingIn = (heal: ReplicaOptions['heal']): { readonly heals: boolean | nu
   if (heal === undefined || typeof heal === 'boolean') return { heals: heal ?? null, healing: defaultHealing }
   record('heal', heal)
   const unknown = Object.keys(heal).find((key) => !Object.hasOwn(defaultHealing, key))
-  if (unknown !== undefined) throw new InvalidOption(`heal.${unknown}`, `is no option: there are ${Object.keys(defaultHealing).join(', ')}`)
+  if (unknown !== undefined)
+    throw new InvalidOption(`heal.${unknown}`, `is not an option: there are ${Object.keys(defaultHealing).join(', ')}`)
   const healing = withDefaults(defaultHealing, heal)
   for (const [key, value] of Object.entries(healing)) whole(key === 'maxVoters' ? 3 : 1)(`heal.${key}`, value)
   if (healing.maxVoters % 2 === 0) throw new InvalidOption('heal.maxVoters', 'must be odd: one voter more survives no further failure')
@@ -135,7 +136,7 @@ const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
   if ((options.secret ?? options.tls ?? null) === null && far !== undefined)
     throw new InvalidOption(
       'secret',
-      `is not set, and ${far} is no loopback address. A replica that joins gets all data: give all replicas the same secret (\`openssl rand -hex 32\`), or \`tls\``,
+      `is not set, and ${far} is not a loopback address. A replica that joins gets all data: give all replicas the same secret (\`openssl rand -hex 32\`), or \`tls\``,
     )
   const isSpecific = given !== undefined && !isUnspecified(given.host)
   return { peers, own: address ?? { host: isSpecific ? given.host : null, port: listen.port }, listen }

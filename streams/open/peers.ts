@@ -18,7 +18,7 @@ export const addressIn = (option: string, given: unknown, port = defaultPort): A
   if (isAddress(given)) return { host: given.host, port: given.port }
   const read =
     typeof given === 'string' ? writtenAddress(given) : either.left('write a host and a port from 1 to 65535, as in 10.0.0.1:7501')
-  if (either.isLeft(read)) throw new InvalidOption(option, `${JSON.stringify(given)} is no address: ${read.left}`)
+  if (either.isLeft(read)) throw new InvalidOption(option, `${JSON.stringify(given)} is not an address: ${read.left}`)
   return { host: read.right.host, port: read.right.peerPort ?? port }
 }
 
@@ -61,7 +61,7 @@ const entriesIn = (peers: unknown): ReadonlyArray<readonly [string, Address]> =>
 /** The port for HTTP is that of the command, so the same list serves both. */
 const entryIn = (entry: unknown): readonly [string, Address] => {
   const read = writtenPeer(typeof entry === 'string' ? entry : addressText(addressIn('peers', entry)))
-  if (either.isLeft(read)) throw new InvalidOption('peers', `${JSON.stringify(entry)} is no address: ${read.left}`)
+  if (either.isLeft(read)) throw new InvalidOption('peers', `${JSON.stringify(entry)} is not an address: ${read.left}`)
   const { id, host, peerPort: port = defaultPort } = read.right
   return [id, { host, port }]
 }

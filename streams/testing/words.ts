@@ -4,7 +4,7 @@ import { type NodeId, nodeId } from '../../src/raft/ids.js'
 
 /** Reads a whole number. */
 export const count = (word: string | undefined): number => {
-  if (word === undefined || !/^\d+$/.test(word)) throw new Error(`${word ?? 'the end of the line'} is no number`)
+  if (word === undefined || !/^\d+$/.test(word)) throw new Error(`${word ?? 'the end of the line'} is not a number`)
   return Number(word)
 }
 

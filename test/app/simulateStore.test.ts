@@ -239,13 +239,13 @@ describe('a run fails, and says why', () => {
     ['did you mean always?', { allways: () => true }, {}],
     ['invariant: would never be called', { invariant: () => false }, {}],
     ['previous.replcia', { previous: { slices, replcia: oh } }, {}],
-    ['no command of `previous.slices`', { previous: { slices, changedReducers: ['added'] } }, {}],
+    ['not a command of `previous.slices`', { previous: { slices, changedReducers: ['added'] } }, {}],
     ['belongs in the third argument', { faults: [] }, {}],
     ['would check nothing', { pagesAlways: () => true }, {}],
     ['maxPending', { maxPending: 0 }, {}],
     ['needs `serve`', {}, { faults: ['reload'] }],
     ['faults', {}, { faults: ['flood'] }],
-    ['is no option', {}, { servers: 3 }],
+    ['is not an option', {}, { servers: 3 }],
   ])('for a wrong option: %s', async (words, app, options) => {
     await expect(run(app, options)).rejects.toMatchObject({ name: 'InvalidOption', message: expect.stringContaining(words) })
   })

@@ -103,7 +103,7 @@ it.each(['verify', 'repair', 'recover'])('%s advises no command for an empty dir
   expect(text).toMatch(/holds no server\. Check the path\.[^`]*$/)
 })
 
-it('recover appends nothing to the log of a state machine that is no key/value store', async () => {
+it('recover appends nothing to the log of a state machine that is not a key/value store', async () => {
   const [data, recovered] = [await withData(), fresh()]
   remove(data, 'cluster.json') // as `bootstrap` makes it
   expect((await say(['recover', data, recovered])).text).toContain('bootstrapToJoin')

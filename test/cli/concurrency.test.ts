@@ -230,10 +230,10 @@ it.each([
   [['elect', 'a'], 'say a value that tells who stands for election, or --listen to see who is elected'],
   [['elect', 'a', 'me', '--listen'], '--listen only looks on: leave out the value and --ttl-ms'],
   [['elect', 'a', 'me', '--limit', '1'], '--limit goes with --listen'],
-  [['txn', 'a = 1'], expect.stringMatching(/^The transaction is no JSON \(line 1: invalid symbol\)\. Send \{/)],
+  [['txn', 'a = 1'], expect.stringMatching(/^The transaction is not JSON \(line 1: invalid symbol\)\. Send \{/)],
   [
     ['txn', '{ "then": [{ "type": "put", "key": "a" }] }'],
-    expect.stringMatching(/^then\[0\] is no put: besides type, its fields are key, /),
+    expect.stringMatching(/^then\[0\] is not a valid put: besides type, its fields are key, /),
   ],
   [['lease', 'begin', '1'], 'there is no lease begin: say one of grant, revoke, renew, show'],
   [['lease', 'grant', '0'], 'The time to live is "0", not a whole number from 1 on'],

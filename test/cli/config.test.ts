@@ -50,7 +50,7 @@ describe('configuration', () => {
 
   it.each(['__proto__', 'constructor', 'toString'])('has no setting named %s', (name) => {
     const config = configOf({ ...nothing, file: { name: 'c.json', text: `{ "${name}": { "a": 1 } }` } })
-    expect(config).toMatchObject({ left: [expect.stringContaining(`c.json: ${name} is no setting`)] })
+    expect(config).toMatchObject({ left: [expect.stringContaining(`c.json: ${name} is not a setting`)] })
   })
 
   it('finds files beside the file that names them, or where an earlier release looked', async () => {
@@ -106,10 +106,10 @@ describe('configuration', () => {
       'rxraft.config.json: electionTimeoutMs/min is missing, not a whole number of milliseconds from 1 to 3,600,000',
     ],
     [{ file: file([]) }, 'rxraft.config.json holds [], not an object of settings'],
-    [{ env: { RXRAFT_PORTBASE: '7400' } }, 'RXRAFT_PORTBASE is no setting: did you mean RXRAFT_PORT_BASE?'],
-    [{ file: file({ peerCA: 'ca.pem' }) }, /^rxraft\.config\.json: peerCA is no setting: did you mean peerCa\?$/],
-    [{ file: file({ ports: 1 }) }, /^rxraft\.config\.json: ports is no setting; there are id, cluster, peers, /],
-    [{ file: { name: 'c.json', text: '{"id": }' } }, /^c\.json is no JSON \(line 1: value expected\)/],
+    [{ env: { RXRAFT_PORTBASE: '7400' } }, 'RXRAFT_PORTBASE is not a setting: did you mean RXRAFT_PORT_BASE?'],
+    [{ file: file({ peerCA: 'ca.pem' }) }, /^rxraft\.config\.json: peerCA is not a setting: did you mean peerCa\?$/],
+    [{ file: file({ ports: 1 }) }, /^rxraft\.config\.json: ports is not a setting; there are id, cluster, peers, /],
+    [{ file: { name: 'c.json', text: '{"id": }' } }, /^c\.json is not JSON \(line 1: value expected\)/],
     [{ env: { RXRAFT_HOST_NAMES: 'http://db' } }, 'RXRAFT_HOST_NAMES/0 is "http://db", not a host name without scheme and port'],
     [{ env: { RXRAFT_ID: 'N1' } }, 'RXRAFT_ID is "N1", not a name of a-z, 0-9, ".", "_" and "-", at most 64'],
     [{ env: { RXRAFT_PEERS: 'n1=h:0/2' } }, 'RXRAFT_PEERS/0 is "n1=h:0/2", not NAME=HOST:PEER-PORT/HTTP-PORT'],

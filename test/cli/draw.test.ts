@@ -46,7 +46,7 @@ describe('rxraft draw', () => {
     ['no time', { from: '9', to: '9' }, [trace], 'Usage', /--to is 9, not a time after --from, which is 9/],
     ['a time after the end', { from: '99999' }, [trace], 'Refused', /The run ends at \d+ ms: choose an earlier --from/],
     ['no file', {}, [join(folder, 'none')], 'Refused', /cannot be read .*: name a file/],
-    ['no trace', {}, [file('none.ndjson', '{}')], 'Refused', /Line 1 of .* is no line of a trace/],
+    ['no trace', {}, [file('none.ndjson', '{}')], 'Refused', /Line 1 of .* is not a line of a trace/],
     [
       'several clocks',
       {},

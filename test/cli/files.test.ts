@@ -118,7 +118,7 @@ describe('JSON with a mistake', () => {
     ['{ "a": "\t" }', 'line 1: invalid character'],
     [' \n', 'it is empty'],
   ])('%j names the first one, and quotes nothing', (text, mistake) => {
-    expect(jsonIn('a.json', text)).toEqual(either.left(`a.json is no JSON (${mistake}).`))
+    expect(jsonIn('a.json', text)).toEqual(either.left(`a.json is not JSON (${mistake}).`))
   })
 })
 
@@ -127,7 +127,7 @@ it('a transaction may come from a file too', async () => {
     txn({ ...call, args: ['-'], io: { stdin: Readable.from([Buffer.from(text)]) } as unknown as Io })
   expect(await mistakesIn('{ "then": [], }')).toMatchObject({
     _tag: 'Usage',
-    message: expect.stringContaining('no JSON (line 1: a comma too many). Send { "if"'),
+    message: expect.stringContaining('not JSON (line 1: a comma too many). Send { "if"'),
   })
   expect(await mistakesIn(utf16('{ "than": [] }'))).toMatchObject({ message: expect.stringContaining('only the lists if, then and else') })
 })

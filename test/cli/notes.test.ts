@@ -7,7 +7,7 @@ import type { AuthChange } from '../../src/kv/auth/commands.js'
 import { key } from '../../src/service/key.js'
 import { httpCluster } from '../kvService/httpCluster.js'
 
-it('a server without a leader says that it is no member, and one that is a member says nothing', async () => {
+it('a server without a leader says that it is not a member, and one that is a member says nothing', async () => {
   const cluster = await httpCluster()
   try {
     await cluster.leader()
@@ -15,7 +15,7 @@ it('a server without a leader says that it is no member, and one that is a membe
     const silent = (id: string) => ({ id, leader$: of(null) }) as unknown as Parameters<typeof removal>[0]
     const said: string[] = []
     const member = removal(silent('n1'), others, 1).subscribe((text) => said.push(text))
-    expect(await firstValueFrom(removal(silent('n9'), others, 1))).toMatch(/^n9 is no member of the cluster/)
+    expect(await firstValueFrom(removal(silent('n9'), others, 1))).toMatch(/^n9 is not a member of the cluster/)
     member.unsubscribe()
     expect(said).toEqual([])
   } finally {

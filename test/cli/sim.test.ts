@@ -114,7 +114,7 @@ describe('the ledger', () => {
   it.each(['no JSON', '{"hours":"many"}', '{"hours":-1,"firstSeed":1,"seeds":1}', 'null', '7'])(
     'is not taken from what is none, and says where: %s',
     (text) => {
-      expect(ledgerOf(`${line({})}\n${text}\n`)).toEqual(either.left('line 2 is no account of a simulation'))
+      expect(ledgerOf(`${line({})}\n${text}\n`)).toEqual(either.left('line 2 is not an account of a simulation'))
     },
   )
 

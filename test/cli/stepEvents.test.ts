@@ -98,7 +98,7 @@ describe('the event log of a server', () => {
   it('does not blame the others if a leader has removed itself', () => {
     const log = logFrom({ ...base, configuration: votersOnly(['n2', 'n3'].map(nodeId)) })
     const [leading, removed] = [n3(0), new Follower(null)].map((role) => ({ ...at(3, role), log }))
-    expect(linesAfter(leading!, removed!).at(-1)).toEqual(['leads no more: it is no voter now'])
+    expect(linesAfter(leading!, removed!).at(-1)).toEqual(['leads no more: it is not a voter now'])
   })
 
   it('names a leader once in its term, whatever its follower asks it', () => {

@@ -169,7 +169,7 @@ describe('encoding', () => {
     expect(() => encodeRequest({ caller: anonymous, command: { _tag: 'Expire', unusedSince: n, limit: 1 } })).toThrow(RangeError)
   })
 
-  it.each(['', '9f86d081884c7d6', '9f86d081884c7d650', '9F86d081884c7d65'])('%j is no id of a lease, and is not encoded', (id) => {
+  it.each(['', '9f86d081884c7d6', '9f86d081884c7d650', '9F86d081884c7d65'])('%j is not an id of a lease, and is not encoded', (id) => {
     expect(() => encodeRequest({ caller: anonymous, command: { _tag: 'RevokeLease', id: leaseId(id) } })).toThrow('16 hexadecimal digits')
   })
 

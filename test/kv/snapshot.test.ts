@@ -233,7 +233,7 @@ describe('damaged bytes', () => {
   })
 
   it.each([
-    { bytes: [], message: /^These bytes are no snapshot/ },
+    { bytes: [], message: /^These bytes are not a snapshot/ },
     { bytes: [...Buffer.from('RXKV'), 10, 0, 0, 0, 0], message: /^This snapshot has format 10, this program reads formats 1 to 9/ },
     { bytes: [...Buffer.from('RXKV'), 1, 0, 0, 0, 0], message: /^The snapshot is damaged: its checksum does not match/ },
   ])('$bytes are refused with a sentence', ({ bytes, message }) => {

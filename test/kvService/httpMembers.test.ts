@@ -45,7 +45,7 @@ describe('the members over HTTP', () => {
   })
 
   it.each([
-    ['no JSON', 'add n4', 'The body is no JSON'],
+    ['no JSON', 'add n4', 'The body is not JSON'],
     ['no name', { add: ['N 4'] }, 'names must match'],
     ['an address without a port', { add: [{ id: 'n4', peerAddress: { host: 'x' } }] }, 'membership.add: n4'],
     ['no list', { remove: 'n1' }, 'must be a list'],

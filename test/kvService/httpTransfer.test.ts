@@ -38,7 +38,7 @@ describe('POST /v1/transfer', () => {
     expect([voter.status, errorOf(voter).tag, errorOf(voter).message]).toEqual([
       400,
       'NotVoter',
-      'n9 is no voter, so it cannot lead: name a voter.',
+      'n9 is not a voter, so it cannot lead: name a voter.',
     ])
     const name = await post(leader, '?to=N%209')
     expect([name.status, errorOf(name).tag]).toEqual([400, 'BadRequest'])

@@ -126,29 +126,29 @@ describe('POST /v1/txn', () => {
     ['a list', [], /^A transaction has only the lists/],
     ['a misspelt list', { If: [{ key: 'a', exists: true }], then: [put('wrong')] }, /^A transaction has only the lists/],
     ['a list that is none', { then: put('wrong') }, /^A transaction has only the lists/],
-    ['no type', { then: [put('wrong'), { key: 'a' }] }, /^then\[1\] is no operation: its type is put, append, /],
-    ['an unknown type', { else: [{ type: 'constructor', key: 'a' }] }, /^else\[0\] is no operation/],
-    ['no key', { then: [{ type: 'get' }] }, /^then\[0\] is no get: besides type, its fields are key and perhaps revision\.$/],
-    ['two keys', { then: [{ type: 'get', key: 'a', keyBase64: 'YQ==' }] }, /^then\[0\] is no get/],
-    ['half a surrogate pair as key', { then: [{ type: 'delete', key: '\ud800' }] }, /^then\[0\] is no delete/],
-    ['no value', { then: [{ type: 'put', key: 'wrong' }] }, /^then\[0\] is no put/],
-    ['two values', { then: [{ ...put('wrong'), value: 'YQ==' }] }, /^then\[0\] is no put/],
-    ['a value that is not base64', { then: [{ type: 'put', key: 'wrong', value: 'hello' }] }, /^then\[0\] is no put/],
-    ['a misspelt field', { then: [{ ...put('wrong'), leese: '694d77aa9e38260f' }] }, /^then\[0\] is no put/],
-    ['a lease that is none', { then: [{ ...put('wrong'), lease: 'mine' }] }, /^then\[0\] is no put/],
-    ['a limit of 0', { then: [{ type: 'range', prefix: '', limit: 0 }] }, /^then\[0\] is no range/],
-    ['half a limit', { then: [{ type: 'range', prefix: '', limit: 0.5 }] }, /^then\[0\] is no range/],
-    ['no prefix', { then: [{ type: 'deleteRange', key: 'a' }] }, /^then\[0\] is no deleteRange/],
+    ['no type', { then: [put('wrong'), { key: 'a' }] }, /^then\[1\] is not an operation: its type is put, append, /],
+    ['an unknown type', { else: [{ type: 'constructor', key: 'a' }] }, /^else\[0\] is not an operation/],
+    ['no key', { then: [{ type: 'get' }] }, /^then\[0\] is not a valid get: besides type, its fields are key and perhaps revision\.$/],
+    ['two keys', { then: [{ type: 'get', key: 'a', keyBase64: 'YQ==' }] }, /^then\[0\] is not a valid get/],
+    ['half a surrogate pair as key', { then: [{ type: 'delete', key: '\ud800' }] }, /^then\[0\] is not a valid delete/],
+    ['no value', { then: [{ type: 'put', key: 'wrong' }] }, /^then\[0\] is not a valid put/],
+    ['two values', { then: [{ ...put('wrong'), value: 'YQ==' }] }, /^then\[0\] is not a valid put/],
+    ['a value that is not base64', { then: [{ type: 'put', key: 'wrong', value: 'hello' }] }, /^then\[0\] is not a valid put/],
+    ['a misspelt field', { then: [{ ...put('wrong'), leese: '694d77aa9e38260f' }] }, /^then\[0\] is not a valid put/],
+    ['a lease that is none', { then: [{ ...put('wrong'), lease: 'mine' }] }, /^then\[0\] is not a valid put/],
+    ['a limit of 0', { then: [{ type: 'range', prefix: '', limit: 0 }] }, /^then\[0\] is not a valid range/],
+    ['half a limit', { then: [{ type: 'range', prefix: '', limit: 0.5 }] }, /^then\[0\] is not a valid range/],
+    ['no prefix', { then: [{ type: 'deleteRange', key: 'a' }] }, /^then\[0\] is not a valid deleteRange/],
     [
       'a condition on nothing',
       { if: [{ key: 'a' }], then: [put('wrong')] },
-      /^if\[0\] is no condition: its fields are key, one of exists, /,
+      /^if\[0\] is not a condition: its fields are key, one of exists, /,
     ],
-    ['a condition on two fields', { if: [{ key: 'a', version: 1, exists: true }] }, /^if\[0\] is no condition/],
-    ['a condition on two values', { if: [{ key: 'a', text: 'a', value: 'YQ==', version: 0 }] }, /^if\[0\] is no condition/],
-    ['an unknown relation', { if: [{ key: 'a', version: 1, relation: '==' }] }, /^if\[0\] is no condition/],
-    ['a relation of existence', { if: [{ key: 'a', exists: true, relation: '!=' }] }, /^if\[0\] is no condition/],
-    ['null', { if: [null] }, /^if\[0\] is no condition/],
+    ['a condition on two fields', { if: [{ key: 'a', version: 1, exists: true }] }, /^if\[0\] is not a condition/],
+    ['a condition on two values', { if: [{ key: 'a', text: 'a', value: 'YQ==', version: 0 }] }, /^if\[0\] is not a condition/],
+    ['an unknown relation', { if: [{ key: 'a', version: 1, relation: '==' }] }, /^if\[0\] is not a condition/],
+    ['a relation of existence', { if: [{ key: 'a', exists: true, relation: '!=' }] }, /^if\[0\] is not a condition/],
+    ['null', { if: [null] }, /^if\[0\] is not a condition/],
   ])('refuses %s, and does nothing', async (_, wrong, message) => {
     const answer = await txn(wrong)
     expect([answer.status, errorOf(answer).tag]).toEqual([400, 'BadRequest'])
@@ -163,7 +163,7 @@ describe('POST /v1/txn', () => {
     ['other bytes than UTF-8', Buffer.from('{"then":[{"type":"delete","key":"\u00fc"}]}', 'latin1')],
   ])('refuses %s', async (_, body) => {
     const answer = await send(body)
-    expect([answer.status, errorOf(answer).message]).toEqual([400, expect.stringContaining('The transaction is no JSON in UTF-8')])
+    expect([answer.status, errorOf(answer).message]).toEqual([400, expect.stringContaining('The transaction is not JSON in UTF-8')])
   })
 
   it('has the limits of the store, and does all or nothing', async () => {

@@ -301,7 +301,7 @@ describe('the state machine', () => {
   const whole = encodeSnapshot(storeOf(3))
   const changed = (at: number, to: number): Uint8Array => whole.map((byte, i) => (i === at ? to : byte))
   it.each([
-    { what: 'that is not one', data: bytes('a letter'), message: /^These bytes are no snapshot of a key\/value store/ },
+    { what: 'that is not one', data: bytes('a letter'), message: /^These bytes are not a snapshot of a key\/value store/ },
     { what: 'of another version', data: changed(4, 10), message: /^This snapshot has format 10, this program reads formats 1 to 9/ },
     { what: 'with a bad byte', data: changed(9, 0xff), message: /^The snapshot is damaged: .* Take it from another server\.$/ },
     { what: 'that was cut', data: whole.subarray(0, -1), message: /^The snapshot is damaged/ },
@@ -336,7 +336,10 @@ it('a server stops with that sentence', () => {
   scheduler.runUntil(scheduler.now() + 100)
   server.kill()
   expect(run().stopped.values).toMatchObject([
-    { _tag: 'StateMachineFailed', message: 'These bytes are no snapshot of a key/value store: give the bytes that encodeSnapshot made.' },
+    {
+      _tag: 'StateMachineFailed',
+      message: 'These bytes are not a snapshot of a key/value store: give the bytes that encodeSnapshot made.',
+    },
   ])
 })
 

@@ -168,7 +168,7 @@ describe('a transaction of a client', () => {
   it('that is awaited without commit does not compile, and fails', async () => {
     const { client } = ready()
     const txn = client.txn().then(op.put('a', ''))
-    // @ts-expect-error: it is no promise
+    // @ts-expect-error: it is not a promise
     const forgotten = async (): Promise<unknown> => void (await txn) // oxlint-disable-line typescript/await-thenable
     await expect(forgotten()).rejects.toMatchObject({ name: 'InvalidOption', option: 'then', message: expect.stringContaining('commit()') })
   })

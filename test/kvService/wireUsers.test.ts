@@ -37,7 +37,7 @@ describe('a permission', () => {
     'needs one range, and %j is none',
     (range) => {
       for (const change of [{ type: 'grantPermission', may: 'read' }, { type: 'revokePermission' }])
-        expect(asked({ ...change, role: 'reader', ...range })).toContain(`This is no ${change.type}`)
+        expect(asked({ ...change, role: 'reader', ...range })).toContain(`This is not a valid ${change.type}`)
     },
   )
 })
@@ -65,7 +65,7 @@ it.each<readonly [object, AuthChange]>([
 })
 
 it.each(['addUser', 'changePassword'])('%s takes no empty password', (type) => {
-  expect(asked({ type, name: 'ann', password: '' })).toContain(`This is no ${type}`)
+  expect(asked({ type, name: 'ann', password: '' })).toContain(`This is not a valid ${type}`)
 })
 
 it.each([undefined, 'InvalidToken'])('a request has no user if its token names none any more (%s)', (found) => {

@@ -24,7 +24,7 @@ export const mutationsIn = (folder: string): ReadonlyMap<string, Mutation> =>
       .sort()
       .map((file) => {
         const mutation = Mutation.decode(JSON.parse(readFileSync(join(folder, file), 'utf8')))
-        if (either.isLeft(mutation)) throw new Error(`${file} is no mutation: it needs number, name, source, scenarios and patch`)
+        if (either.isLeft(mutation)) throw new Error(`${file} is not a mutation: it needs number, name, source, scenarios and patch`)
         return [file.replace(/\.json$/, ''), mutation.right]
       }),
   )

@@ -96,7 +96,7 @@ describe('a backup', () => {
     const flipped = bytes.map((byte, i) => (i === 40 ? byte ^ 1 : byte))
     for (const damaged of [flipped, bytes.subarray(0, -1), bytes.subarray(0, 25)])
       await expect(restoreReplica(damaged, { id: 'n1', data })).rejects.toThrow('is damaged or not complete')
-    await expect(restoreReplica(new Uint8Array(0), { id: 'n1', data })).rejects.toThrow('is no backup')
+    await expect(restoreReplica(new Uint8Array(0), { id: 'n1', data })).rejects.toThrow('is not a backup')
     await expect(restoreReplica(`${file}x`, { id: 'n1', data })).rejects.toThrow('cannot be read')
     await expect(restoreReplica(createReadStream(file, 'utf8'), { id: 'n1', data })).rejects.toThrow('without an encoding')
     expect(existsSync(data)).toBe(false)

@@ -181,7 +181,7 @@ describe('the leader appends what a follower forwards', () => {
     expect(termsOf(after(server, { _tag: 'Received', message, incarnation: its }))).toEqual([2, 2])
   })
 
-  it('a server that is no member gets no answer', () => {
+  it('a server that is not a member gets no answer', () => {
     const server = leading()
     expect(on(server, received(propose({ from: nodeId('n9'), term: 2 })))).toEqual({ server, effects: [] })
   })

@@ -218,7 +218,7 @@ describe('fall 25: a wiped disk under its old name', () => {
   /** n2 and n3 have committed w after the entry with the names. n1 voted in that election but has neither entry. */
   const n1Behind = after(started(votersOnly(three)), from(requestVote({ from: n2, term: 1 })))
 
-  it('n1, which was away since, and n3 with a new disk are no majority: n2 must vote too, and its log forbids it', () => {
+  it('n1, which was away since, and n3 with a new disk are not a majority: n2 must vote too, and its log forbids it', () => {
     const candidate = after(n1Behind, timeout(n1Behind.counters.electionTimer), persisted(n1Behind.writeProgress.next), vote(n3, 1, 2))
     expect(candidate.role._tag).toBe('Candidate')
     const n2Up = follower({ id: n2, T: 1, log: [1, 1] })

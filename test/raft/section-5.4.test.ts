@@ -106,7 +106,7 @@ describe('§5.4.2 "If there exists an N such that N > commitIndex, a majority of
     { of: 5, matched: [3, 2, 0, 0], N: 2 },
     { of: 5, matched: [3, 2, 1, 0], N: 2 },
     { of: 5, matched: [3, 3, 3, 3], N: 3 },
-    { of: 4, matched: [3, 0, 0], N: 0 }, // two of four are no majority
+    { of: 4, matched: [3, 0, 0], N: 0 }, // two of four are not a majority
     { of: 4, matched: [3, 2, 0], N: 2 },
     { of: 2, matched: [2], N: 2 },
   ])('of $of, followers have $matched of three entries of its own term: commitIndex $N', ({ of, matched, N }) => {

@@ -63,7 +63,7 @@ describe('a leader that no majority answers', () => {
     expect(heartbeat(heard, 1_101).server.role._tag).toBe('Follower')
   })
 
-  it('one follower of four is no majority', () => {
+  it('one follower of four is not a majority', () => {
     const heard = answers(leads(5), 500, n2)
     expect(heartbeat(heard, 700).server.role._tag).toBe('Follower')
     expect(heartbeat(answers(heard, 500, n3), 700).server.role._tag).toBe('Leader')

@@ -38,7 +38,7 @@ describe('transcript', () => {
 
   it.each([
     { script: 'timeout n1', line: 'line 1, timeout n1: begin with: cluster 3' },
-    { script: 'cluster many', line: 'line 1, cluster many: many is no number' },
+    { script: 'cluster many', line: 'line 1, cluster many: many is not a number' },
     {
       script: 'cluster 3 leaderNop=true',
       line: 'line 1, cluster 3 leaderNop=true: there is no setting leaderNop: there are electionTimeoutMs, ',

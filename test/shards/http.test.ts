@@ -95,12 +95,12 @@ describe('a sharded store over HTTP', () => {
   it.each<[string, string | Uint8Array<ArrayBuffer>, number, RegExp]>([
     ['shards', '{"move":{"group":1e999,"to":"n1"}}', 409, /whole number/],
     ['shards', '{"join":"n5=host:7501"}', 409, /cannot name a machine/],
-    ['shards', '{"join":{"id":"n5","clientAddress":{"host":"a:1","port":1}}}', 409, /is no host/],
+    ['shards', '{"join":{"id":"n5","clientAddress":{"host":"a:1","port":1}}}', 409, /is not a host/],
     ['shards', '{"divide":"\\ud800"}', 409, /surrogate/],
     ['shards', Uint8Array.from(Buffer.from('{"divide":"/büro/"}', 'latin1')), 400, /UTF-8/],
     ['shards', '{"drain":"n1","leave":"n2"}', 400, /one action/],
     ['members', '{"add":["n5","constructor"]}', 409, /cannot name a machine/],
-    ['members', '{"move":[{"id":"n1","clientAddress":{"host":"[","port":1}}]}', 400, /is no host/],
+    ['members', '{"move":[{"id":"n1","clientAddress":{"host":"[","port":1}}]}', 400, /is not a host/],
   ])('refuses a bad body for /v1/%s, and changes nothing: %s', async (path, body, status, says) => {
     const { epoch } = await firstValueFrom(servers[0]!.map$)
     const answer = await fetch(`${peers['n1']}/v1/${path}`, { method: 'POST', body })

@@ -103,7 +103,7 @@ describe('the judge of answers', () => {
       'an answer to a transaction that there was not',
       get,
       { _tag: 'TxnDone', revision: revision(5), succeeded: false, answers: [] },
-      'that is no answer to this command',
+      'that is not an answer to this command',
     ],
   ])('finds %s', (_, command, answer, message) => {
     expect(see(command, answer, { token: command._tag === 'Put' ? utf8.decode(command.value) : null })).toContain(message)

@@ -17,7 +17,7 @@ describe('marbles of rxraft/testing', () => {
     expect(wrong).toThrow('The marbles differ:\n  later\n    expected  ---ab---\n    actual    ---a-b--\n                  ▲ 4 ms')
   })
 
-  it('refuses a row that is no stream, and a stream without a row', () => {
+  it('refuses a row that is not a stream, and a stream without a row', () => {
     expect(() => marbles('given  -a-\nlatter  ---', later)).toThrow('there is no stream latter: there are given subscribed, later')
     expect(() => marbles('gift  -a-\nlater  ---', later)).toThrow('The marbles cannot be run:\n  there is no row given: write one')
   })

@@ -79,7 +79,7 @@ describe('a script of the playground as text', () => {
   it.each([
     ['seed=7=8', 'seed: must be a whole number from 0 to 4294967295, not "7=8"'],
     ['timeout=150..300', 'timeout=150..300: must be a range of milliseconds, as in timeout=150-300'],
-    ['sed=7', 'sed=7: is no setting and no action: write one of seed, servers, groups, until'],
+    ['sed=7', 'sed=7: is neither a setting nor an action: write one of seed, servers, groups, until'],
     ['servers=12', 'servers: must be a whole number from 1 to 9, not 12'],
     ['seed=', 'seed: must be a whole number from 0 to 4294967295, not ""'],
     ['timeout=300-150', 'timeout: must be { min, max }, whole numbers with 20 ≤ min ≤ max'],

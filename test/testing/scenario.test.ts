@@ -112,7 +112,7 @@ describe('a file of scenarios passes over no row', () => {
     expect(playFile(text + right).played.map(({ difference }) => difference)).toEqual([expect.stringContaining('▲ 6 ms'), null])
   })
 
-  it('and a text before the first heading is no scenario', () => {
+  it('and a text before the first heading is not a scenario', () => {
     expect(playFile(`Two words.  And more.\n\n${right}`).played).toMatchObject([{ difference: null }])
   })
 })

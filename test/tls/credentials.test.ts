@@ -45,7 +45,7 @@ describe('credentials', () => {
     expect(await lastValueFrom(renewals(of(credentials, { ca, ...n2 })).pipe(toArray()))).toEqual([credentials, { ca, ...n2 }])
   })
 
-  it('have trouble with each text that is no certificate, also with the authorities of clients', () => {
+  it('have trouble with each text that is not a certificate, also with the authorities of clients', () => {
     expect(credentialsProblem({ ca, clientCa: ca, ...n1 })).toBeNull()
     for (const wrong of [{ ca: 'none' }, { clientCa: 'none' }, { cert: 'none' }, { key: 'none' }])
       expect(credentialsProblem({ ca, clientCa: ca, ...n1, ...wrong })).toEqual(expect.stringMatching(/./))

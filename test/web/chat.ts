@@ -65,7 +65,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await allShow([ada, cleo], 'one', 'two', 'three', 'four')
     await knows(ada, 'Cleo', 'Ada', 'Cleo')
 
-    // One of two is no majority: the last tab needs the disk of the other one.
+    // One of two is not a majority: the last tab needs the disk of the other one.
     await cleo.close()
     await say(ada, 'five')
     await knows(ada, 'Ada', 'Ada')

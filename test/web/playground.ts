@@ -251,7 +251,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await page.getByRole('img', { name: /^From 800 to/ }).waitFor()
     await page.getByRole('button', { name: 'Back to the cluster' }).click()
     await page.getByLabel('Open a file').setInputFiles({ ...file, buffer: Buffer.from('{"at":1}') })
-    assert.match(await page.getByRole('alert').innerText(), /^Line 1 is no line of a trace/)
+    assert.match(await page.getByRole('alert').innerText(), /^Line 1 is not a line of a trace/)
   },
 
   'an incident is repeated in the page, and each election is a click away': async (page, url) => {

@@ -18,7 +18,7 @@ export interface OpenedTrace {
 
 /** Reads a trace; Left with a sentence if it cannot be drawn. */
 export const traceOf = (text: string): either.Either<string, OpenedTrace> => {
-  const lines = either.mapLeft(({ line, why }: NoTrace) => `Line ${line} is no line of a trace: ${why}`)(fromNdjson(text))
+  const lines = either.mapLeft(({ line, why }: NoTrace) => `Line ${line} is not a line of a trace: ${why}`)(fromNdjson(text))
   if (either.isLeft(lines)) return lines
   const inOneTime = onOneClock(lines.right)
   const wrong = severalClocks(inOneTime)

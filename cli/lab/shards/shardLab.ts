@@ -149,6 +149,6 @@ export class ShardLab extends ClerkCluster {
 
   private makeEnd(ends: ReadonlyArray<PeerEnd>): (name: string) => PeerEnd {
     const addresses = new Map(this.storing.map((i) => [nameIn(this.gidOf(i), i % groupSize), i]))
-    return (name) => ends[addresses.get(name) ?? -1] ?? this.fail(`\`makeEnd\` was given ${JSON.stringify(name)}, which is no server`)
+    return (name) => ends[addresses.get(name) ?? -1] ?? this.fail(`\`makeEnd\` was given ${JSON.stringify(name)}, which is not a server`)
   }
 }

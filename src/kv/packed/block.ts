@@ -179,7 +179,7 @@ export const blockFrom = ({ bytes, checksum, longValues }: BlockContents, firstK
     const code = reader.byte()
     if (code === codes.none) return false
     if (code === codes.leased) leaseIdCodec.read(reader)
-    if (code > codes.leased || reader.number() > reader.number() || reader.number() < 1) reader.fail('it is no version')
+    if (code > codes.leased || reader.number() > reader.number() || reader.number() < 1) reader.fail('it is not a version')
     if (!reader.flag()) reader.passBytes()
     else if (longValues.has(slot)) longBytes += longValues.get(slot)!.bytes.length
     else reader.fail('a long value is missing')

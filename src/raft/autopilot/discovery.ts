@@ -77,7 +77,7 @@ const targetsOf = (state: AutopilotState): ReadonlyArray<Address> => {
   const all = [
     ...[...settings.peers].flatMap(([id, address]) => (id === server.id ? [] : address)),
     ...membersOf(server.log.configuration).flatMap((member) => (member.id === server.id ? [] : (addressOf(state, member) ?? []))),
-    // A replica that is no member yet must find the leader, and one without a leader the others.
+    // A replica that is not a member yet must find the leader, and one without a leader the others.
     ...(isSettled(state) ? [] : heardWithin(state, keptMs).flatMap(({ address, referrals }) => [address, ...referrals])),
   ]
   return [...new Map(all.map((address) => [addressText(address), address])).values()].slice(0, maxKnown)

@@ -51,7 +51,7 @@ const tryRead: Rule = (state) => {
   return isDue ? [{ ...state, read: { _tag: 'InFlight', askedAt: now } }, [{ _tag: 'Read' }]] : [state, []]
 }
 
-/** A commit is no event, so a learner that waits for its vote looks again soon. */
+/** A commit is not an event, so a learner that waits for its vote looks again soon. */
 export const awaitVote: Rule = (before) => {
   if (before.phase._tag !== 'Following') return [before, []]
   const vote = voteAfter(before.phase.vote, before)

@@ -185,7 +185,7 @@ const remove: Policy = (situation, { removeAfterMs }) => {
   return {
     _tag: 'Removed',
     change: { remove: [id], mayReturn: true },
-    message: `${id} was silent for long, and is no member. It may ask to join again.`,
+    message: `${id} was silent for long, and is not a member. It may ask to join again.`,
   }
 }
 

@@ -36,7 +36,7 @@ export const served = (pace: Pace, askedAt: number, now: number): Pace =>
 export const whyNotServing = (server: Server, pace: Pace, now: number): string | null => {
   const { id, incarnation, log, commitIndex, currentTerm } = server
   if (!hearsLeader(server, now) || leaderOf(server) === null) return `${id} hears no leader.`
-  if (incarnationOf(log.configuration, id) !== incarnation) return `${id} is no member yet.`
+  if (incarnationOf(log.configuration, id) !== incarnation) return `${id} is not a member yet.`
   if (log.termAt(commitIndex) === currentTerm && isPrompt(pace, now)) return null
   return `${id} is catching up: it cannot serve a read within a second.`
 }

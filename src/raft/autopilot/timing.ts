@@ -14,7 +14,7 @@ export const graceMs = 1.5 * probeMs.patient
 
 /** The pause after a repair or a refused read, and between two looks at a learner that is new or behind. */
 export const retryMs = 100
-/** Silence is no event. So the autopilot looks at its server after this time at the latest. */
+/** Silence is not an event. So the autopilot looks at its server after this time at the latest. */
 export const maxSleepMs = 500
 
 /** A wait is reported after this time. */

@@ -81,7 +81,7 @@ const abdication = (before: Server, after: Server): StepEvent => {
   if (before.currentTerm !== after.currentTerm) return { severity: 'Bad', text: `leads no more: it saw term ${after.currentTerm}` }
   return isVoter(after.log.configuration, after)
     ? { severity: 'Bad', text: 'leads no more: no majority answers' }
-    : { severity: 'Plain', text: 'leads no more: it is no voter now' }
+    : { severity: 'Plain', text: 'leads no more: it is not a voter now' }
 }
 
 const elections = (before: Server, after: Server): ReadonlyArray<StepEvent> => {

@@ -60,7 +60,7 @@ const changeIn = (body: Buffer): either.Either<BadText, Membership> =>
       },
       (error) => {
         if (error instanceof SyntaxError)
-          return 'The body is no JSON: send { "add": [{ "id": "n4" }] }, or "promote", "demote" or "remove".'
+          return 'The body is not JSON: send { "add": [{ "id": "n4" }] }, or "promote", "demote" or "remove".'
         if (error instanceof InvalidOption) return `${error.message}.`
         // The sentence about a value quotes it.
         if (error instanceof RangeError) return 'The body is nested too deeply.'

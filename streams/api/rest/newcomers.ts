@@ -13,7 +13,7 @@ export const hostProblem = ({ id, peerAddress, clientAddress }: NewMachine): str
   const unfit = hosts.find(
     (host) => host !== undefined && (/[/\\?#@]/.test(host) || !URL.canParse(urlAt({ host, port: 1, isSecure: false }))),
   )
-  return unfit === undefined ? null : `${JSON.stringify(unfit)} is no host: give ${id} a host name or an IP address, without a port.`
+  return unfit === undefined ? null : `${JSON.stringify(unfit)} is not a host: give ${id} a host name or an IP address, without a port.`
 }
 
 /** Why no server would reach a machine that joins a sharded store. `peers` are those that the operator has named. */

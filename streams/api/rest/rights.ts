@@ -65,7 +65,7 @@ export const userIn = ({ users }: HttpContext, req: IncomingMessage): { readonly
   return user === undefined || user === 'InvalidToken' ? {} : { user }
 }
 
-/** Who asks for something that is no command of the store. */
+/** Who asks for something that is not a command of the store. */
 export const operatorIn = (context: HttpContext, req: IncomingMessage): Operator => ({
   user: userIn(context, req).user ?? null,
   token: tokenIn(req),

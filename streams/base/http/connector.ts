@@ -23,7 +23,7 @@ export interface Origin {
 
 /** The origin in `http://host:port` or `https://host:port`, which a path may follow. */
 export const originOf = (url: string): Origin => {
-  if (/^[^/]+:\d+(\/|$)/.test(url)) throw new TypeError(`the endpoint ${url} is no URL: write http:// or https:// before it`)
+  if (/^[^/]+:\d+(\/|$)/.test(url)) throw new TypeError(`the endpoint ${url} is not a URL: write http:// or https:// before it`)
   const { protocol, hostname, port, pathname } = new URL(url)
   const isSecure = protocol === 'https:'
   return {

@@ -61,7 +61,7 @@ export const checkCredentials = (option: string, credentials: unknown, needed: R
   for (const name of ['ca', 'cert', 'key'] as const) {
     const isNeeded = needed.includes(name) || given[name] !== undefined
     if (isNeeded && typeof given[name] !== 'string')
-      throw new InvalidOption(`${option}.${name}`, "must be a text in PEM: read its file with 'utf8'")
+      throw new InvalidOption(`${option}.${name}`, "must be a string in PEM: read its file with 'utf8'")
   }
   const problem = credentialsProblem(given)
   if (problem !== null) throw new InvalidOption(option, `must be a certificate with its key, and authorities, in PEM (${problem})`)

@@ -45,7 +45,7 @@ const textOf = (name: string, given: unknown): string => {
   if (typeof given === 'string') return given
   if (!ArrayBuffer.isView(given)) throw tooShort(name)
   const text = textIn(name, new Uint8Array(given.buffer, given.byteOffset, given.byteLength))
-  if (either.isLeft(text)) throw new InvalidOption(name, `has bytes that are no text in UTF-8: ${advice}`)
+  if (either.isLeft(text)) throw new InvalidOption(name, `has bytes that are not text in UTF-8: ${advice}`)
   return text.right
 }
 

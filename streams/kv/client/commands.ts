@@ -34,7 +34,9 @@ const onValue = <C extends KvCommand>(text: string, given: unknown, command: (ke
 
 /** The id of a lease with this text. */
 export const leaseIn = (text: string): either.Either<ClientFailure, LeaseId> =>
-  isLeaseId(text) ? either.right(text) : either.left(malformed(`${JSON.stringify(text)} is no id of a lease: it has 16 hexadecimal digits`))
+  isLeaseId(text)
+    ? either.right(text)
+    : either.left(malformed(`${JSON.stringify(text)} is not an id of a lease: it has 16 hexadecimal digits`))
 
 export const put = (key: string, value: string | Uint8Array, lease?: string): Command<Put> => {
   const id = lease === undefined ? either.right(lease) : leaseIn(lease)

@@ -40,7 +40,7 @@ export class ClientError extends Error {
 
 export const malformed = (why: unknown): ClientFailure => {
   const reason = why instanceof Error ? why.message : String(why)
-  return { _tag: 'Refused', refusal: { _tag: 'Malformed', reason }, message: `This is no command: ${reason}.` }
+  return { _tag: 'Refused', refusal: { _tag: 'Malformed', reason }, message: `This is not a command: ${reason}.` }
 }
 
 export const refused = (refusal: KvRefusal): ClientFailure => ({ _tag: 'Refused', refusal, message: refusalMessage(refusal) })

@@ -32,7 +32,7 @@ type Operations<Answers extends ReadonlyArray<unknown>> = { readonly [I in keyof
  * A transaction that is being written. Each method returns a new one, and `commit` sends it. `when` makes its
  * conditions, and `op` its operations.
  *
- * It is no promise, although it has a `then`. An `await` without `commit()` does not compile; in JavaScript it fails
+ * It is not a promise, although it has a `then`. An `await` without `commit()` does not compile; in JavaScript it fails
  * with `InvalidOption`.
  *
  * @example

@@ -27,7 +27,7 @@ export interface ValueCodec<A, Input = A> {
 }
 
 /**
- * Values that are text. Bytes that are no UTF-8 are refused.
+ * Values that are text. Bytes that are not UTF-8 are refused.
  *
  * @example
  * const greeting = await valuesOf(client, utf8).get('greeting') // { key: 'greeting', value: 'hello', … }

@@ -329,5 +329,5 @@ const hasKnownFlags = (leaf: Page, tree: Tree): boolean => {
   return true
 }
 
-const noHeader = (): Damage => new Damage('its header is no header of a database')
+const noHeader = (): Damage => new Damage('its header is not a header of a database')
 const noFreePages = (): Damage => new Damage('its list of free pages is wrong')

@@ -15,7 +15,7 @@ export interface GatewayRequest {
   readonly timeoutMs: number
 }
 
-/** The sender of a request that is no command of the store. The leader checks the rights again. */
+/** The sender of a request that is not a command of the store. The leader checks the rights again. */
 export interface Operator {
   /** The user in the store; null while it has none. */
   readonly user: RequestUser | null

@@ -148,7 +148,7 @@ const lists = form('if, then and else', Lists, (wire) => wire)
 /** An example of a transaction. */
 export const shape = '{ "if": [{ "key": "a", "exists": false }], "then": [{ "type": "put", "key": "a", "text": "1" }], "else": [] }'
 
-/** The JSON in a body; none if it is no JSON in UTF-8. */
+/** The JSON in a body; none if it is not JSON in UTF-8. */
 export const jsonIn = (body: Uint8Array): option.Option<unknown> =>
   option.tryCatch(() => JSON.parse(decodeUtf8Strictly(body).replace(/^\uFEFF/, '')) as unknown)
 
@@ -156,12 +156,12 @@ export const jsonIn = (body: Uint8Array): option.Option<unknown> =>
 export const listsIn = (body: Uint8Array): either.Either<BadText, t.TypeOf<typeof Lists>> =>
   F.pipe(
     jsonIn(body),
-    either.fromOption(() => `The transaction is no JSON in UTF-8: send ${shape}.`),
+    either.fromOption(() => `The transaction is not JSON in UTF-8: send ${shape}.`),
     either.chain((json) => either.fromNullable(`A transaction has only the lists if, then and else: send ${shape}.`)(lists.read(json))),
   )
 
 const conditionIn = (at: number, json: unknown): either.Either<BadText, Compare> =>
-  either.fromNullable(`if[${at}] is no condition: its fields are ${condition.fields}.`)(condition.read(json))
+  either.fromNullable(`if[${at}] is not a condition: its fields are ${condition.fields}.`)(condition.read(json))
 
 /** The transaction in these lists. A range without a limit has `rangeLimit`. */
 export const txnIn = (wire: t.TypeOf<typeof Lists>, rangeLimit: number): either.Either<BadText, Txn> => {
@@ -170,8 +170,10 @@ export const txnIn = (wire: t.TypeOf<typeof Lists>, rangeLimit: number): either.
     either.traverseReadonlyArrayWithIndex((at, json: unknown) => {
       const type = Typed.is(json) && Object.hasOwn(forms, json.type) ? json.type : null
       return type === null
-        ? either.left(`${list}[${at}] is no operation: its type is ${Object.keys(forms).join(', ')}.`)
-        : either.fromNullable(`${list}[${at}] is no ${type}: besides type, its fields are ${forms[type]!.fields}.`)(forms[type]!.read(json))
+        ? either.left(`${list}[${at}] is not an operation: its type is ${Object.keys(forms).join(', ')}.`)
+        : either.fromNullable(`${list}[${at}] is not a valid ${type}: besides type, its fields are ${forms[type]!.fields}.`)(
+            forms[type]!.read(json),
+          )
     })(wire[list] ?? [])
   return F.pipe(
     either.Do,

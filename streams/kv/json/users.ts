@@ -97,12 +97,14 @@ const changes: Readonly<Record<string, Form<AskedChange>>> = {
 export const changeIn = (body: Uint8Array): either.Either<BadText, AskedChange> =>
   F.pipe(
     jsonIn(body),
-    either.fromOption(() => 'The change is no JSON in UTF-8: send { "type": "addRole", "name": "reader" }.'),
+    either.fromOption(() => 'The change is not JSON in UTF-8: send { "type": "addRole", "name": "reader" }.'),
     either.chain((json) => {
       const type = Typed.is(json) && Object.hasOwn(changes, json.type) ? json.type : null
       return type === null
         ? either.left(`There is no such change: its type is ${Object.keys(changes).join(', ')}.`)
-        : either.fromNullable(`This is no ${type}: besides type, its fields are ${changes[type]!.fields}.`)(changes[type]!.read(json))
+        : either.fromNullable(`This is not a valid ${type}: besides type, its fields are ${changes[type]!.fields}.`)(
+            changes[type]!.read(json),
+          )
     }),
   )
 

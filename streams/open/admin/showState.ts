@@ -26,7 +26,7 @@ export const showState = async (
     part = child
   }
   if (isTable(part)) return done({ index, version, page: await showRows(part[internals].contents, range, write) } satisfies Shown)
-  if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is no table: leave out the options for rows.')
+  if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is not a table: leave out the options for rows.')
   for (const piece of joinIntoChunks(outlineOf(part))) await write(piece)
   return done({ index, version, page: null } satisfies Shown)
 }

@@ -99,7 +99,7 @@ export const isReplicaBackup = (file: LargeBytes): boolean => file.size >= kind.
 
 /** Checks and reads a backup. Throws `BackupError`. */
 export const contentsIn = (file: LargeBytes): Contents & { readonly cluster: string } => {
-  if (!isReplicaBackup(file)) throw new BackupError('This is no backup of a replica: give the bytes of `backup()`.')
+  if (!isReplicaBackup(file)) throw new BackupError('This is not a backup of a replica: give the bytes of `backup()`.')
   const end = file.size - hashBytes
   if (end < magic.length || !hashOf(rangeOf(file, 0, end)).equals(file.read(end, file.size))) throw damaged()
   if (!file.read(0, magic.length).equals(magic))

@@ -8,7 +8,7 @@ import type { LastRun, Run } from '../../../src/raft/state/runs.js'
 /**
  * The network refused something, and it never reaches the core. Or it let in a server whose answers do not count.
  * `reason` says what is wrong. The kind `copy` means: that server runs from a copy of a data directory. The kind
- * `removed` means: this server is no member any more.
+ * `removed` means: this server is not a member any more.
  */
 export interface Rejected {
   readonly _tag: 'Rejected'

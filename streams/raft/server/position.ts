@@ -37,7 +37,7 @@ export const positionIn = (text: unknown): Position => {
   const [, index, part, term, checksum] =
     (typeof text === 'string' && /^(\d{16})(?:\.(\d{8}))?@(\d+)?(?:\.([\da-f]{1,8}))?$/.exec(text)) || []
   if (index === undefined || !Number.isSafeInteger(Number(index)))
-    throw new InvalidOption('after', 'must be the `position` of a change, which is a text. Leave it out to begin with the first change')
+    throw new InvalidOption('after', 'must be the `position` of a change, which is a string. Leave it out to begin with the first change')
   return {
     index: Number(index),
     part: part === undefined ? Infinity : Number(part),

@@ -69,7 +69,7 @@ export const transferSentence = (reason: TransferFailure): string => {
     case 'LeadsAlready':
       return 'That server leads already.'
     case 'NotVoter':
-      return `${reason.to} is no voter, so it cannot lead: name a voter.`
+      return `${reason.to} is not a voter, so it cannot lead: name a voter.`
     case 'NoAnswer':
       return reason.to === null
         ? 'No other voter answers the leader: start one, or check the network between them.'

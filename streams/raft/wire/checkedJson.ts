@@ -50,6 +50,6 @@ export const outputOf = (schema: StandardSchema, value: unknown): unknown => {
 
 const decodedBy = (codec: IoTsCodec<unknown>, json: unknown): unknown => {
   const decoded = codec.decode(json)
-  if (decoded._tag === 'Left') throw new TypeError(`it is no ${codec.name}`)
+  if (decoded._tag === 'Left') throw new TypeError(`it is not a valid ${codec.name}`)
   return decoded.right
 }

@@ -40,7 +40,7 @@ const checks: Readonly<Record<keyof SimulateStoreOptions, Check>> = {
 export const tunedOptions = (options: SimulateStoreOptions): TunedOptions => {
   const tuned = withDefaults(defaults, options)
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(checks, name))
-  if (unknown !== undefined) throw new InvalidOption(unknown, `is no option: there are ${Object.keys(checks).join(', ')}`)
+  if (unknown !== undefined) throw new InvalidOption(unknown, `is not an option: there are ${Object.keys(checks).join(', ')}`)
   check<SimulateStoreOptions>(tuned, checks)
   return tuned
 }
@@ -63,7 +63,7 @@ const checkChangedReducers = (previous: NonNullable<AnyApp['previous']>): void =
     if (typeof type !== 'string' || new RootReducer(previous.slices).reducerOf(type) === undefined)
       throw new InvalidOption(
         name,
-        `has ${JSON.stringify(type)}, which is no command of \`previous.slices\`: write a type such as 'counter/added'`,
+        `has ${JSON.stringify(type)}, which is not a command of \`previous.slices\`: write a type such as 'counter/added'`,
       )
   }
   optional(list(isType))('previous.changedReducers', previous.changedReducers)

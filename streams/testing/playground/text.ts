@@ -119,7 +119,7 @@ const readSetting = (part: string): readonly [keyof Settings, string | number | 
   const found = Object.entries(settings).find(([, text]) => text === written)
   if (found === undefined) {
     const known = Object.values(settings).join(', ')
-    throw new InvalidOption(shortened(part), `is no setting and no action: write one of ${known}, as in seed=7, or 1200.crash.n1`)
+    throw new InvalidOption(shortened(part), `is neither a setting nor an action: write one of ${known}, as in seed=7, or 1200.crash.n1`)
   }
   const [name] = found as [keyof Settings, string]
   if (name === 'rules') return [name, value]

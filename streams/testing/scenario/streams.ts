@@ -15,7 +15,7 @@ export interface GivenRows {
   readonly hot: <T>(name: string) => Observable<T>
   /** A stream that begins at each subscription. */
   readonly cold: <T>(name: string) => Observable<T>
-  /** The text of a row that is no stream; undefined if there is no such row. */
+  /** The text of a row that is not a stream; undefined if there is no such row. */
   readonly text: (name: string) => string | undefined
   readonly scheduler: SchedulerLike
 }

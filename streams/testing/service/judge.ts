@@ -31,10 +31,10 @@ export class Judge {
 
   private compare({ key, token, command }: ServiceOperation, answer: KvAnswer): string | null {
     const { revision } = answer
-    if (!(answersTo[command._tag] ?? []).includes(answer._tag)) return 'that is no answer to this command'
+    if (!(answersTo[command._tag] ?? []).includes(answer._tag)) return 'that is not an answer to this command'
     switch (answer._tag) {
       case 'TxnDone':
-        return command._tag === 'Txn' ? this.compareParts(command, answer) : 'it was no transaction'
+        return command._tag === 'Txn' ? this.compareParts(command, answer) : 'it was not a transaction'
       case 'Got':
       case 'Conflict':
         return this.compareKey(key, answer.kv, revision)

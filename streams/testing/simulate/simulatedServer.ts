@@ -22,7 +22,7 @@ const clockBeginsAtMs: Range = { min: 0, max: 2 ** 30 }
 
 /**
  * A machine under one name, with the disk, clock and process of its server, and their faults. It stays while the
- * process crashes and starts again, and while the server is no member.
+ * process crashes and starts again, and while the server is not a member.
  */
 export class SimulatedServer {
   readonly id: NodeId

@@ -34,7 +34,7 @@ const callers = {
   'another secret': { RXRAFT_SECRET: 'x'.repeat(32) },
   "a member's certificate": n1.env,
   "a client's certificate": client.env,
-  'the certificate of a server that is no member': n2.env,
+  'the certificate of a server that is not a member': n2.env,
   'a wildcard': (await holder(['*'])).env,
   'an expired certificate': (await holder(['n1'], authority, { from: day(-2), until: day(-1) })).env,
   'a certificate of another authority': (await holder(['n1'], foreign)).env,

@@ -84,7 +84,7 @@ describe.each([
     ['box.bookings', 4, 'Write spaces'],
     ['box constructor', 4, '["note", "bookings"]'],
     ['box bookings b', 4, 'this table'],
-    ['box note --limit 1', 1, 'no table'],
+    ['box note --limit 1', 1, 'not a table'],
     ['box bookings --by place', 1, 'seat or owner,seat'],
     ['box bookings --by seat --is [1,2]', 1, 'got 2'],
     ['box bookings --by owner --is [ann]', 1, 'list of them in JSON'],
@@ -122,7 +122,7 @@ describe('rxraft dispatch', () => {
     ['box/noted 1e999', { code: 1, reason: 'InvalidCommand' }],
     ['box/noted 1 --as=', { code: 1, reason: 'InvalidOption' }],
     ['box/noted ann', { code: 2, message: saying('double quotes') }],
-    ['box/noted {"a":1,}', { code: 2, message: 'The payload is no JSON (line 1: a comma too many).' }],
+    ['box/noted {"a":1,}', { code: 2, message: 'The payload is not JSON (line 1: a comma too many).' }],
     ['box/noted {"$ref":1}', { code: 2, message: saying('write $$ref') }],
     ['box/noted 9007199254740993', { code: 2, message: saying('round') }],
     ['box/noted 1 --cluster staging', { code: 1, reason: 'OtherReplica' }],
@@ -147,9 +147,9 @@ describe('rxraft dispatch', () => {
   }, 60_000)
 
   it.each([
-    ['--lines', 'ann', 'no JSON (invalid symbol). A text needs double quotes.\n'],
+    ['--lines', 'ann', 'not JSON (invalid symbol). A string needs double quotes.\n'],
     ['--lines', '{\n"a": 1\n}', 'Each line must be one whole payload'],
-    ['--lines', '// rows', 'no JSON (invalid comment token).\n'],
+    ['--lines', '// rows', 'not JSON (invalid comment token).\n'],
     ['--lines', '{"a":NaN}', 'JSON has no NaN'],
     ['-', '1\n2', 'use --lines'],
   ])('with %s, gives advice that fits %j', async (flag, input, advice) => {

@@ -29,7 +29,7 @@ it.each<readonly [keyof typeof honest, object, string]>([
   ['preVote', { candidateId: n3 }, 'candidateId is not the sender'],
   ['preVote', { lastLogTerm: 2 }, 'lastLogTerm is not older than term'],
   ['appendEntries', { leaderId: n3 }, 'leaderId is not the sender'],
-  ['appendEntries', { prevLogIndex: max - 2 }, 'the last index is no safe integer'],
+  ['appendEntries', { prevLogIndex: max - 2 }, 'the last index is not a safe integer'],
   ['appendEntries', { prevLogTerm: 2 }, 'the terms of entries decrease'],
   ['appendEntries', { entries: entries(2, 1) }, 'the terms of entries decrease'],
   ['appendEntries', { term: 2 }, 'an entry is newer than term'],
@@ -38,10 +38,10 @@ it.each<readonly [keyof typeof honest, object, string]>([
   ['installSnapshot', { lastIncludedIndex: 0 }, 'a snapshot of nothing'],
   ['installSnapshot', { lastIncludedIndex: max }, 'lastIncludedIndex is above'],
   ['installSnapshot', { lastIncludedTerm: 3 }, 'lastIncludedTerm is newer than term'],
-  ['installSnapshot', { offset: max }, 'the end of the chunk is no safe integer'],
+  ['installSnapshot', { offset: max }, 'the end of the chunk is not a safe integer'],
   ['installSnapshot', { data: new Uint8Array(), done: false }, 'a chunk of no bytes'],
   ['proposeReply', { firstIndex: 0 }, 'firstIndex and count do not agree'],
-  ['proposeReply', { firstIndex: max }, 'the last index is no safe integer'],
+  ['proposeReply', { firstIndex: max }, 'the last index is not a safe integer'],
   ['timeoutNow', { leaderId: n3 }, 'leaderId is not the sender'],
 ])('%s with %j is rejected', (kind, change, reason) => {
   const message: Message = honest[kind]

@@ -31,7 +31,7 @@ describe('a secret', () => {
     [[], /at least 32/],
     [[old, 'short'], /at least 32/],
     ['# a comment that is long enough to be a secret\nshort', /at least 32/],
-    [Buffer.alloc(32, 0xfd), /bytes that are no text/],
+    [Buffer.alloc(32, 0xfd), /bytes that are not text/],
   ])('is refused: %j', (given, message) => expect(() => read(given)).toThrow(message))
 })
 

@@ -178,5 +178,5 @@ describe('the names of options', () => {
     expect(() => raft({ host: 'a', port: 1, ids: [], groups: [], stop: null, steps: 3, peers: {} })).not.toThrow()
   })
 
-  it('a schema is no codec', () => expect(() => raft({ codec: z.number() })).toThrow('write json(schema)'))
+  it('a schema is not a codec', () => expect(() => raft({ codec: z.number() })).toThrow('write json(schema)'))
 })

@@ -96,7 +96,7 @@ describe('a hidden leader', () => {
   })
 })
 
-describe('when the open tabs are no majority', () => {
+describe('when the open tabs are not a majority', () => {
   it('the last one runs the servers of the closed ones until they are removed', () => {
     const { run, tabs } = threeTabs()
     const written = story(tabs[0].server.propose('before'))

@@ -59,7 +59,7 @@ describe('due', () => {
   it.each([
     ['work that fails', 1_900, () => broken$, 3, 'failed: broken'],
     ['an error that has no text', 1_900, () => throwError(() => Object.create(null) as unknown), 3, 'failed: an Object'],
-    ['a result that is no command', 1_900, () => ({ accepted: true }), 1, 'has no `type`'],
+    ['a result that is not a command', 1_900, () => ({ accepted: true }), 1, 'has no `type`'],
     ['a command that is declined', 1_900, () => alarms.deleted('other'), 1, 'declined'],
     ['work without a command', 1_900, () => undefined, 1, 'left it due'],
     ['a time that is a text', '2030-01-01', rung, 0, 'at must be milliseconds'],

@@ -81,7 +81,7 @@ it.each([
   [{ auth: () => false }, 1],
   [{ authentication: () => false }, 1],
   [{ authority: 'its own', authenticate: () => false }, 0],
-])('with %o it warns %i times that the name is no option', (options, count) => {
+])('with %o it warns %i times that the name is not an option', (options, count) => {
   const warnings: string[] = []
   serve({ ...(options as object), server: createServer(), onTrouble: (warning) => warnings.push(warning) })
   expect(warnings).toEqual(Array(count).fill(expect.stringContaining('did you mean authenticate?')))

@@ -105,7 +105,7 @@ describe('code that sees only own properties', () => {
   })
 })
 
-it('a long row stays the same object, and is no key of a map, which V8 would hash by its length', () => {
+it('a long row stays the same object, and is not a key of a map, which V8 would hash by its length', () => {
   const docs = tableFrom({ a: { text: 'a'.repeat(17_000) }, b: { text: 'b'.repeat(17_000) } })
   const set = jest.spyOn(Map.prototype, 'set')
   const rows = [...docs.values()]

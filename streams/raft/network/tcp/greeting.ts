@@ -130,7 +130,7 @@ export const welcomeFrame = (greeting: Greeting): Uint8Array => frameOf(frameTyp
 const parsed = (payload: Uint8Array): either.Either<string, unknown> =>
   either.tryCatch(
     () => JSON.parse(Buffer.from(payload.buffer, payload.byteOffset, payload.length).toString()) as unknown,
-    () => 'it is no JSON',
+    () => 'it is not JSON',
   )
 
 /** The greeting in a hello or a welcome. Left with the rejection if this version cannot understand it. */

@@ -30,7 +30,7 @@ export const probe = (
     const reader = new FrameReader(maxProbeBytes)
     const fail = (why: string): void => subscriber.error(new Error(why))
     let isConnected = false
-    const differs = 'it has another secret or certificate, or it is no replica'
+    const differs = 'it has another secret or certificate, or it is not a replica'
     subscriber.add(scheduler.schedule(() => fail(`no answer within ${probeTimeoutMs} ms`), probeTimeoutMs))
     socket.on('connect', () => (isConnected = true))
     socket.on('error', (error: NodeJS.ErrnoException) => fail(isConnected ? differs : (error.code ?? error.message)))

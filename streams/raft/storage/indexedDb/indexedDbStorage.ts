@@ -21,7 +21,7 @@ import { connected } from './browser.js'
  * const storage = indexedDbStorage('shop n1', ['n1', 'n2', 'n3'])
  */
 export const indexedDbStorage = (name: string, cluster: ReadonlyArray<string> | Configuration): Storage => {
-  if (typeof name !== 'string' || name === '') throw new InvalidOption('name', 'must be a text that is not empty')
+  if (typeof name !== 'string' || name === '') throw new InvalidOption('name', 'must be a string that is not empty')
   return recordsStorage({
     name,
     configuration: configurationOf(cluster),

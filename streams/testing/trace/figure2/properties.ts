@@ -109,7 +109,7 @@ export const handsOver = (server: ModelServer, { apply, restore, after }: TraceL
   for (const { firstIndex, count } of apply) {
     while (next < firstIndex && entryAt(log, next)?.kind !== 'command') next++
     must(next === firstIndex, `entry ${firstIndex} is applied where ${next} comes next`)
-    for (; next < firstIndex + count; next++) must(entryAt(log, next)?.kind === 'command', `entry ${next} is applied and is no command`)
+    for (; next < firstIndex + count; next++) must(entryAt(log, next)?.kind === 'command', `entry ${next} is applied and is not a command`)
   }
   while (next <= after.applyingIndex && entryAt(log, next)?.kind !== 'command') next++
   must(next === after.applyingIndex + 1, `entry ${next} is left out when commands are applied`)

@@ -17,7 +17,7 @@ export const maySend = (server: ModelServer, message: TraceMessage, after: numbe
   const disk = once(server.disk, after)
   switch (message._tag) {
     case 'RequestVote':
-      must(role === 'Candidate' && message.candidateId === id, 'it asks for votes and is no candidate')
+      must(role === 'Candidate' && message.candidateId === id, 'it asks for votes and is not a candidate')
       must(message.transfer === server.isAskedToStand, 'it says falsely whether its leader has told it to stand')
       must(isOwnLog(log, message), 'it asks for votes with a log that is not its own')
       must(remembers(disk, currentTerm, id), 'it asks for votes before its own is on disk')

@@ -53,7 +53,7 @@ describe('a greeting', () => {
   })
 
   it.each([
-    ['no JSON', Buffer.from('{'), 'frame', 'the greeting is not understood: it is no JSON'],
+    ['no JSON', Buffer.from('{'), 'frame', 'the greeting is not understood: it is not JSON'],
     ['no greeting', bytes(null), 'frame', 'the greeting is not understood: Greeting is null, not Greeting'],
     [
       'a wrong field',

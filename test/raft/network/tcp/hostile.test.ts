@@ -81,7 +81,7 @@ describe('a caller that is not a server', () => {
     await expectRejectedOnce(n1, caller, { from: anAddress, kind: 'frame', reason })
   })
 
-  it('hangs up without a word: that is no error', async () => {
+  it('hangs up without a word: that is not an error', async () => {
     const n1 = await n1Alone()
     const caller = call(n1.address)
     await n1.metrics(({ connections }) => connections === 1)
