@@ -5,7 +5,7 @@ import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.
 import { withCloneAdvice } from '../values/cloneAdvice.js'
 import { stateIsFull } from '../format/size.js'
 import { measureIfNew, measureOf } from '../values/measure.js'
-import { withoutPollution } from './pollution.js'
+import { withoutPollution } from '../../pollution.js'
 import { runUnderFormat } from '../table/formerReads.js'
 import { checkReplicable } from '../values/replicable.js'
 import { type AnyTable, internals, type UsedRows } from '../values/tableInternals.js'

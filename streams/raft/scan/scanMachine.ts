@@ -3,6 +3,7 @@ import { fn, having, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { classOf } from '../../../src/options/kind.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
+import { withoutPollution } from '../../../src/pollution.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json } from '../wire/codec.js'
@@ -69,7 +70,7 @@ export function scanMachine<S, C>(
   if (options.codec !== undefined) enableMapSet()
 
   const produce = (state: S, command: C): S => {
-    const recipe = (draft: unknown): unknown => refusePromise(reducer(draft as never, command))
+    const recipe = (draft: unknown): unknown => withoutPollution(() => refusePromise(reducer(draft as never, command)), true, usePrefix)
     if (!isMutable(state)) return immer.produce(state, (draft) => recipe(draft) as Draft<S>)
     const returned = recipe(state)
     return returned === undefined ? state : (returned as S)
@@ -86,6 +87,7 @@ export function scanMachine<S, C>(
 export const isScanMachine = (value: unknown): value is ScanMachine<unknown, unknown, unknown> =>
   typeof value === 'object' && value !== null && '_tag' in value && value._tag === 'ScanMachine'
 
+const usePrefix = 'Give the keys that users choose a prefix.'
 const notAsync = 'must not be async: wait before you propose, and put what you get into the command'
 
 const checkArguments = <C, S>(reducer: unknown, options: ScanOptions<C, S, unknown>): void => {

@@ -173,6 +173,12 @@ describe('the state of a scanMachine', () => {
     })
   })
 
+  it.each(['__proto__', 'constructor'])('is all that a command with the key %s can change', (key) => {
+    const machine = scanMachine((users: Record<string, { isAdmin?: true }>, id: string) => void ((users[id] ??= {}).isAdmin = true), {})
+    expect(() => machine.reduce(machine.seed(), key)).toThrow('wrote to a prototype')
+    expect('isAdmin' in Object).toBe(false)
+  })
+
   it('may be a Map with a codec of its own', () => {
     const pairs = json<[string, { n: number }][]>()
     const codec: Codec<Map<string, { n: number }>> = {

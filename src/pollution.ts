@@ -6,7 +6,7 @@
 const shared: ReadonlyArray<object> = [Object.prototype, Array.prototype, Object, Array]
 
 /** Runs a reducer, and takes back the properties that it has added to these objects. Then it throws, if `mayThrow`. */
-export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean): T => {
+export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean, advice = useTable): T => {
   const before = shared.map((object) => Object.keys(object))
   const cleanUp = (): number => shared.reduce((sum: number, object, i) => sum + removeAdded(object, before[i]!), 0)
   let result: T
@@ -16,7 +16,7 @@ export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean): T => {
     cleanUp()
     throw error
   }
-  if (cleanUp() > 0 && mayThrow) throw new Error(polluted)
+  if (cleanUp() > 0 && mayThrow) throw new Error(`The reducer wrote to a prototype, through an id such as __proto__. ${advice}`)
   return result
 }
 
@@ -24,4 +24,4 @@ export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean): T => {
 const removeAdded = (object: object, before: ReadonlyArray<string>): number =>
   Object.keys(object).filter((key) => !before.includes(key) && Reflect.deleteProperty(object, key)).length
 
-const polluted = 'The reducer wrote to a prototype, through an id such as __proto__. Keep ids that users choose in a table.'
+const useTable = 'Keep ids that users choose in a table.'
