@@ -25,6 +25,6 @@ if (!existsSync(DATA)) {
   for (const id of ids) await lastValueFrom(bootstrap(`${DATA}/${id}`, { id, clusterId, configuration }))
 }
 const stores = ids.map(startServer)
-await stores[0]!.dispatch(visits.came(1)).result() // on the disks of a majority, and reduced here
+await stores[0]!.dispatch(visits.came(1)).result() // on the disks of a majority, and applied here
 console.log(`visits: ${stores[0]!.getState().visits}`) // one more each time that you run this file
 await Promise.all(stores.map((store) => lastValueFrom(store.close())))

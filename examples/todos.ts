@@ -41,6 +41,6 @@ for (const store of stores) store.start()
 const [store] = stores // any of them
 const open$ = store?.select((state) => state.todos.filter(({ done }) => !done))
 open$?.subscribe((open) => console.log(open.map(({ text }) => text)))
-await store?.dispatch(todos.added('write')).result() // committed, and reduced here
+await store?.dispatch(todos.added('write')).result() // committed, and applied here
 await store?.dispatch(todos.toggled(store.getState().todos[0]!.id)).result()
 for (const server of stores) server.close() // the lists were: [], ['write'], []

@@ -16,13 +16,13 @@ export interface Lines {
   readonly size: number
   /** Null for a leaf. */
   readonly children: ReadonlyArray<Lines> | null
-  /** The first characters of each child. Most searches need no more, and each child is a miss of the cache. */
+  /** The first characters of each child. Most searches need no more, and reading a child is a CPU cache miss. */
   readonly prefixes: string
 }
 
 export const noLines: Lines = { text: '', size: 0, children: null, prefixes: '' }
 
-/** A change copies one leaf and the branches above it. Smaller ones are more objects. */
+/** A change copies one leaf and the branches above it. Smaller nodes copy less, but make more objects. */
 const maxLeafLength = 1_536
 const maxChildren = 32
 const prefixLength = 12
@@ -124,6 +124,7 @@ export function* buildTree(sorted: Iterable<string | null>): TimeSliced<Lines> {
   return level[0] ?? noLines
 }
 
+/** The fill factor of the nodes of a new tree. */
 const fill = 3 / 4
 
 /** The lines of a text, each with its line feed. */

@@ -7,7 +7,7 @@ import { jsonPieces, toJson } from './json.js'
 
 /* The hash by which replicas compare their states. A digest is taken at one index, and hashed later in time slices. */
 
-/** The state with the hash of each table in its place. A whole table would stay in the memory until the next check. */
+/** The state with each table replaced by its size and hash, so that a pending check keeps no old rows in memory. */
 export const digestOf = (state: State): State =>
   tablesIn(state).reduce((digest, { path, table }) => withPartAt(digest, path, [table.size, table[internals].contents.hash]), state)
 

@@ -8,11 +8,12 @@ import * as t from 'io-ts'
 
 const Members = t.readonlyArray(t.string)
 
-/** The code that the entries up to `since` need. */
+/** The code that the entries up to the log index `since` need. */
 export const CodeInLogs = t.type({
   since: t.number,
   /** The versions whose migrations they need. */
   versions: t.readonlyArray(t.number),
+  /** True if they include batches of a former format, whose replay runs reducers. */
   reducers: t.boolean,
   /** The members that have their snapshot. Null once all had it: a later member begins with a snapshot. */
   saved: t.union([Members, t.null]),
@@ -46,7 +47,7 @@ export const applySaved = (code: CodeInLogs | null, { since, member, members }: 
   return { ...code, saved: members.every((one) => saved.includes(one)) ? null : saved }
 }
 
-/** What a member with its snapshot has to tell the log. It tells it again if the last one without has been removed. */
+/** The entry that reports the snapshot of a member. It is repeated if the last member without one was removed. */
 export const reportOf = (code: CodeInLogs | null, member: string, members: ReadonlyArray<string>): Saved | null => {
   const { since = 0, saved = null } = code ?? {}
   if (saved === null) return null

@@ -14,7 +14,7 @@ import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
  *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it has changed nothing, and no reducer's verdict
  *    counts;
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
- *    known. It may be reduced.
+ *    known. It may still be applied.
  */
 export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
 

@@ -65,7 +65,7 @@ export const createSubmitter = ({ route$, restored$, result$, send, resendMs, sc
 
 const nameOf = ({ session, serial, hash }: BatchKey): string => `${session} ${serial} ${hash}`
 
-/** Routes each result to those who wait for its batch. A `filter` for each would take time in the number of pages. */
+/** Routes each result to those who wait for its batch. A `filter` for each would cost O(pages) per result. */
 const resultsByBatch = (result$: Observable<StoreResult>): ((batch: BatchKey) => Observable<BatchResult>) => {
   const waiting = new Map<string, Set<Subscriber<BatchResult>>>()
   result$.subscribe((answered) => {

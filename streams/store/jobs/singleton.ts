@@ -93,7 +93,7 @@ export class Singletons {
   }
 
   /**
-   * Holds a job while this server leads, and `turn$` is not null. With each other turn it begins anew.
+   * Holds a job while this server leads, and `turn$` is not null. The job restarts whenever `turn$` changes.
    *
    *   leads     --1------x---2----
    *   token     ---a----------b---     from the log

@@ -37,7 +37,7 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { type ExecutionResult, proposeUntilApplied } from '../dispatch/executor.js'
 
-/** The sinks of the leader's step. */
+/** The inputs of `stepLead`, and the functions that run its effects. */
 export interface LeadSinks {
   readonly applied$: Observable<SpeculativeState | null>
   readonly request$: Observable<ReceivedBatch>
@@ -74,8 +74,8 @@ export const lead = ({ applied$, request$, reduce, propose, maxInflightBytes }: 
       mergeMap(({ entry }) => propose(entry).pipe(map((isStale): LeadEvent => ({ _tag: 'Ended', entry, isStale })))),
     )
     const requested$ = request$.pipe(map((request): LeadEvent => ({ _tag: 'Requested', request })))
-    const moved$ = applied$.pipe(map((applied): LeadEvent => ({ _tag: 'Applied', applied })))
-    return merge(reduced$, ended$, requested$, moved$).pipe(
+    const replicaChanged$ = applied$.pipe(map((applied): LeadEvent => ({ _tag: 'Applied', applied })))
+    return merge(reduced$, ended$, requested$, replicaChanged$).pipe(
       transitions(stepLead, initialLeadState(maxInflightBytes)),
       tap(([, effects]) => effects.forEach((effect) => effect$.next(effect))),
       ignoreElements(),
@@ -85,7 +85,7 @@ export const lead = ({ applied$, request$, reduce, propose, maxInflightBytes }: 
 export interface LeaderOptions extends Pick<LeaderContext, 'rootReducer' | 'commandMigrations' | 'reduce' | 'isSlow' | 'maxCommandBytes'> {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'state$' | 'propose'>
   readonly store$: BehaviorSubject<ReplicaState>
-  /** True while the replica is fit to be reduced on: see `LeadEvent`. Replays the last. */
+  /** True while reducers may run on the state of the replica: see `Applied` in `LeadEvent`. Replays the last. */
   readonly mayReduce$: Observable<boolean>
   readonly request$: Observable<ReceivedBatch>
   /** The results of the entries in flight, by their ids. The state machine reuses them. */
@@ -139,7 +139,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   )
 }
 
-/** Does the work in time slices, and commits each attempt marker that it yields. */
+/** Does the work in time slices, and commits each attempt marker (src/store/log/attempts.ts) that it yields. */
 const runWithMarkers = <T>(
   work: MarkedWork<T>,
   commitMarker: (marker: MarkerEntry) => Observable<unknown>,

@@ -17,7 +17,7 @@ export interface StoreChange {
   /** The index in the log. The commands of one batch share it. */
   readonly index: number
   /**
-   * Each change has its own, the same on every server. Positions are strings that rise. `changes` can go on after one.
+   * Identifies the change on every server. Positions sort as strings in log order. `changes` can resume after one.
    */
   readonly position: string
   /** The term of its entry in the log; null where the state comes from a snapshot. */

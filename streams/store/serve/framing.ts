@@ -6,7 +6,7 @@ export const partLength = 1 << 14
 
 /**
  * A header with the number of parts, and then the texts in that many short parts. `rewrite` may shorten a text. Each
- * part is made when it is needed.
+ * part is made when it is needed, so the parts are counted before `rewrite`, and the last ones of a text may be empty.
  */
 export function* inParts(header: object, texts: ReadonlyArray<string>, rewrite = (text: string) => text): Generator<string, void> {
   yield JSON.stringify({ ...header, parts: texts.reduce((count, text) => count + countOf(text), 0) })

@@ -11,7 +11,7 @@ import type { State } from '../../../src/store/values/state.js'
 export const warnOfMissingBranches = (code: AppCode, onTrouble: (warning: string) => void): RootReducer['reduce'] => {
   const { reduce, initial } = code.rootReducer
   const warned = new Set<string>()
-  /** By the version and the part. A migration may leave a 0 as it is, so it runs after the part was written. */
+  /** Cached by version and part. Migrations are tried after the write: `price * 100` would not change an initial 0. */
   const answers = new Map<string, boolean>()
   const isChanged = (part: string, version: number, state: State): boolean => {
     const key = `${version} ${part}`

@@ -25,7 +25,7 @@ export interface FormerCode {
   readonly migrations: ReadonlyArray<number>
   /** True if it is also about the reducers that wrote the log under rxraft 0.3.0 or older. */
   readonly reducers: boolean
-  /** The same for people. */
+  /** These fields as a sentence for an operator. */
   readonly message: string
 }
 
@@ -80,7 +80,7 @@ export const reportSnapshots = ({ raft, store$, caughtUp$, execute }: VersionCon
   )
 }
 
-/** Emits the sentence when the last member has told that. */
+/** Emits the message that the former code can go, when the last member has reported its snapshot. */
 export const noLongerNeeded = (context: VersionContext): Observable<string> =>
   afterReplay(context.raft, context.store$).pipe(
     map(({ codeInLogs }) => codeInLogs?.saved === null),
