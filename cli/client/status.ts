@@ -69,7 +69,7 @@ export const ask = async (connector: Connector, endpoint: string, timeoutMs: num
   if (Problem.is(body)) return without(body.error.message, body.error.tag)
   return ServerStatus.is(body)
     ? { endpoint, answer: either.right({ status: body, body }) }
-    : without('the server there is no rxraft of this version')
+    : without('the server there does not run this version of rxraft')
 }
 
 interface Column {

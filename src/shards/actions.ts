@@ -205,7 +205,7 @@ export const recover = (map: ShardMap, { group: number, from, force = false }: G
       `The division of group ${number} has not ended, so the replica that is left may lack copied keys. Call the division off, or accept that with --force (\`force\`).`,
     )
   const founder = from ?? left[0] ?? preferring([...group.wanted, ...available(map)], silentIn(map))[0] ?? ''
-  if (!answers(map, founder)) return either.left(`${founder} is not a machine that answers: start it, or name another one.`)
+  if (!answers(map, founder)) return either.left(`${founder} is no machine that answers: start it, or name another one.`)
   if (!force && !voters.includes(founder))
     return either.left(
       `The replicas of group ${number} are on ${voters.join(', ')}. Start one of them. With --force (\`force\`) the group begins on ${founder}, and its keys are lost.`,

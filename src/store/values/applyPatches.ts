@@ -21,7 +21,7 @@ export const applyPatches = <S>(state: S, patches: ReadonlyArray<Patch>): S => {
     let at = 0
     for (; at < path.length - 1 && !isTable(partOf(parent, path[at]!)); at++) parent = writable(parent, path[at]!, copies)
     const key = path[at]!
-    if (at === path.length - 1) change(parent, key, patch)
+    if (at === path.length - 1) applyToParent(parent, key, patch)
     else parent[key] = patchTable(parent[key] as AnyTable, { ...patch, path: path.slice(at + 1) })
   }
   for (const copy of copies) Object.freeze(copy)
@@ -40,7 +40,7 @@ const writable = (parent: Container, key: string | number, copies: Set<unknown>)
   return parent[key] as Container
 }
 
-const change = (parent: Container, key: string | number, patch: Patch): void => {
+const applyToParent = (parent: Container, key: string | number, patch: Patch): void => {
   const value = freeze<unknown>(patch.value, true)
   if (Array.isArray(parent) && patch.op === 'add') parent.splice(Number(key), 0, value)
   else if (Array.isArray(parent) && patch.op === 'remove') parent.splice(Number(key), 1)

@@ -12,12 +12,14 @@ export const digestOf = (state: State): State =>
   tablesIn(state).reduce((digest, { path, table }) => withPartAt(digest, path, [table.size, table[internals].contents.hash]), state)
 
 const charactersPerSlice = 1 << 14
+/** The levels of the state that are written piece by piece. */
+const splitDepth = 4
 
 /** A `Buffer` counts as its bytes: the snapshot of an older release does not say that it was one. */
 export function* hashOfDigest(digest: State): TimeSliced<number> {
   let sum = 0
   let text = ''
-  for (const piece of jsonPieces(digest, 4, toJson)) {
+  for (const piece of jsonPieces(digest, splitDepth, toJson)) {
     if ((text += piece).length < charactersPerSlice) continue
     sum = crc32(encodeUtf8(text), sum)
     text = ''

@@ -66,7 +66,7 @@ export const createStoreReader = (options: StoreReaderOptions): StoreReader<Stat
     .subscribe(kept$)
   const history$ = kept$.pipe(map((kept) => kept.map(toPublicChange)))
   const change$: Observable<StoreChange> = store$.pipe(
-    skip(1),
+    skip(1), // The replayed replica has the changes from before this subscription.
     mergeMap(({ changes }) => changes.map(toPublicChange)),
   )
   return { ...createStateReader(options), patches$: untilStopped(change$, stopped$), history$: untilStopped(history$, stopped$) }
