@@ -155,7 +155,8 @@ export class NetworkUse {
     let looks = 0
     await this.until('A pause between events', () => {
       if (holds()) return true
-      const events = this.all.reduce((sum, { events }) => sum + events.length, 0)
+      // Keep-alives repeat the run for ever.
+      const events = this.all.reduce((sum, { events }) => sum + events.filter(({ _tag }) => _tag !== 'RunHeard').length, 0)
       looks = events === known ? looks + 1 : 0
       known = events
       return looks * msBetweenTries >= ms
