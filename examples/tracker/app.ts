@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 /* The data and its rules. Servers run these reducers, and so does each page, to show its edits at once. */
 
-export const Name = z.string().regex(/^[\p{L}\p{N}-]{1,32}$/u, 'Use 1 to 32 letters, digits and dashes.')
+export const Name = z.string().regex(/^[\p{L}\p{M}\p{N}-]{1,32}$/u, 'Use 1 to 32 letters, digits and dashes.')
 export const Status = z.enum(['todo', 'doing', 'done'])
 export const IssueRef = z.object({ team: Name, id: z.uuid() })
 export const Title = z.string().trim().min(1, 'Write a title.').max(200, 'Use at most 200 characters.')

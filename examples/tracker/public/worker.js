@@ -10,6 +10,6 @@ const keep = async () => {
 
 self.addEventListener('install', (event) => event.waitUntil(keep()))
 self.addEventListener('fetch', (event) => {
-  event.respondWith(fetch(event.request).catch(() => caches.match(event.request)))
+  event.respondWith(fetch(event.request).catch(() => caches.match(event.request, { ignoreSearch: true })))
   if (event.request.mode === 'navigate') event.waitUntil(keep().catch(() => undefined)) // There may be a new version.
 })

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { unescape } from 'node:querystring'
 import { openStore } from 'rxraft/node'
 import { serveStore } from 'rxraft/ws'
 import { app } from '../app.js'
@@ -18,14 +19,15 @@ store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
 
 const server = createServer((request, response) => {
   if (store.handle(request, response)) return // /livez, /readyz and /metrics
-  const file = files.get(request.url?.split('?')[0] ?? '')
+  const file = files.get(unescape(request.url?.split('?')[0] ?? ''))
   if (file === undefined) response.writeHead(404).end('There is no such file. `npm run build` makes the page.\n')
   else response.writeHead(200, { 'content-type': file.type }).end(file.body)
 })
 await once(server.listen(Number(PORT), HOST), 'listening')
 
 const hostNames = origins.map((origin) => new URL(origin).hostname)
-const pages = serveStore(store, { ...access, server, path: '/store', corsOrigins: origins, hostNames }).subscribe()
+const corsOrigins = origins.flatMap((origin) => [origin, origin.replace('//127.0.0.1:', '//localhost:')])
+const pages = serveStore(store, { ...access, server, path: '/store', corsOrigins, hostNames }).subscribe()
 
 // The pages go on at another replica, and a leader hands over.
 const stop = (): void => {
