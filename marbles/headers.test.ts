@@ -29,6 +29,7 @@ it('every operator has its diagram', () => {
     'flush',
     'heartbeat',
     'lastRuns',
+    'machineInput',
     'membership',
     'proposals',
     'reads',

@@ -100,12 +100,10 @@ const createPlainServer = <C, R>(options: RaftOptions<C, R>): Raft<C, R> =>
  */
 export const createStoreRaft = <R>(options: RaftOptions<Uint8Array, R>): Raft<Uint8Array, R> => serverOf(options, inMemory, identity)
 
+type ServerOptions<C, R> = RaftOptions<C, R> & StoreHooks & ServerHooks
+
 /** `shown` makes the states that users get. */
-const serverOf = <C, R>(
-  options: RaftOptions<C, R> & StoreHooks & ServerHooks,
-  locate: Locate,
-  shown: (states: States) => States,
-): Raft<C, R> => {
+const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (states: States) => States): Raft<C, R> => {
   checkNames(options)
   const { network, snapshots, step = checkedStep, random = Math.random, isPatient, leaderWaitMs, maxApplyMsPerTurn } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)

@@ -19,7 +19,7 @@ export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign
   if (running === null) return refused('Stopped')
   switch (what.split(' ')[0]) {
     case 'propose':
-      running.propose(program.commandOf(sign)).subscribe((event: ProposalEvent<unknown> | Threw) => {
+      running.propose(program.commandOf(sign)).subscribe((event: ProposalEvent | Threw) => {
         if (event._tag === 'Applied') program.answered(event.result)
         else if (event._tag === 'Threw') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.error } })
         else if (!inFlight.includes(event._tag)) refused(event._tag)
