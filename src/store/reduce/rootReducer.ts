@@ -11,6 +11,7 @@ import { checkReplicable } from '../values/replicable.js'
 import { type AnyTable, internals, type UsedRows } from '../values/tableInternals.js'
 import { copyOf, isRecord, type PlacedTable, type State, tablesIn, tablesOfSlice, withPartAt } from '../values/state.js'
 import { clonePlain, fromJson, jsonPieces, stateToJson, toJson } from '../values/json.js'
+import { mutableCopy } from '../values/mutableCopy.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
@@ -161,9 +162,11 @@ export class RootReducer {
     const failed = (problem: string): ReduceResult => ({ state, problem: problem.slice(0, maxProblemLength) })
     let replied: Pick<ReduceResult, 'reply'> = {}
     try {
-      const decoded = codec.decode(payload)
-      if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const runRecipe = (draft: unknown): unknown => {
+        // A reducer may change its payload, and may run again (table/runs.ts).
+        const decoded = codec.decode(supports(rules, 'changes') ? mutableCopy(payload) : payload)
+        if (decoded._tag === 'Left') throw new Error(explain(decoded.left))
+        if (replied.reply !== undefined) replied = {}
         const context = makeReducerContext(rules, { version, user, now })
         if (onVersion !== undefined) Object.defineProperty(context, 'version', { get: () => (onVersion(), version) })
         const run = (): unknown => ignoreRejection(recipe(draft, decoded.right, context))
@@ -182,7 +185,9 @@ export class RootReducer {
         ...replied,
       }
     } catch (error) {
-      return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
+      const problem = problemOf(error)
+      const isOverruled = supports(rules, 'changes') && problem !== declinedProblem
+      return { ...failed(problem), ...(replied.reply?.isDeclined === true && !isOverruled && replied) }
     }
   }
 

@@ -4,8 +4,7 @@ import { fromJson, stateToJson } from '../values/json.js'
 import { draftWithBytes, type RowDraft } from './rowDraft.js'
 
 /*
- * Rows that a reducer passes to `table.set`. The table must not mutate such an object, which may be a constant of its
- * module.
+ * Rows that a reducer passes to `table.set`. Most are lent to it again (loans.ts), and the others are drafted here.
  */
 
 type MutableRecord = Record<PropertyKey, unknown>
@@ -44,9 +43,9 @@ export const draftGiven = (immer: Immer, given: object, check: (row: unknown) =>
     ...draft,
     peek: (key) => (follow(key), draft.peek(key)),
     isFlat: () => false,
-    changed: () => {
+    changed: (isLast) => {
       for (const key of new Set([...Object.keys(base), ...Object.keys(given), ...taken.keys()])) follow(key)
-      return draft.changed()
+      return draft.changed(isLast)
     },
   }
 }
