@@ -168,8 +168,16 @@ describe('an async state machine', () => {
   })
 
   it('passes no search', () => {
-    const options = { commands: { x: 'x' }, never: () => NEVER, runs: 10 }
+    const options = { commands: { x: 'x' }, never: () => EMPTY, runs: 10 }
     expect(() => searchMarbles('cluster  3', { ...options, stateMachine })).toThrow('The state machine has answered no command')
     expect(searchMarbles('cluster  3', { ...options, stateMachine: echo })).toEqual({ runs: 10 })
   })
+})
+
+it.each<[string, Partial<Parameters<typeof searchMarbles>[1]>]>([
+  ['may wait for a promise', { never: ({ role }) => role.pipe(concatMap((value) => Promise.resolve(value))) }],
+  ['got no command', { stateMachine: scanMachine<unknown, unknown>(() => 1, 0) }],
+  ['threw for every command', { stateMachine: scanMachine<unknown, unknown>(() => NaN, 0), commands: { a: 1 } }],
+])('a search that has checked nothing says: %s', (why, options) => {
+  expect(() => searchMarbles('cluster  3', { never: () => NEVER, runs: 5, ...options })).toThrow(why)
 })

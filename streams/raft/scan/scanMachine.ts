@@ -71,6 +71,7 @@ export function scanMachine<S, C>(
 
   const produce = (state: S, command: C): S => {
     const recipe = (draft: unknown): unknown => withoutPollution(() => refusePromise(reducer(draft as never, command)), true, usePrefix)
+    if (typeof state !== 'object') return requireState(recipe(state)) as S
     if (!isMutable(state)) return immer.produce(state, (draft) => recipe(draft) as Draft<S>)
     const returned = recipe(state)
     return returned === undefined ? state : (returned as S)
@@ -106,6 +107,12 @@ const refusePromise = (returned: unknown): unknown => {
   // Its rejection must not end every server that applies the command.
   Promise.resolve(returned).catch(() => undefined)
   throw new TypeError(`The reducer ${notAsync}.`)
+}
+
+/** A primitive has no draft, so `sum += n` would change nothing without a word. */
+const requireState = (returned: unknown): unknown => {
+  if (returned === undefined) throw new TypeError('The reducer must return the next state if the state is not an object.')
+  return returned
 }
 
 const isIoTs = <S>(codec: Codec<S> | IoTsCodec<S>): codec is IoTsCodec<S> => 'validate' in codec

@@ -1,4 +1,4 @@
-import { isObservable, map, NEVER, Subject, Subscription, take } from 'rxjs'
+import { EMPTY, isObservable, map, Subject, Subscription, take } from 'rxjs'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { describeThrown } from '../../base/text/thrown.js'
@@ -33,7 +33,7 @@ export const playWith = (setup: Setup, options: MarbleCluster): UserRun => {
     },
     fail: (failure) => void failures.push({ ...failure, at: scheduler.now() }),
   }
-  return withRxjsTime(scheduler, () => {
+  return withRxjsTime(scheduler, (hasAwaited) => {
     const lifetime = new Subscription()
     const programOf = (emit: (seen: Seen) => void): UserProgram => {
       const program = new UserProgram(options, emit, reports)
@@ -41,9 +41,12 @@ export const playWith = (setup: Setup, options: MarbleCluster): UserRun => {
       return program
     }
     try {
-      lifetime.add(watchRule(options, merged, reports))
+      const rule = watchRule(options, merged, reports)
+      lifetime.add(rule)
       const happenings = play(setup, { scheduler, programOf })
       for (const row$ of merged.values()) row$.complete()
+      if (!rule.closed && hasAwaited())
+        throw new InvalidOption('never', 'has not completed, and may wait for a promise: that does not resolve in virtual time')
       return { happenings, failures, emitted }
     } finally {
       lifetime.unsubscribe()
@@ -52,7 +55,7 @@ export const playWith = (setup: Setup, options: MarbleCluster): UserRun => {
 }
 
 const watchRule = (
-  { never = () => NEVER }: MarbleCluster,
+  { never = () => EMPTY }: MarbleCluster,
   merged: ReadonlyMap<string, Subject<RowValue>>,
   { fail }: Reports,
 ): Subscription => {

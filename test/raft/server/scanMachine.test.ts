@@ -228,6 +228,7 @@ it.each([
   [() => scanMachine(() => undefined, undefined), 'state is undefined'],
   [() => scanMachine((async () => Promise.resolve()) as never, 0), 'must not be async'],
   [() => scanMachine((() => Promise.reject(new Error('late'))) as never, 0).reduce(0, 1), 'must not be async'],
+  [() => scanMachine(() => undefined, 0).reduce(0, 1), 'must return the next state'],
   [() => scanMachine(() => 0, 0, { answer: 1 } as never), 'there are codec and result'],
   [() => started(sum, { take: () => [] } as never), 'leave it out'],
   [() => started(sum).leader.snapshot(1, Uint8Array.of(1)), 'taken by scanMachine'],

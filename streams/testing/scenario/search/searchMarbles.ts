@@ -1,5 +1,7 @@
 import { fn, list, oneOf, whole } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { describeThrown } from '../../../base/text/thrown.js'
+import { isScanMachine } from '../../../raft/scan/scanMachine.js'
 import { seeded } from '../../random.js'
 import type { Row } from '../file.js'
 import { onlyScenarioIn } from '../marbles.js'
@@ -54,8 +56,9 @@ const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly run
   whole()('runs', runs)
   const space = spaceOf(rows, options)
   const { lengthMs } = space.setup
+  const { watched, checkReducer } = watchReducer(options)
   const run = (plan: Plan, untilMs = lengthMs): UserRun =>
-    playWith(setupOf({ rows: [...rows, ...rowsOfPlan(plan, lengthMs / space.columnMs)] }, untilMs), options)
+    playWith(setupOf({ rows: [...rows, ...rowsOfPlan(plan, lengthMs / space.columnMs)] }, untilMs), watched)
   const random = seeded(seed)
   const silent = new Set(Object.keys(options.rows ?? {}))
   let hadLeader = false
@@ -79,8 +82,34 @@ const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly run
   const unchecked = `in ${runs} runs of ${lengthMs} ms, so the rule was not checked. Give the runs more time, with a row such as \`column  50ms\`.`
   if (!hadLeader) throw new Error(`No server led ${unchecked}`)
   if (hadCommand && !hadAnswer) throw new Error(noAnswer)
+  if (!hadCommand && (options.stateMachine ?? options.snapshotMachine) !== undefined)
+    throw new Error('The state machine got no command, so the rule was not checked: give the option `commands`.')
+  checkReducer()
   if (silent.size > 0) throw new Error(`The row ${[...silent][0]!} never emitted ${unchecked} A promise does not resolve in virtual time.`)
   return { runs }
+}
+
+/** A `scanMachine` may throw to refuse a command. `checkReducer` throws if it has refused them all. */
+const watchReducer = (options: MarbleSearch): { readonly watched: MarbleSearch; readonly checkReducer: () => void } => {
+  const { stateMachine } = options
+  if (!isScanMachine(stateMachine)) return { watched: options, checkReducer: () => undefined }
+  let hasReduced = false
+  let cause: unknown
+  const reduce: typeof stateMachine.reduce = (state, command) => {
+    try {
+      const reduced = stateMachine.reduce(state, command)
+      hasReduced = true
+      return reduced
+    } catch (error) {
+      cause = error
+      throw error
+    }
+  }
+  const checkReducer = (): void => {
+    if (!hasReduced)
+      throw new Error(`The reducer threw for every command, so the rule was not checked. ${describeThrown(cause)}`, { cause })
+  }
+  return { watched: { ...options, stateMachine: { ...stateMachine, reduce } }, checkReducer }
 }
 
 const notRepeatable = 'It does not repeat:\nyour code keeps state between runs, or uses the real clock or Math.random.'
