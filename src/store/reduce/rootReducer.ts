@@ -214,13 +214,22 @@ const keepForeignFields = (fields: ReadonlyArray<string> | undefined, recipe: Sl
 }
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
-const produceSlice = (state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
+const produceSlice = (state: State, name: string, recipe: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
+  try {
+    if (supports(rules, 'changes')) return produceWith(nonFreezingImmer, state, name, recipe, rules)
+  } catch (error) {
+    // Unless it freezes, immer stops replacing drafts too early if one of them is in several new objects.
+    if (!(error instanceof TypeError && error.message.includes('revoked'))) throw error
+  }
+  return produceWith(freezingImmer, state, name, recipe, rules)
+}
+
+const produceWith = (immer: Immer, state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
   const { logFormat, stateBytes } = rules
   const before = state[name]
   const limit = rules.maxStateBytes ?? Infinity
   const table = tableIn(before)
   const usedRows: UsedRows = new Map()
-  const immer = supports(rules, 'changes') ? nonFreezingImmer : freezingImmer
   const hasBytes = !supports(rules, 'changes') || hasBytesIn(before)
   const recipe: SliceRecipe = hasBytes && supports(rules, 'changes') ? (draft) => withOwnBytes(draft, given) : given
   const next =

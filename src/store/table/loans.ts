@@ -39,6 +39,8 @@ export class LoanHistory {
   readonly seen = new Set<object>()
   readonly constants = new Set<object>()
   readonly plans = new Map<string, Plan>()
+  /** The situations for which a plan was made. In another branch, a loan may be of another object. */
+  readonly situations = new Set<string>()
   /** True while this run does as the one before. If it ends so, all that it has borrowed is new. */
   isRepeating = false
   /** The reducer calls immer's `current` or `original` on a new row. */
@@ -66,7 +68,7 @@ export class Loans {
     this.counts.set(name, count + 1)
     const id = `${name}${count}`
     const plan = this.history.plans.get(id)
-    if (this.history.needsDrafts || plan?._tag === 'Draft') return null
+    if (this.history.needsDrafts) return null
     if (this.isConstant(row)) return this.copyRow(name, row)
     if (this.copiedRows.has(row)) {
       // The reducer has this one from `get`, so it is no template.
@@ -75,15 +77,21 @@ export class Loans {
     }
     const parts = this.claim(name, row)
     for (const { source } of parts) if (!isDraft(source) && !this.undos.has(source)) this.undos.set(source, backUp(source))
-    if (this.isFirst || plan?._tag === 'Copy' || (plan === undefined && this.sharesAny(parts))) {
+    this.copyParts(row, '', plan?._tag === 'Lend' ? plan.copied : undefined)
+    const needsPlan = (): boolean => plan !== undefined || this.sharesAny(parts)
+    const noteSituation = (): boolean => this.noteSituation(`${id}/${this.counts.get(name)}`, parts)
+    if (this.isFirst || plan?._tag === 'Copy' || (plan === undefined && needsPlan())) {
       const copy = this.copyRow(name, row)
       const copied = this.pair(parts, copy)
-      this.reviews.set(id, () => (plan !== undefined || this.sharesAny(parts) ? this.planFor(copied) : undefined))
+      this.reviews.set(id, () => {
+        if (!needsPlan()) return undefined
+        noteSituation()
+        return this.planFor(copied)
+      })
       return copy
     }
-    if (plan === undefined) this.reviews.set(id, () => (this.sharesAny(parts) ? { _tag: 'Copy' } : undefined))
-    this.copyParts(row, '', plan?.copied)
-    return row
+    this.reviews.set(id, () => (needsPlan() && (noteSituation() || plan === undefined) ? { _tag: 'Copy' } : undefined))
+    return plan?._tag === 'Draft' ? null : row
   }
 
   /** True if the run counts. Otherwise it must be undone and repeated. `given` has all rows that it has set. */
@@ -119,6 +127,15 @@ export class Loans {
 
   private get isFirst(): boolean {
     return this.history.seen.size === 0
+  }
+
+  /** True if no run has had this loan with these shared parts. */
+  private noteSituation(loan: string, parts: ReadonlyArray<Part>): boolean {
+    const { situations } = this.history
+    const situation = [loan, ...parts.filter(({ source }) => this.isShared(source)).map(({ path }) => path)].join()
+    const isNew = !situations.has(situation)
+    situations.add(situation)
+    return isNew
   }
 
   private planFor(parts: ReadonlyArray<CopiedPart>): Plan {

@@ -188,6 +188,11 @@ describe('a row may also be in the slice', () => {
   })
 })
 
+it('a part of the slice may be in several new objects', () => {
+  const end = after((draft) => void (draft.recent = [1, 2, 3, 4].map(() => ({ cart: draft.cart }))))
+  expect([end.problem, end.recent]).toEqual([null, Array(4).fill({ cart: initial.cart })])
+})
+
 describe('bytes in a row', () => {
   const zero = new Uint8Array(2)
   const writing = ({ rows }: Shop) => {
