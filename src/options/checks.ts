@@ -16,7 +16,7 @@ const shown = (value: unknown): string => {
   return typeof value === 'object' && value !== null ? 'an object' : String(value)
 }
 
-const must =
+export const must =
   (what: string, holds: (value: unknown) => boolean): Check =>
   (name, value) => {
     if (!holds(value)) throw new InvalidOption(name, `must be ${what}, not ${shown(value)}`)
@@ -50,7 +50,7 @@ export const whole = (min = 1, max = Number.MAX_SAFE_INTEGER): Check => {
 export const probability: Check = must('a number from 0 to 1', (value) => typeof value === 'number' && value >= 0 && value <= 1)
 
 export const flag: Check = must('true or false', (value) => typeof value === 'boolean')
-export const text: Check = must('a text', (value) => typeof value === 'string')
+export const text: Check = must('a string', (value) => typeof value === 'string')
 export const fn: Check = must('a function', (value) => typeof value === 'function')
 export const byteArray: Check = must('a Uint8Array', isBytes)
 export const record: Check = must('an object', (value) => isObject(value) && !Array.isArray(value))

@@ -40,7 +40,7 @@ describe('an option that cannot work is refused before anything starts', () => {
   })
 
   it.each([
-    [{ name: 7 }, 'name: must be a text, not 7'],
+    [{ name: 7 }, 'name: must be a string, not 7'],
     [{ maxAge: 1 }, 'maxAge: must be a whole number from 2 on, not 1'],
     [{ extension: {} }, 'extension: must be an object with connect, not an object'],
   ])('of devTools: %#', (wrong, message) => {

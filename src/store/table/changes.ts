@@ -33,26 +33,26 @@ export const changesBetween = (before: Contents, after: Contents, maxLeaves: num
 }
 
 /** This many leaves are read in some 20 ms. Two tables share none after a snapshot or a migration. */
-const maxSharedLeaves = 8_192
+const maxChangedLeaves = 8_192
 
 /** Their readers parse the changed lines in one turn. After a migration these may be all. */
-const maxSharedLines = 10_000
-const maxSharedCharacters = 8 << 20
+const maxChangedLines = 10_000
+const maxChangedCharacters = 8 << 20
 
 const fewChangesBetween = (before: Contents, after: Contents): TableChanges | null => {
-  const lines = difference(before.rows, after.rows, maxSharedLeaves)
-  if (lines === null || lines.removed.length + lines.added.length > maxSharedLines) return null
+  const lines = difference(before.rows, after.rows, maxChangedLeaves)
+  if (lines === null || lines.removed.length + lines.added.length > maxChangedLines) return null
   const characters = [...lines.removed, ...lines.added].reduce((sum, { length }) => sum + length, 0)
-  return characters > maxSharedCharacters ? null : new TableChanges(lines)
+  return characters > maxChangedCharacters ? null : new TableChanges(lines)
 }
 
 /** By the later tree, and then by the earlier one. So no tree keeps another one in the memory. */
-const shared = new WeakMap<Lines, WeakMap<Lines, TableChanges | null>>()
+const cache = new WeakMap<Lines, WeakMap<Lines, TableChanges | null>>()
 
-/** The same for selectors and views, which all ask for the same changes. Null: there are too many. */
+/** The same with a cache, since selectors, views and due work ask for the same changes. Null: there are too many. */
 export const sharedChangesBetween = (before: Contents, after: Contents): TableChanges | null => {
-  const known = shared.get(after.rows) ?? new WeakMap<Lines, TableChanges | null>()
-  if (!known.has(before.rows)) shared.set(after.rows, known.set(before.rows, fewChangesBetween(before, after)))
+  const known = cache.get(after.rows) ?? new WeakMap<Lines, TableChanges | null>()
+  if (!known.has(before.rows)) cache.set(after.rows, known.set(before.rows, fewChangesBetween(before, after)))
   return known.get(before.rows) ?? null
 }
 

@@ -1,16 +1,22 @@
+import { type Check, must, text } from '../../options/checks.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { supports } from '../format/formats.js'
 
 /*
- * Before format 4 a table refused fewer searches, had other cursors, and showed no key. The entries of that time must
- * end as they did. Their reducers and migrations may read any table, also one that they make, so no argument can carry
- * the format, and a module variable does.
+ * Before format 4 a table refused fewer searches, had other cursors and messages, and had no property `rows`. The
+ * entries of that time must end as they did. Their reducers and migrations may read any table, also one that they make,
+ * so no argument can carry the format, and a module variable does.
  */
 
 let isFormer = false
 
 /** True while code runs for an entry of such a format. */
 export const hasFormerReads = (): boolean => isFormer
+
+const formerText = must('a text', (value) => typeof value === 'string')
+
+/** Checks an argument of a table. Under a former format each replica stores the message, so its wording stays. */
+export const checkString: Check = (name, value) => (isFormer ? formerText : text)(name, value)
 
 /** Runs the code of an application for an entry of this format. */
 export const runUnderFormat = <T>(rules: { readonly logFormat: number }, run: () => T): T => {

@@ -2,10 +2,10 @@ import type { Contents, Index } from '../rows/contents.js'
 import { headOfValueOrNull } from '../rows/entries.js'
 import { above } from '../rows/lines.js'
 import { headOfLine, type IndexValue, isIndexValue, keyOfHead } from '../rows/order.js'
-import { flag, optional, record, text, whole } from '../../options/checks.js'
+import { flag, optional, record, whole } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { cursorOf, placeIn } from './cursor.js'
-import { hasFormerReads } from './formerReads.js'
+import { checkString, hasFormerReads } from './formerReads.js'
 import { checkLeftOut } from './leftOut.js'
 import { kindOf } from '../../options/kind.js'
 import { hasSameRows, reach, type Reach } from '../values/tableInternals.js'
@@ -209,10 +209,11 @@ const pageIn = (options: PageOptions, ...others: ReadonlyArray<string>): Omit<Sp
   record('options', options)
   const known = [...others, 'limit', 'after', 'reverse']
   const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined) throw new InvalidOption(unknown, `is no option here: there are ${known.join(', ')}`)
+  if (unknown !== undefined)
+    throw new InvalidOption(unknown, `is ${hasFormerReads() ? 'no' : 'not an'} option here: there are ${known.join(', ')}`)
   const { limit, after = null, reverse = false } = options
   optional(whole())('limit', limit)
-  if (after !== null) text('after', after)
+  if (after !== null) checkString('after', after)
   flag('reverse', reverse)
   return { limit: limit ?? Infinity, after, isReversed: reverse }
 }

@@ -8,7 +8,8 @@ import { hasFormerReads } from './formerReads.js'
 
 /** Throws unless a program's key is a text. */
 export const headOf = (key: unknown): string => {
-  if (typeof key !== 'string') throw new TypeError(`The key of a row is a text, not ${kindOf(key)}.`)
+  if (typeof key !== 'string')
+    throw new TypeError(`The key of a row ${hasFormerReads() ? 'is a text' : 'must be a string'}, not ${kindOf(key)}.`)
   return headOfKey(key)
 }
 

@@ -12,7 +12,8 @@ import {
 } from '../rows/contents.js'
 import { linesIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
-import { flag, list, optional, record, text } from '../../options/checks.js'
+import { flag, list, optional, record } from '../../options/checks.js'
+import { checkString, hasFormerReads } from './formerReads.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { stateToJson } from '../values/json.js'
 import { changesBetween } from './changes.js'
@@ -79,12 +80,13 @@ class FrozenTable extends Searchable {
   }
 
   index(name: string, fields: ReadonlyArray<string> = [name], options: IndexOptions = {}): AnyTable {
-    text('name', name)
-    list(text)('fields', fields)
+    checkString('name', name)
+    list(checkString)('fields', fields)
     if (fields.length === 0) throw new InvalidOption('fields', 'must name a field of the rows')
     record('options', options)
     const { withNull, ...unknown } = options
-    for (const other of Object.keys(unknown)) throw new InvalidOption(other, 'is no option of an index: there is withNull')
+    for (const other of Object.keys(unknown))
+      throw new InvalidOption(other, `is ${hasFormerReads() ? 'no' : 'not an'} option of an index: there is withNull`)
     optional(flag)('withNull', withNull)
     if (withNull !== undefined && fields.length === 1) throw new InvalidOption('withNull', 'is for an index of several fields')
     return this.#inside.withIndex({ name, fields: [...fields], withNull })

@@ -20,9 +20,9 @@ it('a wrong name or value of an index does not compile', () => {
   // @ts-expect-error -- one value too many
   expect(() => bookings.by('place', ['a', 1, 2])).toThrow('got 3 values')
   // @ts-expect-error -- no such option
-  expect(() => bookings.range({ form: 'a' })).toThrow('is no option here')
+  expect(() => bookings.range({ form: 'a' })).toThrow('is not an option here')
   // @ts-expect-error -- keys are texts
-  expect(() => bookings.get(1)).toThrow('The key of a row is a text')
+  expect(() => bookings.get(1)).toThrow('The key of a row must be a string')
   // @ts-expect-error -- only a draft changes
   expect(bookings.set).toBeUndefined()
   // @ts-expect-error -- a seat is a number
