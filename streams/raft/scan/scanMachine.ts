@@ -72,7 +72,7 @@ export function scanMachine<S, C>(
   const produce = (state: S, command: C): S => {
     const recipe = (draft: unknown): unknown => withoutPollution(() => refusePromise(reducer(draft as never, command)), true, usePrefix)
     if (typeof state !== 'object') return requireState(recipe(state)) as S
-    if (!isMutable(state)) return immer.produce(state, (draft) => recipe(draft) as Draft<S>)
+    if (!isMutable(state)) return immer.produce<S>(state, (draft) => recipe(draft) as Draft<S>)
     const returned = recipe(state)
     return returned === undefined ? state : (returned as S)
   }
