@@ -11,7 +11,6 @@ import { checkReplicable } from '../values/replicable.js'
 import { type AnyTable, internals, type UsedRows } from '../values/tableInternals.js'
 import { copyOf, isRecord, type PlacedTable, type State, tablesIn, tablesOfSlice, withPartAt } from '../values/state.js'
 import { clonePlain, fromJson, jsonPieces, stateToJson, toJson } from '../values/json.js'
-import { mutableCopy } from '../values/mutableCopy.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
@@ -162,11 +161,9 @@ export class RootReducer {
     const failed = (problem: string): ReduceResult => ({ state, problem: problem.slice(0, maxProblemLength) })
     let replied: Pick<ReduceResult, 'reply'> = {}
     try {
+      const decoded = codec.decode(payload)
+      if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const runRecipe = (draft: unknown): unknown => {
-        // A reducer may change its payload, and may run again (table/runs.ts).
-        const decoded = codec.decode(supports(rules, 'changes') ? mutableCopy(payload) : payload)
-        if (decoded._tag === 'Left') throw new Error(explain(decoded.left))
-        if (replied.reply !== undefined) replied = {}
         const context = makeReducerContext(rules, { version, user, now })
         if (onVersion !== undefined) Object.defineProperty(context, 'version', { get: () => (onVersion(), version) })
         const run = (): unknown => ignoreRejection(recipe(draft, decoded.right, context))
@@ -185,9 +182,7 @@ export class RootReducer {
         ...replied,
       }
     } catch (error) {
-      const problem = problemOf(error)
-      const isOverruled = supports(rules, 'changes') && problem !== declinedProblem
-      return { ...failed(problem), ...(replied.reply?.isDeclined === true && !isOverruled && replied) }
+      return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
     }
   }
 
@@ -214,22 +209,13 @@ const keepForeignFields = (fields: ReadonlyArray<string> | undefined, recipe: Sl
 }
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
-const produceSlice = (state: State, name: string, recipe: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
-  try {
-    if (supports(rules, 'changes')) return produceWith(nonFreezingImmer, state, name, recipe, rules)
-  } catch (error) {
-    // Unless it freezes, immer stops replacing drafts too early if one of them is in several new objects.
-    if (!(error instanceof TypeError && error.message.includes('revoked'))) throw error
-  }
-  return produceWith(freezingImmer, state, name, recipe, rules)
-}
-
-const produceWith = (immer: Immer, state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
+const produceSlice = (state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
   const { logFormat, stateBytes } = rules
   const before = state[name]
   const limit = rules.maxStateBytes ?? Infinity
   const table = tableIn(before)
   const usedRows: UsedRows = new Map()
+  const immer = supports(rules, 'changes') ? nonFreezingImmer : freezingImmer
   const hasBytes = !supports(rules, 'changes') || hasBytesIn(before)
   const recipe: SliceRecipe = hasBytes && supports(rules, 'changes') ? (draft) => withOwnBytes(draft, given) : given
   const next =

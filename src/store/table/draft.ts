@@ -12,7 +12,6 @@ import { checkRow } from './oversized.js'
 import { Searchable } from './reads.js'
 import { draftRow, draftWithBytes, type RowDraft } from './rowDraft.js'
 import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
-import type { Runs } from './runs.js'
 import { lineAt } from '../rows/deferred.js'
 
 /** The most rows of a table that one command may read or write. It is part of the log's format. */
@@ -25,8 +24,8 @@ const maxLightLength = 1_000
 type OpenRow =
   /** `source` is the object that it was set to, if it was. */
   | ({ readonly _tag: 'Drafted'; readonly source?: unknown } & RowDraft)
-  /** The reducer has set it, and may still change it. `source` is what it was set to, once `get` has returned `row`. */
-  | { readonly _tag: 'Given'; readonly row: unknown; readonly source?: unknown }
+  /** The reducer has set it, and may still change it. */
+  | { readonly _tag: 'Given'; readonly row: unknown }
   /** It cannot change, and the contents have it. */
   | { readonly _tag: 'Written'; readonly row?: undefined }
   | { readonly _tag: 'Deleted'; readonly row?: undefined }
@@ -40,31 +39,27 @@ export class DraftedTable extends Searchable {
   readonly #bytesBefore: number
   readonly #path: string
   readonly #run: TableRun
-  readonly #runs: Runs
-  /** The open rows that were replaced or deleted. */
-  #replaced: Array<readonly [head: string, open: OpenRow]> | undefined
   /** By their heads. */
   readonly #open = new Map<string, OpenRow>()
   readonly #used = new Set<string>()
   readonly #loose: LooseRows
   /** The JSON of heavy rows, by their heads. They enter the contents when it is known that all of them fit. */
-  #heavy: Map<string, string> | undefined
+  readonly #heavy = new Map<string, string>()
   #heavyGrowth = 0
   readonly #room: () => number
   /** False in a format before `plainDrafts`. */
   readonly #isPlain: boolean
   #isCleared = false
 
-  constructor(contents: Contents, path: string, run: TableRun, runs: Runs, room: () => number) {
+  constructor(contents: Contents, path: string, run: TableRun, room: () => number) {
     super()
     this.#contents = contents
     this.#bytesBefore = bytesOfContents(contents)
     this.#path = path
     this.#run = run
-    this.#runs = runs
     this.#room = room
     this.#isPlain = supports(run, 'plainDrafts')
-    this.#loose = new LooseRows(this.#isPlain ? contents.indexes.flatMap(({ fields }) => fields) : [], path, runs)
+    this.#loose = new LooseRows(this.#isPlain ? contents.indexes.flatMap(({ fields }) => fields) : [])
   }
 
   has(key: string): boolean {
@@ -79,48 +74,36 @@ export class DraftedTable extends Searchable {
 
   set(key: string, row: unknown): void {
     const head = headOf(key)
-    const open = this.#open.get(head)
-    if (open?._tag === 'Given' && open.row === row && !Object.isFrozen(row)) return void this.#hold(head, open)
-    this.#forget(head)
-    // A frozen row is written at once. So `get` makes a copy of it, which the reducer can change.
+    this.#loose.written(head, null)
+    // A frozen row is written at once. So `get` makes a draft of it, which the reducer can change.
     if (!Object.isFrozen(row)) return void this.#hold(head, { _tag: 'Given', row })
     this.#write(head, row)
     this.#hold(head, { _tag: 'Written' })
   }
 
   delete(key: string): boolean {
-    if (!this.has(key)) return false
-    const head = headOf(key)
-    this.#forget(head)
-    this.#hold(head, { _tag: 'Deleted' })
-    return true
+    const had = this.has(key)
+    if (had) this.#hold(headOf(key), { _tag: 'Deleted' })
+    return had
   }
 
   clear(): void {
-    for (const head of this.#open.keys()) this.#forget(head)
     this.#open.clear()
     this.#used.clear()
-    this.#heavy = undefined
+    this.#loose.clear()
+    this.#heavy.clear()
     this.#heavyGrowth = 0
     this.#isCleared = true
     this.#contents = withoutRows(this.#contents)
   }
 
-  /** Asks for another run if a search may have missed a change. */
-  static checkSearches(table: DraftedTable): void {
-    table.#loose.checkAll()
-  }
-
-  /** All that the reducer has passed to `set`, with the names of the rows. */
-  static givenRows(table: DraftedTable): ReadonlyArray<readonly [name: string, row: unknown]> {
-    const given = [...(table.#replaced ?? []), ...table.#open].filter(([, open]) => open._tag === 'Given')
-    return given.map(([head, { row }]) => [table.#nameOf(head), row])
-  }
-
   /** The contents at the end of the reducer. A row that it has set is frozen, as immer would. */
   static finish(table: DraftedTable): Contents {
-    for (const [head, open] of table.#open) table.#writeOpen(head, open, table.#isPlain)
-    table.#replaced?.forEach(([, open]) => open._tag === 'Drafted' && open.source === undefined && open.changed(true))
+    for (const [head, open] of table.#open) {
+      if (!table.#used.has(head) && table.#loose.wasMissed(head))
+        throw new Error(`A search may have missed a change of ${table.#nameOf(head)}. Among so many rows, change one only through \`get\`.`)
+      table.#writeOpen(head, open)
+    }
     if (table.#heavyGrowth > 0 && table.#growth() > table.#room()) throw new Error(stateIsFull)
     table.#writeHeavy()
     for (const open of table.#open.values()) {
@@ -153,53 +136,32 @@ export class DraftedTable extends Searchable {
 
   #rowOf(head: string): unknown {
     const open = this.#open.get(head)
-    if (this.#isPlain && open?._tag === 'Given' && open.source === undefined && isLendable(open.row)) return this.#lend(head, open.row)
+    const onAccess = (): void => void this.#used.add(head)
+    if (open?._tag === 'Given' && this.#isPlain && (isDraftable(open.row) || isBytes(open.row)) && !isDraft(open.row)) {
+      const draft = draftGiven(this.#run.immer, open.row as object, (row) => this.#jsonOf(head, row), onAccess)
+      return this.#hold(head, { _tag: 'Drafted', source: open.row, ...draft }).row
+    }
     if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row
-    if (this.#heavy?.has(head) === true) this.#writeHeavy()
+    if (this.#heavy.has(head)) this.#writeHeavy()
     const line = lineAt(this.#contents.rows, head)
     if (line === undefined) return undefined
     const base = rowOfLine(line)
-    if (this.#isPlain && open !== undefined && isLendable(base)) return this.#lend(head, freeze(base))
-    const onAccess = (): void => this.#use(head)
     const hasBytes = this.#isPlain && line.includes('{"$bytes":')
     if (!isDraftable(base) && !(hasBytes && isBytes(base))) return base
     return this.#hold(head, { _tag: 'Drafted', ...(hasBytes ? draftWithBytes : draftRow)(this.#run.immer, base as object, onAccess) }).row
   }
 
-  #lend(head: string, source: object): unknown {
-    const jsonOf = (value: unknown): string => this.#jsonOf(head, value)
-    jsonOf(source) // Throws for a value that no row may have.
-    const row = this.#runs.loans.lend(this.#nameOf(head), source)
-    if (row !== null) return this.#hold(head, { _tag: 'Given', source, row }).row
-    return this.#hold(head, { _tag: 'Drafted', source, ...draftGiven(this.#run.immer, source, jsonOf, () => this.#use(head)) }).row
-  }
-
-  /** The row is about to be replaced or deleted. */
-  #forget(head: string): void {
-    const open = this.#open.get(head)
-    if (open?.row === undefined || !this.#isPlain) return
-    this.#replaced ??= []
-    if (this.#replaced.length < maxRowsPerCommand) this.#replaced.push([head, open])
-    this.#loose.check(head)
-    this.#loose.written(head, null)
-  }
-
-  #use(head: string): void {
-    this.#loose.check(head)
-    this.#used.add(head)
-  }
-
   #hold(head: string, open: OpenRow): OpenRow {
     this.#open.set(head, open)
-    this.#use(head)
+    this.#used.add(head)
     if (this.#open.size <= maxRowsPerCommand) return open
     throw new Error(`A command may use ${maxRowsPerCommand} rows of ${this.#path}: find them with an index, or dispatch several commands.`)
   }
 
-  #writeOpen(head: string, open: OpenRow | undefined, isLast = false): void {
+  #writeOpen(head: string, open: OpenRow | undefined): void {
     if (open === undefined || open._tag === 'Written') return
     if (open._tag === 'Deleted') return this.#put(head, undefined)
-    const row = open._tag === 'Given' ? open.row : open.changed(isLast)
+    const row = open._tag === 'Given' ? open.row : open.changed()
     if (open._tag === 'Given' || row !== undefined) this.#write(head, row)
   }
 
@@ -207,8 +169,7 @@ export class DraftedTable extends Searchable {
     const json = this.#jsonOf(head, row)
     const hasArray = json.includes('[')
     if (hasArray) checkRow(this.#contents, `${head}${json}\n`)
-    if (this.#isPlain && hasArray && json.length > maxLightLength && this.#heavy?.has(head) !== true) {
-      this.#heavy ??= new Map()
+    if (this.#isPlain && hasArray && json.length > maxLightLength && !this.#heavy.has(head)) {
       this.#heavy.set(head, json)
       this.#heavyGrowth += growthBy(this.#contents, head, json)
     } else this.#put(head, json)
@@ -216,14 +177,13 @@ export class DraftedTable extends Searchable {
   }
 
   #put(head: string, json: string | undefined): void {
-    if (this.#heavy?.has(head) === true) this.#writeHeavy()
+    if (this.#heavy.has(head)) this.#writeHeavy()
     this.#contents = withRow(this.#contents, head, json)
   }
 
   #writeHeavy(): void {
-    if (this.#heavy === undefined) return
     for (const [head, json] of this.#heavy) this.#contents = withRow(this.#contents, head, json)
-    this.#heavy = undefined
+    this.#heavy.clear()
     this.#heavyGrowth = 0
   }
 
@@ -244,8 +204,6 @@ export class DraftedTable extends Searchable {
   }
 }
 
-const isLendable = (row: unknown): row is object => (isDraftable(row) || isBytes(row)) && !isDraft(row)
-
 /** Null for a row whose changes are all noted. */
 const peekOf = (open: OpenRow | undefined): Peek | null => {
   if (open?._tag === 'Drafted') return open.isFlat() ? null : open.peek
@@ -253,9 +211,10 @@ const peekOf = (open: OpenRow | undefined): Peek | null => {
   return typeof row === 'object' && row !== null ? (field): unknown => Reflect.get(row, field) : null
 }
 
-/** Ends the reducer's hold on a row. */
+/** Ends the reducer's hold on a row. The slice may have its draft, which must outlive the drafts of the slice in it. */
 const release = (open: OpenRow): void => {
-  if (open._tag === 'Given') freezeGiven(open.source === undefined ? open.row : [open.source, open.row])
+  if (open._tag === 'Given') freezeGiven(open.row)
   if (open._tag !== 'Drafted' || (open.source === undefined && open.given.length === 0)) return
-  freezeGiven([open.source, ...open.given])
+  const given = [open.source, ...open.given]
+  if (!freezeGiven(given)) Object.assign(open.row, open.changed())
 }

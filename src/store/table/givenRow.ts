@@ -4,7 +4,8 @@ import { fromJson, stateToJson } from '../values/json.js'
 import { draftWithBytes, type RowDraft } from './rowDraft.js'
 
 /*
- * Rows that a reducer passes to `table.set`. Most are lent to it again (loans.ts), and the others are drafted here.
+ * Rows that a reducer passes to `table.set`. The table must not mutate such an object, which may be a constant of its
+ * module.
  */
 
 type MutableRecord = Record<PropertyKey, unknown>
@@ -43,9 +44,9 @@ export const draftGiven = (immer: Immer, given: object, check: (row: unknown) =>
     ...draft,
     peek: (key) => (follow(key), draft.peek(key)),
     isFlat: () => false,
-    changed: (isLast) => {
+    changed: () => {
       for (const key of new Set([...Object.keys(base), ...Object.keys(given), ...taken.keys()])) follow(key)
-      return draft.changed(isLast)
+      return draft.changed()
     },
   }
 }

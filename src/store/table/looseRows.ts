@@ -7,19 +7,6 @@ export type Peek = (field: string) => unknown
 const maxRows = 1_000
 const newestRows = 16
 
-/** The searches of a run may look at suspects this often. */
-const maxLooks = 5_000_000
-
-/** The rows whose change a search may have missed in an earlier run of the reducer. */
-export class Suspects {
-  /** By the number of a search: the rows that were found changed after it. Most changed only then. */
-  readonly at = new Map<number, Set<string>>()
-  /** The rows that had changed before that search. Every search looks at them. */
-  readonly always = new Set<string>()
-
-  constructor(readonly onMiss: () => void) {}
-}
-
 interface Loose {
   readonly head: string
   readonly peek: Peek
@@ -38,13 +25,8 @@ export class LooseRows {
   private readonly newest: Loose[] = []
   /** The searches that have not looked at all rows. */
   private partialSearches = 0
-  private looks = 0
 
-  constructor(
-    private readonly fields: ReadonlyArray<string>,
-    private readonly table: string,
-    private readonly runs: { suspectsIn(table: string): Suspects },
-  ) {}
+  constructor(private readonly fields: ReadonlyArray<string>) {}
 
   /** Notes that a row was written. Null: it is not loose. */
   written(head: string, peek: Peek | null): void {
@@ -57,45 +39,20 @@ export class LooseRows {
   /** The heads of the rows that a search must write again. */
   changed(): ReadonlyArray<string> {
     const isPartial = this.rows.size > maxRows
-    if (!isPartial) this.checkAll()
-    const rows = isPartial ? this.pickRows() : [...this.rows.values()]
+    if (isPartial) this.partialSearches++
+    const rows = isPartial ? this.newest.filter((loose) => this.rows.get(loose.head) === loose) : [...this.rows.values()]
     for (const loose of rows) loose.searchesBefore = this.partialSearches
     return rows.filter((loose) => this.hasChanged(loose)).map(({ head }) => head)
   }
 
-  /** Asks for another run if a search may have missed a change of this row. */
-  check(head: string): void {
+  /** True if a search may have missed a change of this row, which is about to be written. */
+  wasMissed(head: string): boolean {
     const loose = this.rows.get(head)
-    if (loose === undefined || !this.wasMissed(loose)) return
-    const { at, onMiss } = this.runs.suspectsIn(this.table)
-    at.set(this.partialSearches, (at.get(this.partialSearches) ?? new Set<string>()).add(head))
-    onMiss()
+    return loose !== undefined && loose.searchesBefore < this.partialSearches && this.hasChanged(loose)
   }
 
-  checkAll(): void {
-    if (this.partialSearches > 0) for (const head of this.rows.keys()) this.check(head)
-  }
-
-  /** Begins a search that cannot look at all rows. */
-  private pickRows(): ReadonlyArray<Loose> {
-    const { at, always, onMiss } = this.runs.suspectsIn(this.table)
-    if ((this.looks += always.size) > maxLooks)
-      throw new Error(`A search may have missed a change in ${this.table}. Among so many rows, call \`get\` for each change.`)
-    const heads = [...this.newest.map(({ head }) => head), ...always, ...(at.get(this.partialSearches + 1) ?? [])]
-    const rows = heads.map((head) => this.rows.get(head)).filter((loose) => loose !== undefined)
-    for (const { head } of rows.filter((loose) => this.wasMissed(loose))) {
-      always.add(head)
-      onMiss()
-    }
-    this.partialSearches++
-    return rows
-  }
-
-  /** Looks at a row that the last search has skipped. True if it has changed. */
-  private wasMissed(loose: Loose): boolean {
-    const wasSkipped = loose.searchesBefore < this.partialSearches
-    loose.searchesBefore = this.partialSearches
-    return wasSkipped && this.hasChanged(loose)
+  clear(): void {
+    this.rows.clear()
   }
 
   private hasChanged({ peek, values }: Loose): boolean {

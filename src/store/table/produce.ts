@@ -7,7 +7,6 @@ import { DraftedTable } from './draft.js'
 import { type AnyTable, internals, isTable, type TableRun } from '../values/tableInternals.js'
 import { partAt, type State, tablesOfSlice, withPartAt } from '../values/state.js'
 import { refuseRecordAccess } from './recordGuard.js'
-import { Runs } from './runs.js'
 import { checkRows } from './oversized.js'
 
 /**
@@ -15,51 +14,17 @@ import { checkRows } from './oversized.js'
  * hands each `DraftedTable` through. Only a migration may add a table or remove one.
  */
 export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
-  const runs = new Runs()
-  for (;;) {
-    try {
-      return produceOnce(slice, run, runs)
-    } catch (error) {
-      if (error !== runAgain) throw error
-    }
-  }
-}
-
-/** Makes immer discard the draft of a run that does not count. */
-const runAgain = /* @__PURE__ */ new Error('The reducer must run again.')
-
-type Drafts = ReadonlyArray<{ readonly drafted: DraftedTable }>
-
-/** Throws `runAgain` unless the run counts, whether it has returned or thrown. */
-const runSettled = (recipe: TableRun['recipe'], draft: unknown, tables: Drafts, runs: Runs): unknown => {
-  let thrown: unknown
-  try {
-    return recipe(draft)
-  } catch (error) {
-    thrown = error
-    throw error
-  } finally {
-    settle(tables, runs, thrown)
-  }
-}
-
-const settle = (tables: Drafts, runs: Runs, thrown: unknown): void => {
-  for (const { drafted } of tables) DraftedTable.checkSearches(drafted)
-  if (!runs.settle(() => tables.flatMap(({ drafted }) => DraftedTable.givenRows(drafted)), thrown)) throw runAgain
-}
-
-const produceOnce = (slice: unknown, run: TableRun, runs: Runs): unknown => {
   const { immer, name, recipe } = run
   const tables = tablesOfSlice(name, slice).map(({ path, table }) => {
     // The reducer may delete all the rest of its slice.
     const room = (): number => Math.max(0, run.room) + measureOf(slice).bytes - table[internals].bytes
-    const drafted = new DraftedTable(table[internals].contents, path.join('.'), run, runs, room)
+    const drafted = new DraftedTable(table[internals].contents, path.join('.'), run, room)
     return { path, table, drafted, draft: supports(run, 'plainDrafts') ? refuseRecordAccess(drafted, path.join('.')) : drafted }
   })
   const base = tables.reduce((state: State, { path, draft }) => withPartAt(state, path, draft), { [name]: slice })[name]
   const finished = new Map<unknown, Contents>()
   const reduce = (draft: unknown): unknown => {
-    const returned = runSettled(recipe, draft, tables, runs)
+    const returned = recipe(draft)
     // A row may have parts of the slice's draft, which ends with this function.
     for (const one of tables) finished.set(one.draft, DraftedTable.finish(one.drafted))
     return returned

@@ -1,4 +1,4 @@
-import { type Immer, isDraft, original } from 'immer'
+import type { Immer } from 'immer'
 import { currentOf } from '../values/current.js'
 import { isBytes } from '../values/plain.js'
 
@@ -6,8 +6,8 @@ import { isBytes } from '../values/plain.js'
 export interface RowDraft {
   /** What the reducer gets: immer's draft, behind a proxy. */
   readonly row: object
-  /** The row as it is now; undefined if the reducer has only read it. `isLast`: the reducer has ended. */
-  readonly changed: (isLast?: boolean) => unknown
+  /** The row as it is now; undefined if the reducer has only read it. */
+  readonly changed: () => unknown
   /** Reads a field without calling `onAccess`. */
   readonly peek: (key: string) => unknown
   /** False once the reducer may hold a part of the row, and change it unnoticed. */
@@ -19,14 +19,6 @@ export interface RowDraft {
 type MutableRecord = Record<PropertyKey, unknown>
 
 const isScalar = (value: unknown): boolean => Object(value) !== value
-
-/** A slice is frozen, and the parsed line of a row is not. */
-const isSliceDraft = (value: object): boolean => isDraft(value) && Object.isFrozen(original(value))
-
-/** The slice may hold the draft of a row, which is read after immer has revoked the drafts of the slice in it. */
-const detachFromSlice = (parent: object, key: PropertyKey, part: object): void => {
-  if (isSliceDraft(part) && !isSliceDraft(parent)) Reflect.set(parent, key, currentOf(part))
-}
 
 /**
  * Drafts a row. It calls `onAccess` at each use, because immer does not tell when a draft changes.
@@ -60,9 +52,8 @@ export const draftRow = (immer: Immer, base: object, onAccess: (key: PropertyKey
       return Reflect.deleteProperty(draft, key)
     },
   })
-  const changed = (isLast = false): unknown => {
-    if (isFlat) return assigned
-    const now = currentOf(draft, isLast ? detachFromSlice : undefined)
+  const changed = (): unknown => {
+    const now = isFlat ? assigned : currentOf(draft)
     return now === base ? undefined : now
   }
   return { row, changed, given, peek: (key) => draft[key], isFlat: () => isFlat }
@@ -72,5 +63,5 @@ export const draftRow = (immer: Immer, base: object, onAccess: (key: PropertyKey
 export const draftWithBytes = (immer: Immer, base: object, onAccess: (key: PropertyKey) => void): RowDraft => {
   if (isBytes(base)) return { row: base, changed: () => base, given: [], peek: () => undefined, isFlat: () => true }
   const draft = draftRow(immer, base, onAccess)
-  return { ...draft, changed: (isLast) => draft.changed(isLast) ?? base }
+  return { ...draft, changed: () => draft.changed() ?? base }
 }

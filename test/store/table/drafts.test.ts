@@ -1,5 +1,4 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
-import { current, original } from 'immer'
 import { z } from 'zod'
 import { type LogRules, newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { measureOf } from '../../../src/store/values/measure.js'
@@ -7,7 +6,7 @@ import { stateIsFull } from '../../../src/store/format/size.js'
 import { toJson } from '../../../src/store/values/json.js'
 import { indexesOf, withCountedIndexes } from '../../../src/store/table/counted.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { answer, decline, slice, type SliceDraft, tableFrom } from '../../../streams/store.js'
+import { answer, slice, type SliceDraft, tableFrom } from '../../../streams/store.js'
 
 afterEach(() => void jest.restoreAllMocks())
 
@@ -69,81 +68,14 @@ describe('an object that is given to `set`', () => {
     expect(rows['a']).toEqual({ n: 20, tags: ['x'], note: 'late' })
   })
 
-  it('is the row that `get` returns', () => {
-    const end = after(({ rows }) => {
-      const own = row()
-      rows.set('a', own)
-      rows.get('a')!.n += 5
-      own.n += 5
-      return answer([own === rows.get('a'), structuredClone(rows.get('a')!).n])
-    })
-    expect([end.answer, end.rows['a']]).toEqual([[true, 10], row(10)])
-  })
-
-  it('can be passed to `current` and `original` after a `get`', () => {
-    const end = after(({ rows }) => {
-      rows.set('a', row())
-      rows.get('a')!.n++
-      return answer([current(rows.get('a')!).n, original(rows.get('a'))!.n])
-    })
-    expect(end.answer).toEqual([1, 0])
-  })
-
-  it('stays as it is if it is a constant, also when the reducer freezes its row', () => {
-    const empty = row()
-    const end = after(({ rows }) => {
-      rows.set('a', empty)
-      Object.freeze(Object.assign(rows.get('a')!, { n: 1 }))
-    })
-    expect([end.rows['a'], empty]).toEqual([row(1), row()])
-  })
-
-  it('stays as it is if it is a constant in a branch that depends on a new row', () => {
-    const empty = row()
-    const end = after(({ rows }) => {
-      const own = row()
-      rows.set('a', own)
-      rows.get('a')!.n++
-      rows.set('b', own.n > 0 ? empty : row())
-      rows.get('b')!.tags.push('x')
-    })
-    expect([end.rows['b']!.tags, empty]).toEqual([['x'], row()])
-  })
-
-  it('is independent of the stored row that it was spread from', () => {
-    const { rows } = after(({ rows }) => {
-      rows.set('a', { ...rows.get('old')! })
-      rows.get('a')!.tags.push('x')
-    })
-    expect([rows['a']!.tags, rows['old']!.tags]).toEqual([['x'], []])
-  })
-
-  it('fails its command if it is shared, and changed both ways', () => {
+  it('loses no change in silence', () => {
     const { problem } = after(({ rows }) => {
       const own = row()
-      for (const id of ['a', 'b']) rows.set(id, own)
+      rows.set('a', own)
       rows.get('a')!.n += 5
       own.n += 5
     })
     expect(problem).toContain('both through `get`')
-  })
-
-  it('makes the reducer run again only if that reads it, and never in a former format', () => {
-    const runsOf = (key: string, rules = {}) => {
-      const recipe = jest.fn(({ rows }: Shop) => void (rows.set('a', row()), rows.get(key)))
-      after(recipe, rules)
-      return recipe.mock.calls.length
-    }
-    expect([runsOf('old'), runsOf('a'), runsOf('a', former)]).toEqual([1, 3, 1])
-  })
-
-  it('fails its command if no two runs are alike', () => {
-    let runs = 0
-    const end = after(({ rows, cart }) => {
-      rows.set(String(++runs), { n: 0, tags: cart.tags! })
-      return decline(rows.get(String(runs))!.n)
-    })
-    expect([end.problem, end.answer, runs]).toEqual([expect.stringContaining('after 16 runs'), undefined, 16])
   })
 
   it('is frozen at the end, and so is one that is assigned to a field', () => {
@@ -170,15 +102,6 @@ describe('a row may also be in the slice', () => {
     expect(after(ordering, former).problem).not.toBeNull()
   })
 
-  it.each([false, true])('as a draft with a part of the slice in a list (the row is deleted: %s)', (isDeleted) => {
-    const end = after(({ rows, cart, recent }) => {
-      rows.get('old')!.tags.push(cart.tags as never)
-      recent.push(rows.get('old'))
-      if (isDeleted) rows.delete('old')
-    })
-    expect(end).toMatchObject({ problem: null, recent: [{ tags: [['tea']] }] })
-  })
-
   it('as a draft with a part of the slice', () => {
     const end = after((draft) => {
       draft.rows.get('old')!.tags = draft.cart.tags!
@@ -186,11 +109,6 @@ describe('a row may also be in the slice', () => {
     })
     expect(end).toMatchObject({ problem: null, rows: { old: { tags: ['tea'] } }, recent: [{ tags: ['tea'] }] })
   })
-})
-
-it('a part of the slice may be in several new objects', () => {
-  const end = after((draft) => void (draft.recent = [1, 2, 3, 4].map(() => ({ cart: draft.cart }))))
-  expect([end.problem, end.recent]).toEqual([null, Array(4).fill({ cart: initial.cart })])
 })
 
 describe('bytes in a row', () => {
@@ -245,7 +163,7 @@ describe('a search', () => {
     ])
   })
 
-  it('among thousands of given rows sees a change of the newest and of the oldest', () => {
+  it('among thousands of given rows sees the newest, and is refused if it may have missed an older one', () => {
     const changing = (at: number) => (draft: Shop) => {
       const own = Array.from({ length: 1_100 }, (_, i) => row(i))
       own.forEach((one, i) => draft.rows.set(`r${i}`, one))
@@ -253,24 +171,7 @@ describe('a search', () => {
       own.at(at)!.n = -1
       return answer(draft.rows.by('n', -1).size)
     }
-    expect([after(changing(-1)).answer, after(changing(0)).answer]).toEqual([1, 1])
-  })
-
-  const importing = (rows: Shop['rows'], length: number) =>
-    Array.from({ length }, (_, i) => {
-      const own = row(-1 - i)
-      if (rows.by('n', own.n).size === 0) rows.set(`r${i}`, own)
-      return own
-    })
-
-  it('lets an import number its rows afterwards', () => {
-    const end = after(({ rows }) => importing(rows, 1_200).forEach((own, i) => (own.n = i)))
-    expect([end.problem, [...end.shop.rows.by('n', 7).keys()]]).toEqual([null, ['r7']])
-  })
-
-  it('is refused if thousands of searches would each have to look at thousands of rows', () => {
-    const { problem } = after(({ rows }) => importing(rows, 2_500).forEach((own) => (own.n = rows.by('n', 0).size)))
-    expect(problem).toContain('may have missed')
+    expect([after(changing(-1)).answer, after(changing(0)).problem]).toEqual([1, expect.stringContaining('may have missed')])
   })
 })
 
