@@ -31,18 +31,21 @@ interface Path {
   readonly rest: Path | undefined
 }
 
+/** A step compares two items. Making a path takes as long as many steps. */
+const stepsPerPath = 64
 const maxStepsPerItem = 16
+const maxExtraSteps = 256 * stepsPerPath
 
 /**
  * Ukkonen's algorithm. Each round allows one more edit, and keeps the furthest path for each shift. Null if the lists
  * differ too much to finish in linear time.
  */
 const alignByEditDistance = (former: List, next: List): Alignment | null => {
-  let stepsLeft = maxStepsPerItem * (former.length + next.length)
+  let stepsLeft = maxExtraSteps + maxStepsPerItem * (former.length + next.length)
   const extend = (shift: number, start: number, rest?: Path): Path => {
     let end = start
     while (end < former.length && former[end] === next[end + shift]) end++
-    stepsLeft -= 1 + end - start
+    stepsLeft -= stepsPerPath + end - start
     return { shift, start, end, rest }
   }
   let paths = new Map([[0, extend(0, 0)]])
