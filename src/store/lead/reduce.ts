@@ -11,7 +11,7 @@ import { type CommandCode, convertCommand } from '../reduce/conversions.js'
 import { type RootReducer, sliceOf } from '../reduce/rootReducer.js'
 import type { State } from '../values/state.js'
 import { measureIfNewSliced } from '../values/measure.js'
-import { joinIntoChunks } from '../values/json.js'
+import { clonePlain, joinIntoChunks } from '../values/json.js'
 import type { InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
 import { noPatches } from '../changes/patches.js'
 
@@ -149,7 +149,14 @@ const runReducer = (
   const isInForce =
     (leader.rootReducer.reducerOf(command.type)?.since ?? Infinity) <= speculative.version && Object.hasOwn(speculative.state, name)
   if (!isInForce) return failedRun(missingReducerProblem(leader.id, command.type), converted)
-  const reduced = leader.reduce(speculative.state, command, speculative.version, speculative, now)
+  // A reducer may change its payload, and the log gets a converted command as it was.
+  const reduced = leader.reduce(
+    speculative.state,
+    converted === undefined ? command : clonePlain(converted),
+    speculative.version,
+    speculative,
+    now,
+  )
   try {
     const [edit, patches] = computeEdit(speculative.state, reduced, name)
     const result: LoggedResult = {

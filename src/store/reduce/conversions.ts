@@ -8,7 +8,7 @@ import { supports } from '../format/formats.js'
 
 /**
  * Makes a command of a version from one of the version before, or returns null to refuse it. Both are as the log holds
- * them, so no schema runs after it. The leader runs it.
+ * them, so no schema runs after it. The leader runs it, and so does a server that checks the command of a page.
  *
  * @example
  * const toCents: CommandMigration = (command) =>

@@ -7,8 +7,8 @@ import type { Refused } from '../../../src/store/dispatch/outbox.js'
 import type { PageMessage } from '../../../src/store/page/messages.js'
 import { validatePageCommand } from '../../../src/store/reduce/rootReducer.js'
 import { hasAppliedBatch } from '../../../src/store/log/replica.js'
-import { toJson } from '../../../src/store/values/json.js'
-import { isOutdated } from '../../../src/store/reduce/conversions.js'
+import { clonePlain, toJson } from '../../../src/store/values/json.js'
+import { convertCommand, isOutdated } from '../../../src/store/reduce/conversions.js'
 import type { PagesContext } from './context.js'
 import type { User } from './options.js'
 import { supports } from '../../../src/store/format/formats.js'
@@ -42,11 +42,11 @@ export const validateBatch = (
     if (version !== undefined && !KnownVersion.is(version)) return { _tag: 'Refused', at, message: 'A version is a whole number from 1.' }
     if (!isRetry && isOutdated(store, version, replica)) return { _tag: 'Refused', at, message: outdatedProblem }
     if (version !== undefined && version > replica.version) return { _tag: 'Refused', at, message: `Version ${version} is not active yet.` }
-    if (!isRetry && rootReducer.reducerOf(command.type)?.internal === true)
-      return { _tag: 'Refused', at, message: `${command.type}: this reducer is internal, so only a server may dispatch it` }
     const logged = validatePageCommand(rootReducer, command, replica.version)
     if (logged._tag === 'Left') return { _tag: 'Refused', at, message: logged.left }
     const next = normalizeCommand({ ...logged.right, user: user?.id, version: supports(replica, 'commandVersions') ? version : undefined })
+    if (!isRetry && isInternal(next, store))
+      return { _tag: 'Refused', at, message: `${command.type}: its reducer is internal, so only a server may dispatch it` }
     const message = noUsers ?? (isRetry ? null : access.whyNot({ ...logged.right, ...(version !== undefined && { version }) }, user))
     if (message !== null) return { _tag: 'Refused', at, message }
     bytes += Buffer.byteLength(toJson(next)) + 1
@@ -62,6 +62,14 @@ export const validateBatch = (
   if (hasSchema) hash = hashOf(commands, supports(replica, 'usersInHashes') ? user : null)
   else if (hasVersions) hash = hashOfBatch(bare())
   return { _tag: 'Entry', entry: reduceEntry({ session, serial, commands: accepted, ...(hash !== undefined && { hash }) }) }
+}
+
+/** True for a command of an internal reducer, and for one of an older version that would be converted into one. */
+const isInternal = (command: LoggedCommand, store: PagesContext['store']): boolean => {
+  const replica = store.replica$.value
+  const isOlder = (command.version ?? replica.version) < replica.version
+  const converted = isOlder ? convertCommand(store, clonePlain(command), replica) : null
+  return [command, converted ?? command].some(({ type }) => store.rootReducer.reducerOf(type)?.internal === true)
 }
 
 /** True if the log has reduced this very batch under its name. After a rollback, two pages may have one session. */

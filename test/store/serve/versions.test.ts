@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { firstValueFrom, Subscription } from 'rxjs'
+import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
-import { type App, type ConnectOptions, connectStore, createStore, offlineStorage } from '../../../streams/store.js'
+import { type App, type ConnectOptions, connectStore, createStore, offlineStorage, slice } from '../../../streams/store.js'
 import { serveStore, type ServeStoreOptions, type StoreListening } from '../../../streams/ws.js'
 import { former, formerTill, inCents, present, till } from '../../app/till.js'
 import { lockAsBrowsersDo } from '../../browser/locks.js'
@@ -72,6 +73,22 @@ describe('a page that names its version', () => {
     expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject(end)
     await until(page.status$, ({ fit }) => fit === 'Outdated')
     expect([page.optimistic.getState(), store.getState()['till']]).toEqual([{ till: { euros: 3 } }, { cents }])
+  })
+
+  it.each([
+    ['reach an internal reducer', true, 'Refused'],
+    ['give a reducer a frozen payload', false, 'Reduced'],
+  ])('does not %s through a conversion', async (_, internal, _tag) => {
+    const gifts = slice({
+      name: 'gifts',
+      initial: [0],
+      reducers: (reducer) => ({ granted: reducer(z.array(z.int()), (_, cents) => cents.sort(), { internal }) }),
+    })
+    const commandMigrations = { 2: () => gifts.granted([2, 1]) }
+    const { store, open } = await deployed({ slices: { ...present.slices, gifts }, commandMigrations })
+    const page = await open(former)
+    await store.activate()
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject({ _tag })
   })
 
   it.each([1, undefined])('sends the stored commands of a page of version %s as those of version 1', async (version) => {
