@@ -266,3 +266,8 @@ describe('a command that is too large', () => {
   it('is found by a search if it fits', () =>
     expect(after((draft) => (tagging(draft), answer(draft.rows.by('tags', 't7').size))).answer).toBe(20))
 })
+
+it('a part of the slice may be in several new objects', () => {
+  const end = after((draft) => void (draft.recent = [1, 2, 3, 4].map(() => ({ cart: draft.cart }))))
+  expect([end.problem, end.recent]).toEqual([null, Array(4).fill({ cart: initial.cart })])
+})
