@@ -1,11 +1,6 @@
-import { json, type StateMachine } from 'rxraft'
+import { scanMachine } from 'rxraft'
 import { simulate } from 'rxraft/testing'
-import { map } from 'rxjs'
 
-const counting = (): StateMachine<number, number> => {
-  let sum = 0
-  return (apply$) => apply$.pipe(map(({ index, command }) => ({ index, result: (sum += command) })))
-}
-const codec = json<number>()
-const workload = () => ({ codec, stateMachine: counting, command: () => 1, retries: false })
+const stateMachine = scanMachine((sum: number, n: number) => sum + n, 0)
+const workload = () => ({ stateMachine, command: () => 1 })
 export const run = simulate(7, { servers: 3, forMs: 30_000, workload })
