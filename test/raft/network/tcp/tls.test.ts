@@ -174,7 +174,9 @@ describe('a renewed certificate', () => {
     const renewed$ = new BehaviorSubject(ofN1)
     const n1 = await n1Alone({ tls: renewed$ })
     renewed$.next({ ...ofN1, ca: ca as never })
-    await expect(n1.event('Unreachable', () => false)).rejects.toMatchObject({ message: expect.stringContaining('tls.ca: must be a string') })
+    await expect(n1.event('Unreachable', () => false)).rejects.toMatchObject({
+      message: expect.stringContaining('tls.ca: must be a string'),
+    })
   })
 
   it('that cannot be used ends the network', async () => {
