@@ -37,7 +37,7 @@ const adviceOn = (text: string, source: Source): string => {
   if (/[:,[]\s*-?(NaN|Infinity)\s*[,\]}]/.test(text)) return ' JSON has no NaN and no Infinity: write a number or null.'
   const lacksQuotes = /^[\p{L}\d[{][^"]*$/u.test(text) && /\p{L}/u.test(text.replace(/true|false|null/g, ''))
   if (!lacksQuotes) return ''
-  return source === 'argument' ? ` A string needs double quotes, inside those of the shell: '"b17"'.` : ' A text needs double quotes.'
+  return source === 'argument' ? ` A string needs double quotes, inside those of the shell: '"b17"'.` : ' A string needs double quotes.'
 }
 
 const isWhole = (text: string): boolean => either.isRight(jsonIn(name, text))
