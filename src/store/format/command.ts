@@ -19,6 +19,7 @@ export interface LoggedCommand extends StoreCommand {
 export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown })])
 export type Reply = t.TypeOf<typeof Reply>
 
+/** The codec of a command in the log. */
 export const LoggedCommand: t.Type<LoggedCommand> = t.intersection([
   t.type({ type: t.string }),
   t.partial({ payload: t.unknown, user: t.union([t.string, t.undefined]), version: t.union([t.number, t.undefined]) }),
