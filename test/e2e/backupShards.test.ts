@@ -53,4 +53,4 @@ it('one file has all groups of a sharded store, which goes on with fewer machine
   expect(await rxraft('get', '/users/ada')).toBe('3')
   await alone.kill('SIGKILL')
   await rm(cwd, { recursive: true })
-}, 240_000)
+}, 120_000)

@@ -42,4 +42,4 @@ it('a store on disk that began without shards is divided, and each backup meanwh
   expect(JSON.parse(await rxraft('backup restored --json'))).toMatchObject({ keys })
   await restored.kill('SIGKILL')
   await rm(cwd, { recursive: true })
-}, 240_000)
+}, 120_000)

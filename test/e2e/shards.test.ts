@@ -50,7 +50,7 @@ it('five machines with shards: they move while it serves, and come back after a 
   expect(await rxraft('get', '/users/ada')).toMatchObject({ code: 0, stdout: 'hello' })
   expect((await third.kill('SIGTERM')).code).toBe(0)
   await rm(cwd, { recursive: true })
-}, 240_000)
+}, 120_000)
 
 it('a new machine without --shards says what it lacks, and joins when it has them', async () => {
   const cwd = await mkdtemp(join(tmpdir(), 'rxraft-shards-'))

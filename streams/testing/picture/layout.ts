@@ -14,7 +14,7 @@ export interface Frame {
   readonly height: number
 }
 
-/** A longer time takes as much space as so many columns. */
+/** A longer time takes as much space as this many columns. */
 const wordColumns = 3
 
 /** Where each time and each server stands. */

@@ -13,7 +13,7 @@ import { type Row, watched } from './watched.js'
 /** A time without a sign that is at least so long becomes one word, such as ` 990ms `. */
 const longMs = 20
 
-/** Other times are shown in groups of so many columns, so that each group has a number above it. */
+/** Other times are shown in groups of this many columns, so that each group has a number above it. */
 const groupMs = 5
 
 /**

@@ -6,7 +6,7 @@
 /** The signs of a row by the start of their column. Several signs in one column are in the order in which they came. */
 export type Moments = ReadonlyMap<number, string>
 
-/** A part of the row `time`: so many milliseconds, in columns or all in one word. */
+/** A part of the row `time`: this many milliseconds, in columns or all in one word. */
 interface Part {
   readonly fromMs: number
   readonly ms: number

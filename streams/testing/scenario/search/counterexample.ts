@@ -6,7 +6,7 @@ import { isGiven } from '../setup.js'
 import { rowsOfPlan, type Space } from './plan.js'
 import type { Failing } from './shrink.js'
 
-/** A diagram goes on for so many columns after its failure. */
+/** A diagram goes on for this many columns after its failure. */
 const columnsAfter = 3
 
 /** A failing run as a call of `marbles`: the rows of the test, those of the plan, and what happened. */

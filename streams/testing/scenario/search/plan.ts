@@ -70,7 +70,7 @@ const drawTimeouts = (random: () => number, { setup: { servers, tuning }, column
   }))
 }
 
-/** A plan as the rows of a diagram with so many columns. */
+/** A plan as the rows of a diagram with this many columns. */
 export const rowsOfPlan = (plan: Plan, columns: number): ReadonlyArray<Row> =>
   [...new Set(plan.map(({ row }) => row))].map((name) => ({
     name,

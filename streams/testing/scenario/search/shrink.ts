@@ -34,7 +34,7 @@ export const shrinkPlan = (failing: Failing, space: Space, failureOf: (plan: Pla
   return best
 }
 
-/** Servers that always draw the same timeout may never elect a leader. That is no fault of the code under test. */
+/** Servers that always draw the same timeout may never elect a leader. The code under test is not at fault. */
 const distinctTimeouts = (plan: Plan): number => {
   const repeated = plan.flatMap((choice) => (choice._tag === 'Timeouts' ? choice.timeoutsMs.slice(-1) : []))
   return new Set(repeated).size
