@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 import { z } from 'zod'
-import { newestLogFormat } from '../../src/store/format/formats.js'
+import { formatOf, newestLogFormat } from '../../src/store/format/formats.js'
 import type * as Pages from '../../streams/store.js'
 import { seeded } from '../../streams/testing.js'
 import { oneOf } from '../../streams/testing/simulate/random.js'
@@ -57,7 +57,7 @@ export const runStoreUpgrade = async (options: UpgradeOptions): Promise<StoreUpg
     await step('n2 is back at the old build', replicas.replace('n2', from))
     await step('n2 runs the new build again', replicas.replace('n2', to))
     if ((await formatNow()) > oldFormat) report.violations.push('the format rose before the last old replica was replaced')
-    if (oldFormat < newestLogFormat && (await replicas.until())[0]!.formerCode?.members.length !== ids.length)
+    if (oldFormat < formatOf('changes') && (await replicas.until())[0]!.formerCode?.members.length !== ids.length)
       report.violations.push('n1 does not say that all members still need their reducers')
     await replicas.lead('n1')
     // Within these milliseconds, the entry is stored, sent and committed.

@@ -7,7 +7,7 @@ import * as t from 'io-ts'
  */
 
 /** The newest cluster version that this build knows. */
-export const newestVersion = 4
+export const newestVersion = 5
 
 /** The version of a cluster, from 1. A configuration that was written before there were versions is of version 1. */
 export const ClusterVersion = new t.Type<number, number>(
@@ -25,7 +25,7 @@ export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
 
 /**
  * A feature that came with a cluster version. `stateMachineVersion` and `expelled` are fields of configurations.
- * `storeFormat3` and `storeFormat4` are formats of a store's log, and `images` are snapshots of the key/value store.
+ * `storeFormat3` to `storeFormat5` are formats of a store's log, and `images` are snapshots of the key/value store.
  */
 const cameWith = {
   command: 1,
@@ -36,6 +36,7 @@ const cameWith = {
   storeFormat3: 3,
   images: 3,
   storeFormat4: 4,
+  storeFormat5: 5,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith

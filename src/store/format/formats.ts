@@ -6,7 +6,7 @@
 export const firstLogFormat = 1
 
 /** The newest format that this release knows. */
-export const newestLogFormat = 4
+export const newestLogFormat = 5
 
 const introducedIn = {
   users: 2,
@@ -39,6 +39,8 @@ const introducedIn = {
   plainDrafts: 4,
   /** A field that is `undefined` is absent, and -0 is 0. */
   jsonValues: 4,
+  /** A migration changes nothing about which fields of `initial` are new, and which a command has deleted. */
+  lastingPaths: 5,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

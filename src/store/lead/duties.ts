@@ -4,7 +4,7 @@ import { formatOf, supports } from '../format/formats.js'
 import { makeVersionSpec } from '../versions/migration.js'
 import { initializedPaths, newPathsOf, partsAt } from '../values/initialPaths.js'
 import type { ReplicaState } from '../log/replica.js'
-import { isPaused } from '../versions/rollout.js'
+import { isPaused, mayRaiseFormat } from '../versions/rollout.js'
 import { type CommandCode, conversionsOf } from '../reduce/conversions.js'
 import { areCounted, indexesOf } from '../table/counted.js'
 import { tablesIn } from '../values/state.js'
@@ -54,6 +54,7 @@ export const nextDuty = (config: LeaderConfig, replica: ReplicaState, cluster: C
   const limit = { maxStateBytes: maxStateBytes ?? defaultMaxStateBytes }
   const format = (logFormat: number) => ({ _tag: 'Format', logFormat, ...limit, ...conversionsOf(config) }) as const
   if (isBegun && hasTables && !supports(replica, 'tables')) return propose(format(formatOf('tables')))
+  if (supports(replica, 'changes') && mayRaiseFormat(replica, cluster.logFormat)) return propose(format(cluster.logFormat))
   const next = isBegun ? Math.min(cluster.version, version) : version
   if (next > replica.version) {
     if (!hasTables && rootReducer.tables.length > 0) return { _tag: 'AwaitTables' }

@@ -7,7 +7,7 @@ import { type ChangesEntry, decodeEntry, type StoreEntry } from './entry.js'
 import type { VersionSpec } from '../format/versioned.js'
 import { applySaved, ofFormerFormat, versionsAfter, withMigrations } from '../versions/formerCode.js'
 import { applyJob } from './jobs.js'
-import { applyRollout, isPaused, noRollout, type RolloutCommand } from '../versions/rollout.js'
+import { applyRollout, isPaused, mayRaiseFormat, noRollout, type RolloutCommand } from '../versions/rollout.js'
 import { checkFormat, checkVersion, unknownEntry } from '../format/cannotApply.js'
 import { measureSliced } from '../values/measure.js'
 import { buildInitialState, buildOwnIndexes, decodeInitial, migrateState } from '../versions/migration.js'
@@ -102,7 +102,7 @@ function* applyEntry(
       if (entry.version > draft.version && isTrialCurrent(entry, draft)) yield* applyVersionRaise(config, draft, msg, entry)
       return done
     case 'Format':
-      if (entry.logFormat > draft.logFormat) yield* applyFormatRaise(draft, index, entry)
+      if (mayRaiseFormat(draft, entry.logFormat)) yield* applyFormatRaise(draft, index, entry)
       return done
     case 'Extend':
       if (entry.version === draft.version && !isPaused(draft)) yield* applyExtend(config, draft, msg, entry)
@@ -230,20 +230,25 @@ function* replaceState(
   draft.changes.push(wholeStateChange(index, term, state))
 }
 
+/** Switches to a newer log format. From format 4 on, that changes only the rules for later entries. */
+function* applyFormatRaise(draft: ReplicaDraft, index: number, entry: FormatEntry): TimeSliced<void> {
+  checkFormat(index, entry.logFormat)
+  if (!supports(draft, 'changes')) yield* leaveFormerFormat(draft, index, entry)
+  invalidateInflight(draft, index)
+  draft.logFormat = entry.logFormat
+}
+
 /**
- * Switches to a newer log format. In format 1 a snapshot lost prototypes that running servers kept. So on leaving that
- * format, every server passes its state through JSON.
+ * Sets what the formats before 4 did not keep. In format 1 a snapshot lost prototypes that running servers kept. So on
+ * leaving that format, every server passes its state through JSON.
  */
-function* applyFormatRaise(
+function* leaveFormerFormat(
   draft: ReplicaDraft,
   index: number,
   { logFormat, maxStateBytes, conversions = [], paths = [] }: FormatEntry,
 ): TimeSliced<void> {
-  checkFormat(index, logFormat)
   if (!supports(draft, 'exactValues')) draft.state = fromJson(withoutBareMarks((yield* toJsonChunks(draft.state, 4)).join(''))) as State
-  invalidateInflight(draft, index)
-  if (!supports(draft, 'changes') && supports({ logFormat }, 'changes')) draft.codeInLogs = ofFormerFormat(index, draft.version)
-  draft.logFormat = logFormat
+  if (supports({ logFormat }, 'changes')) draft.codeInLogs = ofFormerFormat(index, draft.version)
   draft.paths = new Set(paths)
   draft.conversions = conversions
   draft.rollout = noRollout // The snapshots of older releases lack it, so the members may differ in it.

@@ -106,7 +106,7 @@ export const StoreEntry = t.union([
   t.intersection([t.type({ _tag: t.literal('Raise') }), VersionSpec, t.partial({ since: t.number, hash: t.number })]),
   /**
    * Raises the format. The first limit of size is this one, or twice the size of the state if that is more. `paths` are
-   * those of `initial` with which the state began.
+   * those of `initial` with which the state began. A log of format 4 or later takes only `logFormat`.
    */
   t.intersection([
     t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),

@@ -9,7 +9,7 @@ import { withoutPollution } from '../../pollution.js'
 import { runUnderFormat } from '../table/formerReads.js'
 import { checkReplicable } from '../values/replicable.js'
 import { type AnyTable, internals, type UsedRows } from '../values/tableInternals.js'
-import { copyOf, isRecord, type PlacedTable, type State, tablesIn, tablesOfSlice, withPartAt } from '../values/state.js'
+import { type PlacedTable, type State, tablesIn, tablesOfSlice, withPartAt } from '../values/state.js'
 import { clonePlain, fromJson, jsonPieces, stateToJson, toJson } from '../values/json.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
@@ -20,6 +20,7 @@ import type { AnyReducer } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
 import { newestLogFormat, supports } from '../format/formats.js'
+import { keepForeignFields } from './foreignFields.js'
 import { withOwnBytes } from './ownBytes.js'
 import { foreignFieldsOf, noPaths, type Paths } from '../values/initialPaths.js'
 
@@ -193,20 +194,6 @@ export class RootReducer {
 }
 
 type SliceRecipe = (draft: unknown) => unknown
-
-/**
- * Another release of the application has added these fields. They survive a reducer that returns a new slice without
- * them, so that a deployment can be rolled back.
- */
-const keepForeignFields = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe): SliceRecipe => {
-  if (fields === undefined) return recipe
-  return (draft) => {
-    const returned = recipe(draft)
-    if (returned === draft || !isRecord(returned) || !isRecord(draft)) return returned
-    const lost = fields.filter((field) => Object.hasOwn(draft, field) && !Object.hasOwn(returned, field))
-    return lost.length === 0 ? returned : Object.assign(copyOf(returned), Object.fromEntries(lost.map((field) => [field, draft[field]])))
-  }
-}
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
 const produceSlice = (state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {

@@ -92,6 +92,13 @@ interface RolloutStatus {
 export const isPaused = ({ rollout, logFormat }: RolloutStatus): boolean =>
   rollout.stage?._tag === 'Migrating' && supports({ logFormat }, 'trials')
 
+/**
+ * True if the log can change to this format now. From format 4 on a rollout outlives the change. Its last trial and its
+ * `Raise` must run under the same rules, so no format comes between them.
+ */
+export const mayRaiseFormat = (status: RolloutStatus, logFormat: number): boolean =>
+  logFormat > status.logFormat && !(supports(status, 'changes') && isPaused(status))
+
 /** The leader's view of the members and their code. */
 export interface Deployment {
   readonly leader: string

@@ -29,7 +29,7 @@ import { initialTooLarge } from '../../../src/store/versions/migration.js'
 import { missingTimeProblem } from '../../../src/store/reduce/context.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { afterReplay } from '../log/warnings.js'
-import { formatOf, supports } from '../../../src/store/format/formats.js'
+import { formatOf, type LogFeature, supports } from '../../../src/store/format/formats.js'
 import { type ClusterSupport, type Duty, dutyInputsOf, type LeaderConfig, nextDuty } from '../../../src/store/lead/duties.js'
 import { checkOf } from '../../service/hashCheck/checking.js'
 import { isTable } from '../../../src/store/values/tableInternals.js'
@@ -60,7 +60,7 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
   )
   const perform = (duty: Duty): Observable<unknown> => {
     if (duty._tag === 'None') return EMPTY
-    if (duty._tag === 'AwaitTables') return warnRepeatedly(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!)}`)
+    if (duty._tag === 'AwaitTables') return warnRepeatedly(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!, 'tables')}`)
     if (duty._tag === 'AwaitHashes') return warnRepeatedly(() => awaitsHashes(duty.members))
     const bytes = encodeEntry(duty.entry)
     return bytes.length > maxCommandBytes ? warnRepeatedly(() => initialTooLarge(bytes.length), 0) : raft.propose(bytes)
@@ -112,6 +112,7 @@ const clusterSupportOf = ({ log, commitIndex }: Server, { appliedIndex }: Replic
 
 /** The newest log format that all members of a cluster of this version can apply. */
 const newestFormatAt = (clusterVersion: number): number => {
+  if (allows(clusterVersion, 'storeFormat5')) return formatOf('lastingPaths')
   if (allows(clusterVersion, 'storeFormat4')) return formatOf('changes')
   return formatOf(allows(clusterVersion, 'storeFormat3') ? 'tables' : 'users')
 }
@@ -129,14 +130,14 @@ export const timeWarnings = (raft: UpkeepOptions['raft'], store$: Observable<Rep
     afterReplay(raft, store$).pipe(
       filter((replica) => !supports(replica, 'now') && replica.changes.some(({ problem }) => problem === missingTimeProblem)),
       take(1),
-      map(() => `${missingTimeProblem} ${formatAdvice(present(raft.state$)!)}`),
+      map(() => `${missingTimeProblem} ${formatAdvice(present(raft.state$)!, 'now')}`),
     ),
   )
 
-/** Names the members that have announced an older release, or none yet. */
-const formatAdvice = ({ id, log, lastRuns }: Server): string => {
+/** Names the members that hold up a feature: they have announced an older release, or none yet. */
+export const formatAdvice = ({ id, log, lastRuns }: Server, feature: LogFeature): string => {
   const older = membersOf(log.configuration).filter(
-    (member) => member.id !== id && !allows(lastRunOf(lastRuns, member.id, member.incarnation)?.version ?? 1, 'storeFormat3'),
+    (member) => member.id !== id && newestFormatAt(lastRunOf(lastRuns, member.id, member.incarnation)?.version ?? 1) < formatOf(feature),
   )
   return older.length === 0 ? 'A change of members must end first.' : `Upgrade or start ${older.map((one) => one.id).join(', ')}.`
 }
