@@ -66,6 +66,8 @@ export interface OutboxContext {
   readonly appliedIndex: number
   readonly maxPending: number
   readonly maxCommandBytes: number
+  /** The message for a longer command, if another option sets that limit. */
+  readonly tooLong?: string | undefined
   /** Why commands with a user are refused. Null if they are accepted. */
   readonly whyNoUsers: string | null
   /** How long the next batch may wait for more commands: see `linger`. */
@@ -198,7 +200,7 @@ export const stepOutbox = <C extends QueuedCommand>(state: OutboxState<C>, event
     }
     case 'Gathered':
       if (phase._tag !== 'Gathering' && phase._tag !== 'Lingering') return [state, []]
-      return sendNext(...settleWaiting(state, [], (command) => findRejection(command, event.context)), event.context)
+      return sendAccepted(state, event.context)
     case 'Tried':
       return [phase._tag === 'Sending' ? { ...state, phase: { ...phase, mayBeApplied: event.mayBeApplied } } : state, []]
     case 'Answered': {
@@ -206,7 +208,7 @@ export const stepOutbox = <C extends QueuedCommand>(state: OutboxState<C>, event
       if (phase._tag === 'Sending') return handleResponse(state, event, context)
       if (phase._tag !== 'Registering') return [state, []]
       if (result._tag !== 'Registered') return gather(state, [])
-      return sendNext({ ...state, session: { id: result.session, proof: result.proof ?? null, nextSerial: 0 } }, [], context)
+      return sendAccepted({ ...state, session: { id: result.session, proof: result.proof ?? null, nextSerial: 0 } }, context)
     }
     case 'Withdrawn':
       return withdraw(state, event.commands, event.outcome)
@@ -247,6 +249,10 @@ const linger = <C>(state: OutboxState<C>, effects: Effects<C>, callers: number, 
   if (lingerMs === 0 || expected < minCallersToLinger || countPending(state) >= expected) return wake(state, effects)
   return [{ ...state, phase: { _tag: 'Lingering', expected } }, [...effects, { _tag: 'Gather', afterMs: lingerMs }]]
 }
+
+/** Checks the waiting commands again: a page that began offline learns its limits only from its first server. */
+const sendAccepted = <C extends QueuedCommand>(state: OutboxState<C>, context: OutboxContext): Next<C> =>
+  sendNext(...settleWaiting(state, [], (command) => findRejection(command, context)), context)
 
 const sendNext = <C extends QueuedCommand>(
   state: OutboxState<C>,
@@ -338,9 +344,9 @@ const settleWaiting = <C>(state: OutboxState<C>, effects: Effects<C>, outcomeOf:
 /** The outcome of a command that must not be sent. Null if it may be. */
 const findRejection = (
   { bytes, since, command }: QueuedCommand,
-  { version, maxCommandBytes, whyNoUsers }: OutboxContext,
+  { version, maxCommandBytes, tooLong, whyNoUsers }: OutboxContext,
 ): Outcome | null => {
-  if (bytes + envelopeBytes > maxCommandBytes) return { _tag: 'Overloaded', limit: 'maxCommandBytes' }
+  if (bytes + envelopeBytes > maxCommandBytes) return { _tag: 'Overloaded', limit: 'maxCommandBytes', ...(tooLong && { message: tooLong }) }
   if (version === 0) return null
   if (since > version) return { _tag: 'NotInForce', since }
   return command?.user === undefined || whyNoUsers === null ? null : { _tag: 'Refused', message: whyNoUsers }

@@ -70,6 +70,13 @@ export interface Greet {
   readonly proof: string | null
 }
 
+export interface ArmTimer {
+  readonly _tag: 'ArmTimer'
+  readonly ms: number
+  /** The shorter time that applies if the tab wakes up meanwhile, because its socket is then probably dead. */
+  readonly wokenMs?: number
+}
+
 export type ClientEffect =
   | Greet
   | { readonly _tag: 'Propose'; readonly proof: string | null; readonly isRetry: boolean; readonly entry: StoreEntry }
@@ -78,7 +85,7 @@ export type ClientEffect =
   | ((WholeSnapshot | Changes) & Pick<ClientState, 'session'>)
   | Answer
   /** Replaces the timer, which ends with `TimedOut`. The first one runs from the beginning. */
-  | { readonly _tag: 'ArmTimer'; readonly ms: number }
+  | ArmTimer
   | { readonly _tag: 'Follow' }
   | { readonly _tag: 'Leave'; readonly reason: string }
 
@@ -196,4 +203,8 @@ const follow = (state: ClientState, welcome: Welcome, effects: ReadonlyArray<Cli
 
 const leave = (state: ClientState, reason: string): Next => [{ ...state, phase: { _tag: 'Closed' } }, [{ _tag: 'Leave', reason }]]
 
-const armTimer = ({ heartbeatMs }: Welcome): ClientEffect => ({ _tag: 'ArmTimer', ms: maxMissedHeartbeats * heartbeatMs })
+const armTimer = ({ heartbeatMs }: Welcome): ClientEffect => ({
+  _tag: 'ArmTimer',
+  ms: maxMissedHeartbeats * heartbeatMs,
+  wokenMs: heartbeatMs,
+})

@@ -96,9 +96,16 @@ export const ServerMessage = t.union([
     t.type({ _tag: t.literal('Welcome'), heartbeatMs: t.number, maxCommandBytes: t.number }),
     /**
      * `isResumed`: changes follow, and no snapshot. `isRolledBack`: a majority confirms that the log ends before the
-     * state of the page, as it does when all disks were replaced by older copies. Older releases lack these.
+     * state of the page, as it does when all disks were replaced by older copies. `tooLong` refuses a command
+     * beyond `maxCommandBytes`, if another option sets that limit. Older releases lack these.
      */
-    t.partial({ user: t.nullable(t.string), isResumed: t.boolean, isRolledBack: t.boolean, queries: t.optional(QueryLimits) }),
+    t.partial({
+      user: t.nullable(t.string),
+      isResumed: t.boolean,
+      isRolledBack: t.boolean,
+      tooLong: t.optional(t.string),
+      queries: t.optional(QueryLimits),
+    }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
   t.intersection([

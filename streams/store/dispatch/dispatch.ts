@@ -84,7 +84,7 @@ const describeFailure = (reason: DispatchFailure): string => {
       return `The reducer threw, and the state is as it was: ${reason.message}`
     case 'Overloaded':
       if (reason.limit === 'maxStateBytes') return `Overloaded, and the state is as it was. ${reason.message ?? stateIsFull}`
-      return `Overloaded: ${reason.limit} is reached. Nothing was proposed.`
+      return `Overloaded: ${reason.message ?? `${reason.limit} is reached.`} Nothing was proposed.`
     case 'NotInForce':
       if (reason.message !== undefined) return `The state is as it was. ${reason.message}`
       return `This command came with version ${reason.since} of the store, which is not active yet. Nothing was proposed.`

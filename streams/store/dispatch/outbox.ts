@@ -51,6 +51,7 @@ export interface OutboxOptions<R> {
   readonly scheduler: SchedulerLike
   readonly maxPending: number
   readonly maxCommandBytes: () => number
+  readonly tooLong?: () => OutboxContext['tooLong']
   readonly lingerMs?: number
 }
 
@@ -186,9 +187,17 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   }
 
   private context(): OutboxContext {
-    const { replica$, maxPending, maxCommandBytes, lingerMs } = this.options
+    const { replica$, maxPending, maxCommandBytes, tooLong, lingerMs } = this.options
     const { version, appliedIndex = 0 } = replica$.value
-    return { version, appliedIndex, maxPending, lingerMs, maxCommandBytes: maxCommandBytes(), whyNoUsers: whyNoUsers(replica$.value) }
+    return {
+      version,
+      appliedIndex,
+      maxPending,
+      lingerMs,
+      maxCommandBytes: maxCommandBytes(),
+      tooLong: tooLong?.(),
+      whyNoUsers: whyNoUsers(replica$.value),
+    }
   }
 }
 

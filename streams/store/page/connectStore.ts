@@ -1,4 +1,4 @@
-import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, merge, type Observable, of, takeUntil } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, firstValueFrom, merge, type Observable, of, takeUntil } from 'rxjs'
 import { type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../../src/options/checks.js'
@@ -6,13 +6,14 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { Dispatched, DispatchOptions } from '../dispatch/dispatch.js'
 import type { Batch } from '../../../src/store/dispatch/outbox.js'
+import type { StoreCommand } from '../../../src/store/format/command.js'
 import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
 import { createStateReader, type ExternalStore, externalStore, type StateReader, untilStopped } from '../read/stateReader.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { Command, CommandTypeOf, StateOf } from '../define/slice.js'
 import { hasBatch, loadingState, type PageState } from './pageState.js'
 import { type Connection, ServerConnection } from './connection.js'
-import type { PageJournal, RestoredCommand } from './offline/types.js'
+import type { OfflineStorage, PageJournal, RestoredCommand } from './offline/types.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
 import type { Querying } from './queries/types.js'
 import type { Queries } from '../../../src/store/query/query.js'
@@ -40,6 +41,16 @@ export interface ConnectedStore<S, Type extends string = string> extends StateRe
   readonly status: ExternalStore<Required<PageStatus>>
   /** With `offline`: the end of each command that a closed page has left, and that this one has taken; replays. */
   readonly restored$: IterableObservable<RestoredCommand>
+  /**
+   * With `offline`: each command that may have been applied, and that the store has no record of; replays. No page
+   * sends it again, so look at the state, or ask the user.
+   */
+  readonly handedBack$: IterableObservable<StoreCommand>
+  /**
+   * Calls the function `token` again, and connects with its result at once. Call it after a login or a logout. Resolves
+   * with `Following`, or with `Waiting` if that try has failed. Until then, commands belong to the former user.
+   */
+  renewToken(): Promise<Connection>
   /**
    * Dispatches a command, once. It waits while no server is reached, and is reduced once, over whatever servers it
    * goes. Commands of one page keep their order. Throws `InvalidCommand` if no server could reduce it.
@@ -77,20 +88,18 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
   const queries = remote?.attach({ ...page, stopped$, isStoring })
   const onOtherUser = (user: string | null): void => {
     if (offline === undefined) return outbox.event$.next({ _tag: 'UserChanged' })
-    throw new ConnectionLost(
-      `The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`,
-      true,
-    )
+    throw otherUserError(user, offline)
   }
   const close = async (): Promise<void> => {
     stopped$.next()
     stopped$.complete()
     const closing = journal?.close()
-    outbox.stop('The page was closed.')
+    outbox.stop(closed.reason)
     await closing
   }
   const persistBatch = (batch: Batch<PendingCommand>): Observable<unknown> => journal?.store(batch) ?? of(null)
-  const connection = new ServerConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, persistBatch })
+  const countPending = (): number => outbox.size
+  const connection = new ServerConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, countPending, persistBatch })
   const { connection$, execute } = connection
   const journal: PageJournal | undefined = offline?.visit({ ...page, maxPending, results: queries, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
@@ -103,6 +112,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     scheduler,
     maxPending,
     maxCommandBytes,
+    tooLong: () => connection.tooLong,
   })
   const reader = createStateReader({ store$: queries?.page$ ?? page$, stopped$, outbox, rootReducer, scheduler, builtFor })
   const status = statusOf({ page$, outbox, builtFor, unsaved$: journal?.unsaved$ })
@@ -122,6 +132,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     status$: untilStopped(status.status$, stopped$),
     status: status.store,
     restored$: untilStopped(journal?.restored$ ?? EMPTY, stopped$),
+    handedBack$: untilStopped(journal?.handedBack$ ?? EMPTY, stopped$),
+    renewToken: () => firstValueFrom(connection.renewToken().pipe(takeUntil(stopped$)), { defaultValue: closed }),
     dispatch: (command: Command, how?: WaitOptions) =>
       outbox.add(rootReducer.validateAtPage(command, maxCommandBytes()), signalAtPage(how), undefined, builtFor) as Dispatched<
         never,
@@ -131,6 +143,12 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     ...disposing(close),
   }
 }
+
+const closed = { _tag: 'Waiting', reason: 'The page was closed.' } as const
+
+/** A page with `offline` has one user for all its life. */
+const otherUserError = (user: string | null, offline: OfflineStorage): ConnectionLost =>
+  new ConnectionLost(`The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`, true)
 
 /** A page without the option has none of these methods in its type. */
 type QueryingIf<Q extends Queries> = [Q] extends [never] ? unknown : Querying<Q>

@@ -4,11 +4,14 @@ import {
   concat,
   defer,
   EMPTY,
+  filter,
   ignoreElements,
   map,
   merge,
+  mergeMap,
   type Observable,
   of,
+  repeat,
   Subject,
   switchMap,
   take,
@@ -17,6 +20,7 @@ import {
 } from 'rxjs'
 import type { Batch } from '../../../src/store/dispatch/outbox.js'
 import {
+  type ArmTimer,
   type ClientEffect,
   type ClientEvent,
   type Greet,
@@ -25,7 +29,9 @@ import {
   type WholeSnapshot,
 } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
-import { repeatAfter } from '../../base/rx/repeating.js'
+import { keepsUser, type Login, noteToken } from '../../../src/store/page/login.js'
+import { wakeUps } from '../../base/browser/wakeUps.js'
+import { wallNowOf } from '../../base/time/clock.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
 import type { PendingCommand, Send } from '../dispatch/outbox.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
@@ -55,6 +61,7 @@ export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending
    * Is called if a server names another user than the page had, before the state is dropped. It throws to refuse that.
    */
   readonly onOtherUser: (user: string | null) => void
+  readonly countPending: () => number
   /** Writes the serials of a batch to offline storage, if there is any. Emits when the batch may be sent. */
   readonly persistBatch: (batch: Batch<PendingCommand>) => Observable<unknown>
   readonly builtFor?: number | undefined
@@ -66,15 +73,23 @@ export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending
   readonly queries?: QueryConnectionHooks | undefined
 }
 
+/** After a wake-up, a heartbeat that is due has this long to arrive. */
+const graceMs = 1_000
+
 /** A page's connection to the cluster. It runs `stepClient` on one WebSocket, and reconnects to the next server. */
 export class ServerConnection {
   readonly connection$: BehaviorSubject<Connection>
   /** The longest entry that the last server takes. */
   maxCommandBytes = Number.MAX_SAFE_INTEGER
+  /** That server's sentence for a longer command. */
+  tooLong: string | undefined
   private readonly outgoing$ = new Subject<string>()
   private readonly answer$ = new Subject<Answer>()
   private readonly backoff: Backoff
-  private readonly timeoutMs$ = new Subject<number>()
+  private readonly timer$ = new Subject<ArmTimer>()
+  private readonly woken$ = new Subject<void>()
+  private readonly renewed$ = new BehaviorSubject(null)
+  private login: Login = 0
   private state = initialClientState
   private urlIndex: number
 
@@ -88,10 +103,13 @@ export class ServerConnection {
   }
 
   /** Follows the servers until it is unsubscribed. Emits nothing. */
-  readonly run$: Observable<never> = defer(() => this.follow(this.options.urls[this.urlIndex]!)).pipe(
-    catchError((error: unknown) => this.onDisconnect(error)),
-    repeatAfter(() => this.backoff.nextMs(), this.options.scheduler),
-  )
+  readonly run$: Observable<never> = merge(
+    wakeUps().pipe(
+      tap(() => this.backoff.reset()),
+      tap(() => this.woken$.next()),
+    ),
+    this.renewed$.pipe(switchMap(() => this.followInTurn())),
+  ).pipe(ignoreElements())
 
   /** Sends an entry over each connection, until one has answered. */
   readonly execute: Send = (entry, onAttempt, batch) =>
@@ -111,16 +129,47 @@ export class ServerConnection {
       )
     })
 
+  /** Connects anew, and emits how that has ended. It waits a turn, because a subscriber of the page may call it. */
+  renewToken(): Observable<Connection> {
+    return timer(0, this.options.scheduler).pipe(
+      switchMap(() => {
+        this.login = 'Renewed'
+        this.backoff.reset()
+        this.options.queries?.onDisconnect()
+        this.renewed$.next(null)
+        return this.connection$
+      }),
+      filter(({ _tag }) => _tag !== 'Connecting'),
+    )
+  }
+
+  /** One server after another. A wake-up ends the wait between two. */
+  private followInTurn(): Observable<never> {
+    return defer(() => this.follow(this.options.urls[this.urlIndex]!)).pipe(
+      catchError((error: unknown) => this.onDisconnect(error)),
+      repeat({ delay: () => merge(timer(this.backoff.nextMs(), this.options.scheduler), this.woken$) }),
+    )
+  }
+
+  /** Timers stand still while a device sleeps, so a tab that wakes up asks the wall clock. */
+  private timeOut({ ms, wokenMs = ms }: Omit<ArmTimer, '_tag'>): Observable<unknown> {
+    const { scheduler } = this.options
+    const now = wallNowOf(scheduler)
+    const dueAt = now() + wokenMs
+    return merge(timer(ms, scheduler), this.woken$.pipe(mergeMap(() => timer(Math.max(0, dueAt - now()) + graceMs, scheduler))))
+  }
+
   /** One connection. It fails with the reason of its end. */
   private follow(url: string): Observable<never> {
-    const { page$, webSocket, connectTimeoutMs, scheduler } = this.options
+    const { page$, webSocket, connectTimeoutMs } = this.options
     this.connection$.next({ _tag: 'Connecting', url })
     this.step({ _tag: 'Connecting', page: page$.value })
-    const timedOut$ = concat(of(connectTimeoutMs), this.timeoutMs$).pipe(
-      switchMap((ms) => timer(ms, scheduler)),
+    const timedOut$ = concat(of({ ms: connectTimeoutMs }), this.timer$).pipe(
+      switchMap((armed) => this.timeOut(armed)),
       map((): ClientEvent => ({ _tag: 'TimedOut' })),
     )
     const message$ = this.token().pipe(
+      tap((token) => (this.login = noteToken(this.login, token))),
       switchMap((token) =>
         textsFrom(
           () => new webSocket(url),
@@ -161,7 +210,7 @@ export class ServerConnection {
       case 'Answer':
         return this.answer$.next(effect)
       case 'ArmTimer':
-        return this.timeoutMs$.next(effect.ms)
+        return this.timer$.next(effect)
       case 'Follow':
         return this.connection$.next({ _tag: 'Following', url: urls[this.urlIndex]! })
       case 'Leave':
@@ -169,11 +218,17 @@ export class ServerConnection {
     }
   }
 
-  private welcome({ maxCommandBytes, user = null, queries: limits }: Welcome): void {
-    const { page$, rootReducer, onOtherUser, queries } = this.options
+  private welcome({ maxCommandBytes, tooLong, user = null, queries: limits }: Welcome): void {
+    const { page$, rootReducer, onOtherUser, countPending, queries } = this.options
     const known = page$.value
+    if (user === null && known.user !== null && keepsUser(this.login, countPending())) {
+      this.login++
+      throw new ConnectionLost('The token names no user: log in again.')
+    }
     if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
+    this.login = 0
     this.maxCommandBytes = maxCommandBytes
+    this.tooLong = tooLong
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loadingState(rootReducer.initial, user))
     queries?.onWelcome(limits)
   }

@@ -17,6 +17,9 @@ import { supports } from '../../../src/store/format/formats.js'
 /** The bytes that a message needs in addition to its entry. */
 const envelopeBytes = 256
 
+const tooLong = (maxMessageBytes: number): string =>
+  `The command exceeds maxMessageBytes of \`serveStore\` (${maxMessageBytes}): send less, or raise that option.`
+
 /** Writes to the WebSocket of an admitted page. It pulls from its feed only while the socket's buffer has room. */
 export class Sender implements PageConnection {
   /** A snapshot names the last batch of this session. */
@@ -58,10 +61,12 @@ export class Sender implements PageConnection {
     // A page of an older release shows no proof. Without a view, each change names its session anyway.
     const needsNoProof = options.view === undefined && proof === null
     if (session !== null && (needsNoProof || isProof(pagesKey!, session, proof, user?.id))) this.session = session
+    const roomInMessage = options.maxMessageBytes - envelopeBytes
     this.send({
       _tag: 'Welcome',
       heartbeatMs: options.heartbeatMs,
-      maxCommandBytes: Math.min(options.maxMessageBytes - envelopeBytes, store.maxCommandBytes),
+      maxCommandBytes: Math.min(roomInMessage, store.maxCommandBytes),
+      tooLong: roomInMessage < store.maxCommandBytes ? tooLong(options.maxMessageBytes) : undefined,
       user: user?.id ?? null,
       isResumed: this.feed.isResumed,
       isRolledBack: log === 'RolledBack',

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { filter, merge, Observable, skip, Subject, type Subscriber, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
 import { bugReporter } from '../../base/http/bugs.js'
-import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
+import { rejectionOf } from '../../base/http/hosts.js'
 import { listenError } from '../../base/http/listenError.js'
 import { isLoopback } from '../../base/net/interfaces.js'
 import { inTurn } from '../../base/rx/inTurn.js'
@@ -18,6 +18,7 @@ import { type PagesKey, pagesKey } from './pagesKey.js'
 import type { PagesContext } from './context.js'
 import { watchMajority } from './freshness.js'
 import { servePage } from './page.js'
+import { rejectionReporter } from './rejections.js'
 import { SocketServer } from '../../raft/network/ws/socketServer.js'
 import { ViewFeeds } from './views/viewFeeds.js'
 import { WholeStateFeeds } from './wholeState.js'
@@ -65,6 +66,7 @@ const listen = (
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, watchMajority(store))
   const turn$ = inTurn(options.scheduler, enterAtOnce)
+  const reportRejection = rejectionReporter(report, options.scheduler)
   const access = new Access(options, report)
   const context = { store, options, feeds, key$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }
   let pages = 0
@@ -79,7 +81,7 @@ const listen = (
   })
   sockets.on('connection', (socket, req) => {
     const rejection = rejectionOf(req, options, { urls: () => [] })
-    if (rejection !== null) return refuse(socket, closeCodes.pageRefused, rejectionReasons[rejection._tag])
+    if (rejection !== null) return refuse(socket, closeCodes.pageRefused, reportRejection(rejection, req.headers))
     if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
     if (pages >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
     pages++
@@ -135,13 +137,6 @@ const enterAtOnce = 16
 
 /** Pages that were refused and have not left. Beyond that, a page gets no reason. */
 const maxRefused = 16
-
-/** For the developer of the page. A close frame holds 123 bytes. */
-const rejectionReasons: Readonly<Record<HandshakeRejection['_tag'], string>> = {
-  BadHost: 'The Host header is not a host name.',
-  UnknownHost: 'The server does not know itself by this host name: add it to hostNames.',
-  ForeignOrigin: 'Pages of this origin may not connect: serve the page from here, or add its origin to corsOrigins.',
-}
 
 /** A browser hides from a page why a WebSocket was refused. So it is opened, and closed with the reason. */
 const refuse = (socket: WebSocket, code: number, reason: string): void => {

@@ -172,15 +172,18 @@ it('the token of another user gets neither the commands nor a place in the stora
   expect([await texts(), page.status.getState()]).toMatchObject([[], { phase: 'Loading', pending: 1 }])
 })
 
-it('erasing closes the page, counts what is lost, and another tab stores nothing more', async () => {
+it('erasing closes the page, counts what is lost, and ends the user in another tab', async () => {
   const { tab } = await browser()
   const [page, other] = [tab('ann'), tab('ann')]
   await page.dispatch(notes.added('a')).result()
   await other.is('Following')
+  const erased = until(other.offline.erased$, () => true)
   page.dispatch(notes.added('unsent'))
   await expect(page.offline.erase()).resolves.toBe(1)
-  await other.dispatch(notes.added('b')).result()
-  await other.leave()
+  await erased
+  await expect(other.dispatch(notes.added('b')).result()).rejects.toMatchObject({ reason: { _tag: 'Stopped' } })
+  for (const { status, optimistic } of [page, other])
+    expect([status.getState(), optimistic.getState().notes]).toMatchObject([{ user: null, phase: 'Loading', pending: 0 }, []])
   const next = tab('ann', { isOffline: true })
   await next.is('Waiting')
   expect(next.status.getState()).toMatchObject({ phase: 'Loading', pending: 0 })

@@ -3,12 +3,15 @@ import * as fc from 'fast-check'
 import { seeded } from '../../../streams/testing/random.js'
 import { connectionStories } from './faults/connections.js'
 import { databaseStories } from './faults/databases.js'
+import { loginStories } from './faults/logins.js'
 import { properties } from './faults/orders.js'
 import { play } from './faults/site.js'
 
 /* The known mistakes run the same stories and properties, so these assert without jest. */
 
-it.each(Object.entries({ ...connectionStories, ...databaseStories }))('%s', (_, story) => expect(play(story)).resolves.toBeUndefined())
+it.each(Object.entries({ ...connectionStories, ...databaseStories, ...loginStories }))('%s', (_, story) =>
+  expect(play(story)).resolves.toBeUndefined(),
+)
 
 it.each(Object.entries(properties))('in any order of events, %s', (_, property) => {
   fc.assert(

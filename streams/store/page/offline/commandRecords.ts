@@ -42,10 +42,9 @@ export class CommandRecords {
     this.wanted.delete(command)
   }
 
-  /** The database may have lost its records. If it `isErased`, it has. */
-  invalidate(isErased: boolean): void {
+  /** The database may have lost its records. */
+  invalidate(): void {
     for (const command of this.wanted.keys()) this.unsaved.add(command)
-    if (isErased) this.stored.clear()
   }
 
   async save(records: Records): Promise<void> {

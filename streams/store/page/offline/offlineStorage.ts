@@ -1,4 +1,4 @@
-import { firstValueFrom, switchMap } from 'rxjs'
+import { firstValueFrom, Subject, switchMap } from 'rxjs'
 import { check, fn, orNull, record, text, whole } from '../../../../src/options/checks.js'
 import { withDefaults } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
@@ -6,8 +6,9 @@ import { defaultClock } from '../../../base/time/defaultClock.js'
 import { warn } from '../../../base/warn.js'
 import { checkUser } from '../../../../src/store/format/users.js'
 import { allCommands, database, deleteDatabase } from './database.js'
+import { announceLogout } from './logouts.js'
 import { TabJournal } from './tabJournal.js'
-import type { OfflineStorage, OfflinePage } from './types.js'
+import type { OfflineStorage } from './types.js'
 
 /** The options of `offlineStorage`. */
 export interface OfflineOptions {
@@ -38,21 +39,25 @@ export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
   check<OfflineOptions>(tuned, { name: text, user: orNull(checkUser), version: whole(), onTrouble: fn })
   const { user, version, onTrouble } = tuned
   const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
-  const pages = new Set<OfflinePage>()
+  const journals = new Set<TabJournal>()
+  const erased$ = new Subject<void>()
   return {
     user,
+    erased$,
     visit: (page) => {
-      const journal = new TabJournal(page, { name, version, onTrouble })
-      pages.add(page)
-      journal.closed$.subscribe(() => pages.delete(page))
+      const journal = new TabJournal(page, { name, version, onTrouble, erased$ })
+      journals.add(journal)
+      journal.closed$.subscribe(() => journals.delete(journal))
       return journal
     },
     erase: async () => {
-      const scheduler = [...pages][0]?.scheduler ?? defaultClock
-      await Promise.all([...pages].map((page) => page.close()))
+      const scheduler = [...journals][0]?.page.scheduler ?? defaultClock
+      await Promise.all([...journals].map((journal) => journal.logOut()))
+      announceLogout(name)
       const commands$ = database(name, scheduler).pipe(switchMap((records) => records.within(allCommands)))
       const commands = await firstValueFrom(commands$).catch(() => null)
       await deleteDatabase(name, scheduler)
+      erased$.next()
       return commands?.length ?? 0
     },
   }

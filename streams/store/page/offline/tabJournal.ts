@@ -12,8 +12,10 @@ import {
   pairwise,
   of,
   ReplaySubject,
+  type Subject,
   Subscription,
   take,
+  takeUntil,
   tap,
 } from 'rxjs'
 import * as t from '../../../../src/store/page/shape.js'
@@ -26,8 +28,10 @@ import type { Records } from '../../../raft/storage/records/records.js'
 import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
 import { fromJson } from '../../../../src/store/values/json.js'
+import { loadingState } from '../pageState.js'
 import { CommandRecords } from './commandRecords.js'
 import { commandsOf, database, inTime, isLost, removeKey, tabs, valueIn, write } from './database.js'
+import { logouts } from './logouts.js'
 import { mayHaveBatch, restoreCommands } from './restored.js'
 import { ResultRecords } from './resultRecords.js'
 import { StateRecords } from './stateRecords.js'
@@ -39,6 +43,8 @@ export interface TabJournalOptions {
   readonly name: string
   readonly version: number
   readonly onTrouble: (warning: string) => void
+  /** Is told when another tab has logged this one out. */
+  readonly erased$: Subject<void>
 }
 
 /** The time between two writes of a changing state, two looks for closed tabs, and two tries of a write. */
@@ -56,6 +62,7 @@ const nothingStored = 'Nothing is stored, so pending commands are lost if the pa
 export class TabJournal implements PageJournal {
   readonly unsaved$ = new BehaviorSubject(0)
   readonly restored$: ReplaySubject<RestoredCommand>
+  readonly handedBack$: ReplaySubject<StoreCommand>
   readonly ready$ = new ReplaySubject<void>(1)
   /** Emits when all is stored, and the lock is free. */
   readonly closed$ = new AsyncSubject<void>()
@@ -74,13 +81,15 @@ export class TabJournal implements PageJournal {
   private closing: Promise<void> | undefined
 
   constructor(
-    private readonly page: OfflinePage,
+    readonly page: OfflinePage,
     private readonly options: TabJournalOptions,
   ) {
     const { page$, maxPending, scheduler, results } = page
     this.state = new StateRecords({ ...page, name: options.name, tab: this.tab, shape: options.version })
     this.results = results && new ResultRecords(results, options.version)
     this.restored$ = new ReplaySubject(2 * maxPending)
+    this.handedBack$ = new ReplaySubject(2 * maxPending)
+    logouts(options.name).pipe(takeUntil(this.closed$)).subscribe(this.onErased)
     this.tasks = new StorageTasks((task) => from(this.run(task)), scheduler)
     this.lifetime.add(page$.pipe(auditTime(pauseMs, scheduler)).subscribe(() => this.tasks.flush()))
     // A result that is refused goes at once.
@@ -123,7 +132,9 @@ export class TabJournal implements PageJournal {
       const isOwn = this.own.delete(command)
       if (this.setAside.has(command)) continue
       this.commands.end(command)
-      if (!isOwn) this.announce(fromJson(command.text) as StoreCommand, outcome)
+      const sent = fromJson(command.text) as StoreCommand
+      if (!isOwn) this.announce(sent, outcome)
+      if (outcome._tag === 'Indeterminate') this.handedBack$.next(sent)
     }
     this.tasks.flush(() => {
       for (const [command, outcome] of outcomes)
@@ -148,6 +159,21 @@ export class TabJournal implements PageJournal {
     }))
   }
 
+  /** Closes the page. Its streams end with no user, no state and no commands. */
+  logOut(): Promise<void> {
+    const { page$, rootReducer, outbox, close } = this.page
+    void this.close()
+    outbox().stop('The page was closed.')
+    page$.next(loadingState(rootReducer.initial))
+    return close()
+  }
+
+  /** The page ends first. Otherwise it would send a batch that waits for the database. */
+  private readonly onErased = (): void => {
+    if (this.closing === undefined) void this.logOut().then(() => this.options.erased$.next())
+    this.stopStoring()
+  }
+
   private async run(task: StorageTask | 'Reopen'): Promise<void> {
     await Promise.resolve() // All commands of this turn share a transaction.
     try {
@@ -158,7 +184,7 @@ export class TabJournal implements PageJournal {
     } catch (error) {
       // `close` ends the connection after its save, and a task behind that save may still run.
       if (this.closing !== undefined && this.tasks.state._tag === 'Closed') return
-      this.commands.invalidate(false)
+      this.commands.invalidate()
       this.report(nothingStored, error)
       throw error
     } finally {
@@ -180,7 +206,7 @@ export class TabJournal implements PageJournal {
     const restored = await this.state
       .restore(records, page$.value)
       .catch(this.survive('The stored state cannot be read, so the page waits for a server'))
-    if (restored !== null) page$.next(restored)
+    if (restored !== null && this.closing === undefined) page$.next(restored)
     await this.restoreResults(records)
     await this.adopt(records, true, this.state.formerVersion)
   }
@@ -191,13 +217,7 @@ export class TabJournal implements PageJournal {
   }
 
   private async connect(): Promise<Records> {
-    const onErased = (): void => {
-      this.commands.invalidate(true)
-      this.unsaved$.next(this.commands.unsaved.size)
-      this.stopStoring()
-      this.report(nothingStored, 'It was erased.')
-    }
-    const connection = await hold(database(this.options.name, this.page.scheduler, onErased), this.lifetime)
+    const connection = await hold(database(this.options.name, this.page.scheduler, this.onErased), this.lifetime)
     this.connection?.subscription.unsubscribe()
     this.connection = connection
     return connection.value

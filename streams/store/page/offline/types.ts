@@ -21,11 +21,12 @@ import type { KeptResults } from '../queries/types.js'
 export interface OfflineStorage {
   readonly user: string | null
   /**
-   * Closes the pages that use this object, and deletes all that is stored for its user. Other tabs of the user store
-   * nothing more. Resolves with the number of pending commands that were deleted. Rejects if the database does not
-   * answer.
+   * Empties and closes the pages of this user in all tabs, and deletes all that is stored for them. Resolves with the
+   * number of pending commands that were deleted. Rejects if the database does not answer.
    */
   erase(): Promise<number>
+  /** Emits when `erase()` has succeeded here, or when that of another tab has closed a page of this one. */
+  readonly erased$: Observable<void>
   /** @internal Opens the journal of a page. */
   visit(page: OfflinePage): PageJournal
 }
@@ -44,7 +45,7 @@ export interface OfflinePage {
   readonly maxPending: number
   readonly builtFor: number | undefined
   readonly results: KeptResults | undefined
-  readonly outbox: () => Pick<Outbox<PageState>, 'restore' | 'event$' | 'size'>
+  readonly outbox: () => Pick<Outbox<PageState>, 'restore' | 'event$' | 'size' | 'stop'>
   readonly close: () => Promise<void>
 }
 
@@ -53,6 +54,7 @@ export interface PageJournal extends Journal {
   /** Emits once, when the state and the commands are restored, or that has failed. */
   readonly ready$: Observable<unknown>
   readonly restored$: Observable<RestoredCommand>
+  readonly handedBack$: Observable<StoreCommand>
   /** The number of pending commands that are not stored. */
   readonly unsaved$: BehaviorSubject<number>
   /** Stores the serials of a batch. Emits when no other page could send its commands under other serials. */

@@ -15,7 +15,9 @@ import { timers } from './timers.js'
  */
 
 const ofBrowsers = (): ReadonlyArray<Undo> =>
-  ['indexedDB', 'IDBKeyRange', 'navigator'].map((name) => replaceValue(globalThis, name, ({ globals }) => globals[name]))
+  ['indexedDB', 'IDBKeyRange', 'navigator', 'BroadcastChannel', 'addEventListener', 'removeEventListener'].map((name) =>
+    replaceValue(globalThis, name, ({ globals }) => globals[name]),
+  )
 
 /** The fakes of sinon, and so those of jest and vitest, have their clock as a field. */
 const isOfSinon = (fake: unknown): boolean => typeof fake === 'function' && 'clock' in fake

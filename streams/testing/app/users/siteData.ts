@@ -8,11 +8,12 @@ interface KeyRange {
 
 interface Connection {
   onclose?: () => void
+  onversionchange?: () => void
 }
 
 const transactionMs = { min: 1, max: 20 }
 
-/** One IndexedDB database and the Web Locks of a browser, as far as `offlineStorage` uses them. */
+/** One IndexedDB database, one channel and the Web Locks of a browser, as far as `offlineStorage` uses them. */
 export class SiteData {
   /** True while the database answers nothing. */
   isHung = false
@@ -23,6 +24,7 @@ export class SiteData {
   private readonly records = new Map<string, unknown>()
   private readonly connections = new Map<Connection, Process>()
   private readonly locks = new Map<string, Process>()
+  private readonly channels = new Map<EventTarget, Process>()
 
   /** As a browser does that has lost its storage process. False if no connection was open. */
   closeConnections(): boolean {
@@ -52,8 +54,19 @@ export class SiteData {
       })
       return request
     }
+    const deleteDatabase = (): object => {
+      const request: { onsuccess?: () => void } = {}
+      later(() => {
+        for (const [connection, owner] of this.connections) owner.after(0, () => connection.onversionchange?.())
+        this.connections.clear()
+        this.records.clear()
+        request.onsuccess?.()
+      })
+      return request
+    }
     return {
-      indexedDB: { open },
+      indexedDB: { open, deleteDatabase },
+      BroadcastChannel: this.channelsOf(page),
       IDBKeyRange: { bound: (from: string, to: string): KeyRange => ({ from, to }) },
       navigator: { locks: this.locksOf(page) },
     }
@@ -69,6 +82,25 @@ export class SiteData {
     const connection: Connection & Record<string, unknown> = { transaction, close: () => void this.connections.delete(connection) }
     this.connections.set(connection, page)
     return connection
+  }
+
+  private channelsOf(page: Process): new () => EventTarget {
+    const { channels } = this
+    return class extends EventTarget {
+      constructor() {
+        super()
+        channels.set(this, page)
+        page.lifetime.add(() => this.close())
+      }
+
+      postMessage(): void {
+        for (const [other, owner] of channels) if (other !== this) owner.after(1, () => other.dispatchEvent(new Event('message')))
+      }
+
+      close(): void {
+        channels.delete(this)
+      }
+    }
   }
 
   private locksOf(page: Process): object {

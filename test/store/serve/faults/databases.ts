@@ -146,6 +146,32 @@ export const databaseStories: Readonly<Record<string, Story>> = {
     equal(site.texts(), ['a'])
   },
 
+  'a long command of a page that began offline is refused, and holds no other up': async (site) => {
+    const browser = browserAt(site)
+    const first = browser.tab()
+    await first.settle()
+    await first[Symbol.asyncDispose]()
+    browser.isOnline = false
+    const page = browser.tab()
+    for (const text of ['x'.repeat(70_000), 'short']) page.add(text)
+    await site.run(1_000)
+    browser.isOnline = true
+    await page.settle()
+    equal(Object.values(page.endings), ['Overloaded', 'Reduced'])
+  },
+
+  'a logout reaches a tab that the database does not tell': async (site) => {
+    const page = browserAt(site).tab()
+    page.add('secret')
+    await page.settle()
+    const offline = offlineStorage({ name: 'shop', user: null })
+    await site.open(['n1'], { offline }).settle()
+    offline.erase().catch(() => undefined)
+    await site.run(6_000)
+    page.add('later')
+    equal([page.getState().list, page.endings['later']], [[], 'Stopped'])
+  },
+
   'a stored command waits for a database that hangs, lets later ones pass, and is applied once': strandCommand('frozen'),
   'so does a command whose write could not be aborted': strandCommand('mute'),
   'a restored command is shown once, if another tab has stored its change': restoreSentCommand('answer', 'before'),

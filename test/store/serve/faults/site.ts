@@ -28,7 +28,7 @@ export class Site {
   readonly lifetime = new Subscription()
   readonly servers = new Map(ids.map((id) => [id, createServer()]))
 
-  start(optionsOf: (id: string) => Partial<ServeStoreOptions> = () => ({})): void {
+  start(optionsOf: (id: string) => Partial<ServeStoreOptions<unknown, string, string | boolean>> = () => ({})): void {
     const { cluster, lifetime } = this
     for (const [id, server] of this.servers) {
       const store = cluster.start(id)

@@ -1,0 +1,118 @@
+import { equal } from './equal.js'
+import { list, type Site, type Story } from './site.js'
+
+/** Ann's page at a site that also admits visitors. */
+const logIn = async (site: Site) => {
+  const writers: Array<string | null> = []
+  site.start(() => ({
+    authenticate: (token) => token === 'expired' || (token ?? true),
+    view: (state) => state,
+    mayDispatch: (_, user) => writers.push(user?.id ?? null) > 0,
+  }))
+  const login: { token: string | null } = { token: 'ann' }
+  const page = site.open(['n1'], { token: () => login.token })
+  await page.settle()
+  const renew = async (token: string | null) => {
+    login.token = token
+    const [{ _tag }] = await Promise.all([page.renewToken(), site.run(500)])
+    return [_tag, page.status.getState().user]
+  }
+  const cut = (token: string | null, ms: number) => {
+    login.token = token
+    page.link.cut()
+    return site.run(ms)
+  }
+  return { page, writers, renew, cut }
+}
+
+const waitForLogin =
+  (token: string | null): Story =>
+  async (site) => {
+    const { page, writers, renew, cut } = await logIn(site)
+    await cut(token, 100)
+    page.add('a')
+    await site.run(20_000)
+    equal([page.endings, page.reasons.at(-1)], [{}, 'The token names no user: log in again.'])
+    equal([await renew('ann'), page.endings, writers], [['Following', 'ann'], { a: 'Reduced' }, ['ann']])
+  }
+
+/** Gives the global object the events of a window. The returned function dispatches one. */
+const actAsWindow = (site: Site) => {
+  const target = new EventTarget()
+  for (const name of ['addEventListener', 'removeEventListener'] as const) {
+    Reflect.set(globalThis, name, target[name].bind(target))
+    site.lifetime.add(() => Reflect.deleteProperty(globalThis, name))
+  }
+  return (type: string) => target.dispatchEvent(new Event(type))
+}
+
+export const loginStories: Readonly<Record<string, Story>> = {
+  'a command waits for its user while the token is missing': waitForLogin(null),
+  'a command waits for its user while the token counts as that of a visitor': waitForLogin('expired'),
+
+  'a page without commands keeps its user for some tries, and then becomes a visitor': async (site) => {
+    const { page, cut } = await logIn(site)
+    await cut(null, 3_000)
+    equal(page.status.getState().user, 'ann')
+    await page.settle()
+    equal(page.status.getState().user, null)
+  },
+
+  '`renewToken` follows a logout and a login, and sends no command as the next user': async (site) => {
+    const { page, writers, renew, cut } = await logIn(site)
+    await cut(null, 100)
+    page.add('of ann')
+    equal(await renew(null), ['Following', null])
+    equal(await renew('ben'), ['Following', 'ben'])
+    page.add('of ben')
+    await page.settle()
+    equal([page.endings, writers], [{ 'of ann': 'Refused', 'of ben': 'Reduced' }, ['ben']])
+    page.close()
+    equal(await page.renewToken(), { _tag: 'Waiting', reason: 'The page was closed.' })
+  },
+
+  'a token that is missing after a renewal has found one is not a logout': async (site) => {
+    const { page, cut } = await logIn(site)
+    page.link.isDeaf = true
+    void page.renewToken()
+    page.add('a')
+    await site.run(500)
+    page.link.isDeaf = false
+    await cut(null, 2_000)
+    equal([page.endings, page.status.getState().user], [{}, 'ann'])
+  },
+
+  'a tab that wakes up keeps a sound socket, and replaces a dead one after one heartbeat': async (site) => {
+    const dispatch = actAsWindow(site)
+    const { page } = await logIn(site)
+    dispatch('visibilitychange')
+    await site.run(12_000)
+    page.link.isDeaf = true
+    await site.run(12_000)
+    equal(page.reasons, [])
+    dispatch('visibilitychange')
+    await site.run(1_100)
+    equal(page.reasons, ['The server is silent.'])
+  },
+
+  'a page that is online again does not wait for its backoff': async (site) => {
+    const dispatch = actAsWindow(site)
+    site.start()
+    const page = site.open(['n1'], { reconnectMs: { min: 60_000, max: 60_000 } })
+    await page.settle()
+    page.link.cut()
+    await site.run(500)
+    dispatch('online')
+    await site.run(500)
+    equal([page.connection.getState()._tag, page.reasons.length], ['Following', 1])
+  },
+
+  'a long command names the limit that applies': async (site) => {
+    const { page } = await logIn(site)
+    const message = await page
+      .dispatch(list.added('x'.repeat(70_000)))
+      .result()
+      .then(String, String)
+    equal(/max\w+Bytes/.exec(message)?.[0], 'maxMessageBytes')
+  },
+}
