@@ -4,4 +4,5 @@
  *
  * @module rxraft/react
  */
-export { useQuery, useSelect } from './react/hooks.js'
+export { useInfiniteQuery, useQuery, useSelect } from './react/hooks.js'
+export type { UseQueryOptions } from './react/useResult.js'

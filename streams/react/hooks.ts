@@ -1,10 +1,19 @@
 import { useMemo, useRef, useSyncExternalStore } from 'react'
 import type { QueryResult } from '../../src/store/query/results.js'
 import type { Queries, QueryCallArgs, QueryValue } from '../../src/store/query/query.js'
+import {
+  type AnyList,
+  type InfiniteArgs,
+  InfiniteList,
+  type InfiniteOptions,
+  type InfiniteResult,
+  listSource,
+} from '../store/page/queries/infiniteQuery.js'
 import type { Querying } from '../store/page/queries/types.js'
 import { validQueryKey } from '../store/read/queryError.js'
 import type { ExternalStore } from '../store/read/stateReader.js'
 import { shallow } from '../store/read/shallow.js'
+import { type UseQueryOptions, useResult } from './useResult.js'
 
 /**
  * Follows a query while the component is mounted. Equal arguments are the same query, so they need no `useMemo`. On a
@@ -16,14 +25,41 @@ import { shallow } from '../store/read/shallow.js'
  * const useTitle = (page: Querying<{ title: Query<unknown, unknown, string, string> }>, id: string) =>
  *   useQuery(page, 'title', id).value ?? 'Loading…'
  */
-export const useQuery = <Q extends Queries, Name extends keyof Q & string>(
+export function useQuery<Q extends Queries, Name extends keyof Q & string>(
   page: Querying<Q>,
   name: Name,
-  ...args: QueryCallArgs<Q[Name]>
-): QueryResult<QueryValue<Q[Name]>> => {
-  const key = validQueryKey(name, args[0])
-  const { subscribe, getState, getInitialState } = useMemo(() => page.queryStore(name, ...args), [page, key])
-  return useSyncExternalStore(subscribe, getState, getInitialState)
+  ...args: QueryCallArgs<Q[Name], [options: UseQueryOptions]>
+): QueryResult<QueryValue<Q[Name]>>
+export function useQuery(page: Querying<Queries>, name: string, args?: unknown, options: UseQueryOptions = {}): QueryResult<unknown> {
+  const query = useMemo(() => ({ page, name, store: page.queryStore(name, args) }), [page, validQueryKey(name, args)])
+  return useResult(query, options)
+}
+
+/**
+ * Follows a list that grows with `loadMore`, as `infiniteQuery` does. Other arguments begin a new list, and another
+ * function `rows` does not.
+ *
+ * @example
+ * import type { Query, Querying, Selection } from 'rxraft/store'
+ *
+ * type Page = Querying<{ board: Query<unknown, unknown, { team: string; limit: number }, Selection<string>> }>
+ * const useBoard = (page: Page, team: string) => useInfiniteQuery(page, 'board', { team }, { pageSize: 20 })
+ */
+export function useInfiniteQuery<Q extends Queries, Name extends keyof Q & string, Rows = QueryValue<Q[Name]>>(
+  page: Querying<Q>,
+  name: Name,
+  args: InfiniteArgs<Q[Name]>,
+  options?: InfiniteOptions<QueryValue<Q[Name]>, Rows> & UseQueryOptions,
+): InfiniteResult<QueryValue<Q[Name]>, Rows>
+export function useInfiniteQuery(
+  page: Querying<Queries>,
+  name: string,
+  args: unknown,
+  options: InfiniteOptions<unknown> & UseQueryOptions = {},
+): AnyList {
+  const source = listSource(page, name, args, options)
+  const query = useMemo(() => ({ page, name, store: new InfiniteList(source) }), [page, validQueryKey(name, args), options.pageSize])
+  return useResult(query, options)
 }
 
 /**

@@ -126,7 +126,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     .subscribe()
   return {
     ...(reader as StateReader<StateOf<Slices>>),
-    ...((queries?.createApi(reader) ?? withoutQueries) as unknown as QueryingIf<Q> & object),
+    ...((queries?.createApi(reader, outbox) ?? withoutQueries) as unknown as QueryingIf<Q> & object),
     connection$: untilStopped(connection$, stopped$),
     connection: externalStore(connection$, () => connection$.value, initialConnection),
     status$: untilStopped(status.status$, stopped$),

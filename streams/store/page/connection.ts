@@ -239,7 +239,7 @@ export class ServerConnection {
     // Without a place, each connection begins with a snapshot.
     if (!matchesVersion(snapshot.version, builtFor)) return page$.next({ ...page$.value, version: snapshot.version, place: null })
     const state = { ...page$.value.state, ...queries?.held() }
-    page$.next(receiveSnapshot({ ...page$.value, state }, snapshot, session, rootReducer.tables))
+    page$.next(receiveSnapshot({ ...page$.value, state }, snapshot, session, rootReducer.tables, queries?.shareRows))
   }
 
   private token(): Observable<string | null> {
@@ -275,7 +275,7 @@ export class ServerConnection {
 
   private onDisconnect(error: unknown): Observable<never> {
     const { page$, urls, queries } = this.options
-    queries?.onDisconnect()
+    queries?.onDisconnect(error)
     this.urlIndex = (this.urlIndex + 1) % urls.length
     // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
     if (!(error instanceof ConnectionLost) || error instanceof WrongState) page$.next({ ...page$.value, place: null })

@@ -50,9 +50,10 @@ export const receiveSnapshot = (
   { history, appliedIndex, version, place, text, kept = [], ...snapshot }: WholeSnapshot,
   session: number | null,
   tables: ReadonlyArray<PlacedTable> = [],
+  shareRows = (parts: State): State => parts,
 ): PageState => {
   if (!kept.every((name) => Object.hasOwn(held, name))) throw new Error('A snapshot does not fit the state.')
-  const parts = { ...Object.fromEntries(kept.map((name) => [name, held[name]])), ...freeze(fromJson(text) as State, true) }
+  const parts = { ...Object.fromEntries(kept.map((name) => [name, held[name]])), ...shareRows(freeze(fromJson(text) as State, true)) }
   const state = withTables(Object.freeze(parts), tables)
   const reduced = snapshot.reduced ?? (session === null ? null : { session, serial: -1 })
   return { phase: 'Received', user, history, appliedIndex, version, place, reduced, state, recent: { after: appliedIndex, batches: [] } }

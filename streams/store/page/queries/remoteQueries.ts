@@ -28,6 +28,7 @@ import { emptyJoin, isSameList, type JoinedState, joinResults, type StateLayers 
 import { maxStoredResults, type PageMessage, type QueryLimits } from '../../../../src/store/page/messages.js'
 import { hasValue, loadingResult, type PackedResult, type QueryResult, type WireResult } from '../../../../src/store/query/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
+import { shareParts } from '../../../../src/store/query/sharing.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { WaitOptions } from '../../../base/abort.js'
 import { transitions } from '../../../base/rx/transitions.js'
@@ -100,6 +101,8 @@ class QueryClient implements PageQueries {
     const { connection } = this.state
     return connection._tag === 'Asking' ? connection.held : {}
   }
+
+  readonly shareRows = (parts: State): State => shareParts(parts, this.held())
 
   onDisconnect(): void {
     this.event$.next({ _tag: 'Lost' })

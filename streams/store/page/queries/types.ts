@@ -6,6 +6,7 @@ import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { WaitOptions } from '../../../base/abort.js'
 import type { IterableObservable } from '../../../base/rx/iterable.js'
+import type { Outbox } from '../../dispatch/outbox.js'
 import type { ExternalStore, StateReader } from '../../read/stateReader.js'
 import type { PageState } from '../pageState.js'
 
@@ -59,7 +60,7 @@ export interface QueryHost {
 export interface PageQueries extends QueryConnectionHooks, KeptResults {
   /** The page's state without the results, and with their rows in its tables. */
   readonly page$: BehaviorSubject<PageState>
-  createApi(reader: StateReader<State>): Querying<Queries>
+  createApi(reader: StateReader<State>, outbox: Outbox<PageState>): Querying<Queries>
 }
 
 /** The queries, as the page's connection sees them. */
@@ -68,7 +69,9 @@ export interface QueryConnectionHooks {
   onWelcome(limits: QueryLimits | undefined): void
   /** The results whose hashes the page has shown. */
   held(): State
-  onDisconnect(): void
+  /** Gives the parts of a snapshot the rows that the page has already, so that they keep their identity. */
+  readonly shareRows: (parts: State) => State
+  onDisconnect(error: unknown): void
 }
 
 /** The queries, as the page's journal sees them. */

@@ -1,0 +1,95 @@
+import { type QueryRefused, type QueryResult, refuseQuery } from '../query/results.js'
+import { toJson } from '../values/json.js'
+
+/*
+ * A list that grows. It is one query with a rising `limit`, so all its rows are of one log position, and it has no
+ * seams at which a row could be lost or doubled. The limit doubles, so the traffic is linear in the rows. The former
+ * result stays on the screen until the larger one can replace it.
+ *
+ *   Settled → Growing → Settled or Refused      and from Refused to Growing
+ */
+
+export interface ListState<Value> {
+  readonly pageSize: number
+  /** How many rows the list shows, if there are as many. */
+  readonly count: number
+  readonly shown: LoadedRows<Value>
+  /** For a row of the shown result: the equal row that the list had before it grew. */
+  readonly formerRows: ReadonlyMap<unknown, unknown>
+  readonly growth: { readonly _tag: 'Settled' } | { readonly _tag: 'Growing'; readonly limit: number } | QueryRefused
+}
+
+/** The result of the query with one limit. */
+export interface LoadedRows<Value> {
+  readonly _tag: 'Loaded'
+  readonly limit: number
+  readonly result: QueryResult<Value>
+  readonly rows: ReadonlyArray<unknown>
+  /** Null if the rows are an array, and not a selection. */
+  readonly keys: ReadonlyArray<string> | null
+  /** True if the server may have more rows. */
+  readonly isCut: boolean
+}
+
+export type ListEvent<Value> = LoadedRows<Value> | { readonly _tag: 'MoreWanted' }
+
+const settled = { _tag: 'Settled' } as const
+
+export const firstPage = <Value>(shown: LoadedRows<Value>): ListState<Value> => ({
+  pageSize: shown.limit,
+  count: shown.limit,
+  shown,
+  formerRows: new Map(),
+  growth: settled,
+})
+
+export const stepList = <Value>(state: ListState<Value>, event: ListEvent<Value>): ListState<Value> => {
+  const { shown, growth } = state
+  if (event._tag === 'MoreWanted') return addPage(state)
+  if (growth._tag === 'Growing' && event.limit === growth.limit) return takeLarger(state, event)
+  if (event.limit !== shown.limit || event.result === shown.result) return state
+  if (event.result._tag === 'Live' || event.result._tag === 'Stored') return { ...state, shown: event }
+  return { ...stopGrowing(state, settled), shown: event, formerRows: new Map() }
+}
+
+/** The limits with which the query must be followed. */
+export const limitsOf = ({ shown, growth }: ListState<unknown>): ReadonlyArray<number> =>
+  growth._tag === 'Growing' ? [shown.limit, growth.limit] : [shown.limit]
+
+export const hasMoreRows = ({ shown, count }: ListState<unknown>): boolean => shown.isCut || shown.rows.length > count
+
+/** The rows on the screen. Those of a selection come with their keys. */
+export const visibleRows = (state: ListState<unknown>): ReadonlyArray<unknown> => {
+  const { keys } = state.shown
+  const rows = stableRows(state)
+  return keys === null ? rows : rows.map((row, i) => [keys[i], row])
+}
+
+const stableRows = ({ shown, count, formerRows }: ListState<unknown>): ReadonlyArray<unknown> =>
+  shown.rows.slice(0, count).map((row) => formerRows.get(row) ?? row)
+
+const addPage = <Value>(state: ListState<Value>): ListState<Value> => {
+  if (state.growth._tag === 'Growing' || !hasMoreRows(state)) return state
+  const { limit } = state.shown
+  const count = state.count + state.pageSize
+  return { ...state, count, growth: count <= limit ? settled : { _tag: 'Growing', limit: 2 * limit } }
+}
+
+const takeLarger = <Value>(state: ListState<Value>, larger: LoadedRows<Value>): ListState<Value> => {
+  const { shown, count } = state
+  const { result } = larger
+  // Without the rows that it loads ahead, the query may still fit its limits.
+  if (result._tag === 'Refused' && larger.limit > count) return { ...state, growth: { _tag: 'Growing', limit: count } }
+  if (result._tag === 'Refused') return stopGrowing(state, result)
+  if (result._tag === 'Loading' || (result._tag === 'Stored' && shown.result._tag === 'Live')) return state
+  if (result._tag === 'Live' && larger.isCut && larger.rows.length <= shown.rows.length)
+    return stopGrowing(state, refuseQuery('Invalid', 'A higher `limit` gives no more rows: pass that argument to the search of the query.'))
+  const known = new Map(stableRows(state).map((row) => [toJson(row), row]))
+  return { ...state, shown: larger, formerRows: new Map(larger.rows.map((row) => [row, known.get(toJson(row))])), growth: settled }
+}
+
+const stopGrowing = <Value>(state: ListState<Value>, growth: ListState<Value>['growth']): ListState<Value> => ({
+  ...state,
+  count: Math.min(state.count, state.shown.limit),
+  growth,
+})
