@@ -45,6 +45,9 @@ export interface Clients<R> {
   readonly sizeOf: (result: R) => number
 }
 
+/** Is called before a session ends, while it still has its answers. */
+export type OnSessionEnd = (session: SessionId) => void
+
 const byCall = (a: SessionCall, b: SessionCall): number => a.session - b.session || a.serial - b.serial
 
 export const noClients = <R>(sizeOf: (result: R) => number, emptyTree: EmptyTree): Clients<R> => ({
@@ -123,6 +126,7 @@ export const remember = <R>(
   index: number,
   caller: Caller,
   answer: RememberedAnswer<R>,
+  onEnd?: OnSessionEnd,
 ): void => {
   const bytes = clients.sizeOf(answer.result)
   if (caller._tag === 'Session') {
@@ -133,33 +137,34 @@ export const remember = <R>(
     clients.sessions.set(caller.session, { usedAt: session.usedAt, bytes: session.bytes + bytes, value: session.value })
   }
   if (caller._tag === 'Once') clients.idempotencyKeys.set(caller.idempotencyKey, { usedAt: index, bytes, value: answer })
-  evict(clients, limits)
+  evict(clients, limits, onEnd)
 }
 
 /** Opens the session. Its name is the index of its registration. */
-export const register = <R>(clients: Clients<R>, limits: ClientLimits, index: number): SessionId => {
+export const register = <R>(clients: Clients<R>, limits: ClientLimits, index: number, onEnd?: OnSessionEnd): SessionId => {
   const id = sessionId(index)
   clients.sessions.set(id, { usedAt: index, bytes: 0, value: serial(0) })
-  evict(clients, limits)
+  evict(clients, limits, onEnd)
   return id
 }
 
 export const expire = <R>(
   clients: Clients<R>,
   { unusedSince, limit }: Omit<Expire, '_tag'>,
+  onEnd?: OnSessionEnd,
 ): { sessions: number; idempotencyKeys: number } => {
   const { sessions, idempotencyKeys } = clients
   const isDue = (usedAt: number): boolean => usedAt < unusedSince
   return {
-    sessions: dropOldest(sessions, limit, isDue, (id) => endSession(clients, id)),
+    sessions: dropOldest(sessions, limit, isDue, (id) => endSession(clients, id, onEnd)),
     idempotencyKeys: dropOldest(idempotencyKeys, limit, isDue, (name) => idempotencyKeys.drop(name)),
   }
 }
 
-const evict = <R>(clients: Clients<R>, { maxSessions, maxIdempotencyKeys, maxAnswerBytes }: ClientLimits): void => {
+const evict = <R>(clients: Clients<R>, { maxSessions, maxIdempotencyKeys, maxAnswerBytes }: ClientLimits, onEnd?: OnSessionEnd): void => {
   const { sessions, idempotencyKeys } = clients
   const tooMany = () => sessions.size > maxSessions || sessions.bytes > maxAnswerBytes
-  if (tooMany()) dropOldest(sessions, Infinity, tooMany, (id) => endSession(clients, id))
+  if (tooMany()) dropOldest(sessions, Infinity, tooMany, (id) => endSession(clients, id, onEnd))
   const tooManyKeys = () => idempotencyKeys.size > maxIdempotencyKeys || idempotencyKeys.bytes > maxAnswerBytes
   if (tooManyKeys()) dropOldest(idempotencyKeys, Infinity, tooManyKeys, (name) => idempotencyKeys.drop(name))
 }
@@ -174,7 +179,8 @@ const dropOldest = <K, V>(table: UsedTable<K, V>, limit: number, isDue: (usedAt:
   return dropped
 }
 
-const endSession = <R>(clients: Clients<R>, session: SessionId): void => {
+const endSession = <R>(clients: Clients<R>, session: SessionId, onEnd?: OnSessionEnd): void => {
+  onEnd?.(session)
   forgetBelow(clients, session, serial(Infinity))
   clients.sessions.drop(session)
 }

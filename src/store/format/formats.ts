@@ -41,6 +41,8 @@ const introducedIn = {
   jsonValues: 4,
   /** A migration changes nothing about which fields of `initial` are new, and which a command has deleted. */
   lastingPaths: 5,
+  /** A session that ends leaves a receipt of its last batch. */
+  receipts: 5,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

@@ -16,6 +16,8 @@ import { fromJson, toJsonChunks, withoutBareMarks } from '../values/json.js'
 import type { State } from '../values/state.js'
 import { firstLogFormat, supports } from '../format/formats.js'
 import { applyChanges, applyRetry } from './applyChanges.js'
+import { keepReceipt } from './batches.js'
+import { noReceipts } from './receipts.js'
 import { reduceFormerBatch } from './former/batches.js'
 import { applyMarker, type AttemptMarker } from './attempts.js'
 import { hasPath, initializedPaths, withInitialAt } from '../values/initialPaths.js'
@@ -87,9 +89,11 @@ function* applyEntry(
     case 'ReduceWithUsers':
       return yield* reduceFormerBatch(config, draft, msg, entry)
     case 'Register':
-      return { _tag: 'Registered', session: register(draft.clients, defaultClientLimits, index) }
+      return { _tag: 'Registered', session: register(draft.clients, defaultClientLimits, index, keepReceipt(draft)) }
     case 'Expire':
-      expire(draft.clients, entry)
+      expire(draft.clients, entry, keepReceipt(draft))
+      // A new history may have lost batches, and gives the names of sessions again.
+      if (entry.pagesKey !== undefined) draft.receipts = noReceipts
       draft.attemptMarkers = dropOrphanMarkers(draft.attemptMarkers, draft)
       draft.pagesKey = entry.pagesKey ?? draft.pagesKey
       if (entry.hashCheck !== undefined) applyHashCommand(draft, index, entry.hashCheck)

@@ -1,8 +1,9 @@
 import { serial, sessionId } from '../../service/ids.js'
 import { defaultClientLimits } from '../../service/limits.js'
-import { admit, remember } from '../../service/sessions.js'
+import { admit, type OnSessionEnd, remember } from '../../service/sessions.js'
 import { toJson } from '../values/json.js'
 import type { BatchKey, LoggedReduce } from './entry.js'
+import { addReceipt, findReceipt, type LastBatch } from './receipts.js'
 import { supports } from '../format/formats.js'
 import type { AppliedResult, BatchAnswer, BatchResult, MachineConfig, ReplicaChange, ReplicaDraft, ReplicaState } from './replica.js'
 
@@ -24,6 +25,28 @@ export const isDecided = ({ clients, appliedIndex }: ReplicaState, batch: BatchK
   return batch.serial < session.value || clients.answers.get(caller) !== undefined
 }
 
+/** The last batch of a session, which may have ended. Undefined if the replica has no record of the session. */
+export const findLastBatch = ({ clients, receipts }: ReplicaState, id: number): LastBatch | undefined => {
+  const session = sessionId(id)
+  const first = clients.sessions.get(session)?.value
+  if (first === undefined) return findReceipt(receipts, session)
+  const answer = clients.answers.get({ session, serial: first })
+  return answer === undefined ? { serial: first - 1 } : { serial: first, answer }
+}
+
+/** The answer to the batch that begins with this serial, from its session or its receipt. */
+export const findAnswer = (replica: ReplicaState, batch: Omit<BatchKey, 'hash'>): LastBatch['answer'] => {
+  const last = findLastBatch(replica, batch.session)
+  return last?.serial === batch.serial ? last.answer : undefined
+}
+
+/** Makes the function that writes the receipt of a session as it ends. */
+export const keepReceipt =
+  (draft: ReplicaDraft): OnSessionEnd =>
+  (session) => {
+    if (supports(draft, 'receipts')) draft.receipts = addReceipt(draft.receipts, session, findLastBatch(draft, session)!)
+  }
+
 /** Updates the size of the state after the command at position `at`, and records its change for readers. */
 export const recordCommand = (
   { heap, rootReducer }: MachineConfig,
@@ -44,7 +67,7 @@ export const recordCommand = (
 /** Stores the answer to a batch in its session, and returns it. */
 export const rememberBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, results: ReadonlyArray<AppliedResult>): BatchAnswer => {
   const result: BatchAnswer = { _tag: 'Reduced', index, problems: results.map(({ problem }) => problem), ...collectReplies(results, draft) }
-  remember(draft.clients, defaultClientLimits, index, callerOf(batch), { hash: batch.hash, result })
+  remember(draft.clients, defaultClientLimits, index, callerOf(batch), { hash: batch.hash, result }, keepReceipt(draft))
   return result
 }
 

@@ -5,6 +5,7 @@ import { type ClientRefusal, type Clients, noClients } from '../../service/sessi
 import type { BatchKey, BatchRequest } from './entry.js'
 import type { LoggedCommand, Reply } from '../format/command.js'
 import { type JobResult, type Jobs, noJobs } from './jobs.js'
+import { noReceipts, type Receipts } from './receipts.js'
 import { noRollout, type Rollout } from '../versions/rollout.js'
 import type { AppCode, migrateState } from '../versions/migration.js'
 import type { LogRules, RootReducer } from '../reduce/rootReducer.js'
@@ -82,6 +83,8 @@ export interface ReplicaState extends Omit<LogRules, 'paths'> {
   readonly attemptMarkers: ReadonlyArray<AttemptMarker>
   readonly paths: Paths
   readonly clients: Clients<BatchAnswer>
+  /** The last batches of the sessions that have ended. */
+  readonly receipts: Receipts
   /** Signs the sessions of pages; null before the first server has served pages. */
   readonly pagesKey: string | null
   readonly jobs: Jobs
@@ -126,6 +129,7 @@ export const emptyReplica = ({ initial: state }: Pick<RootReducer, 'initial'>): 
   attemptMarkers: [],
   paths: noPaths,
   clients: emptyClients(),
+  receipts: noReceipts,
   pagesKey: null,
   jobs: noJobs,
   hashCheck: null,

@@ -12,8 +12,21 @@ export type Login = number | 'Renewed'
 /** With the default backoff, these take about five seconds. */
 const maxMisses = 5
 
-/** True if the page refuses such a welcome, and tries again. Only a logout drops pending commands. */
-export const keepsUser = (login: Login, pending: number): login is number => login !== 'Renewed' && (pending > 0 || login < maxMisses)
+interface WelcomedPage {
+  readonly user: string | null
+  /** True if its function `token` has found none so far, and no server has let it in. */
+  readonly lacksFirstToken: boolean
+  readonly pending: number
+}
+
+/**
+ * True if the page refuses such a welcome, and tries again. Only a logout drops the commands of a user. A page that may
+ * really be a visitor's tries once more, before its commands go out.
+ */
+export const awaitsUser = (login: Login, { user, lacksFirstToken, pending }: WelcomedPage): login is number => {
+  if (lacksFirstToken) return login === 0 && pending > 0
+  return user !== null && login !== 'Renewed' && (pending > 0 || login < maxMisses)
+}
 
 /** The login after the page has asked for its token. */
 export const noteToken = (login: Login, token: string | null): Login => (login === 'Renewed' && token ? 0 : login)

@@ -13,6 +13,7 @@ import type { Store } from '../../store/createStore.js'
 import { linearizableReads } from '../../store/read/linearizableReads.js'
 import { internalsOfStore } from '../../store/internals.js'
 import { emptyClients, type ReplicaState } from '../../../src/store/log/replica.js'
+import { noReceipts } from '../../../src/store/log/receipts.js'
 import { snapshotOf } from '../../store/log/snapshots.js'
 import { BackupError, type Contents } from './format.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
@@ -28,6 +29,7 @@ export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>
   const kept: ReplicaState = {
     ...replica,
     clients: emptyClients(),
+    receipts: noReceipts,
     pagesKey: null,
     hashCheck: null,
     rollout: noRollout,

@@ -9,6 +9,7 @@ import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { Hash, replicaName, Voters } from '../../../src/store/log/entry.js'
 import { Reply } from '../../../src/store/format/command.js'
 import { Jobs, noJobs } from '../../../src/store/log/jobs.js'
+import { noReceipts, Receipts } from '../../../src/store/log/receipts.js'
 import { noRollout, Rollout } from '../../../src/store/versions/rollout.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { pieceBytes, type StateInPieces, streamedSnapshot, wholeSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
@@ -52,6 +53,8 @@ const Header = t.type({
   maxStateBytes: t.union([t.number, t.undefined]),
   /** The longest unused first. */
   sessions: t.array(Session),
+  /** Undefined until a session ends under format 5. */
+  receipts: t.union([Receipts, t.undefined]),
   /** Undefined in a snapshot of an older release. */
   pagesKey: t.union([t.string, t.null, t.undefined]),
   /** Undefined before the first job. */
@@ -128,7 +131,7 @@ const inPieces = (replica: ReplicaState): StateInPieces => ({
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
   const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
-  const { stateId, pendingParts, attemptMarkers, paths, codeInLogs } = replica
+  const { receipts, stateId, pendingParts, attemptMarkers, paths, codeInLogs } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -146,6 +149,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     ...(logFormat > firstLogFormat && { logFormat }),
     ...(maxStateBytes !== null && { maxStateBytes }),
     sessions,
+    ...(receipts !== noReceipts && { receipts }),
     pagesKey,
     ...(jobs !== noJobs && { jobs }),
     ...(rollout !== noRollout && { rollout }),
@@ -196,6 +200,7 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
     codeInLogs: header.codeInLogs ?? null,
     paths: new Set(header.paths),
     clients: clientsOf(header),
+    receipts: header.receipts ?? noReceipts,
     pagesKey,
     jobs,
     rollout: header.rollout ?? noRollout,

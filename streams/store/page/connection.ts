@@ -29,7 +29,7 @@ import {
   type WholeSnapshot,
 } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
-import { keepsUser, type Login, noteToken } from '../../../src/store/page/login.js'
+import { awaitsUser, type Login, noteToken } from '../../../src/store/page/login.js'
 import { wakeUps } from '../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
@@ -89,6 +89,8 @@ export class ServerConnection {
   private readonly timer$ = new Subject<ArmTimer>()
   private readonly woken$ = new Subject<void>()
   private readonly renewed$ = new BehaviorSubject(null)
+  /** The last token that was found. */
+  private lastToken: string | null = null
   private login: Login = 0
   private state = initialClientState
   private urlIndex: number
@@ -169,7 +171,7 @@ export class ServerConnection {
       map((): ClientEvent => ({ _tag: 'TimedOut' })),
     )
     const message$ = this.token().pipe(
-      tap((token) => (this.login = noteToken(this.login, token))),
+      tap((token) => this.takeToken(token)),
       switchMap((token) =>
         textsFrom(
           () => new webSocket(url),
@@ -219,11 +221,12 @@ export class ServerConnection {
   }
 
   private welcome({ maxCommandBytes, tooLong, user = null, queries: limits }: Welcome): void {
-    const { page$, rootReducer, onOtherUser, countPending, queries } = this.options
+    const { page$, rootReducer, onOtherUser, countPending, token, queries } = this.options
     const known = page$.value
-    if (user === null && known.user !== null && keepsUser(this.login, countPending())) {
+    const lacksFirstToken = known.phase === 'Unidentified' && token !== null && this.lastToken === null
+    if (user === null && awaitsUser(this.login, { ...known, lacksFirstToken, pending: countPending() })) {
       this.login++
-      throw new ConnectionLost('The token names no user: log in again.')
+      throw new ConnectionLost('The token names no user.')
     }
     if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
     this.login = 0
@@ -250,6 +253,15 @@ export class ServerConnection {
       if (found !== null && typeof found !== 'string') throw new Error('The function `token` must return a string, or null.')
       return found
     })
+  }
+
+  /** If no server has named the user of the former token, the page must assume that a renewal brings another one. */
+  private takeToken(token: string | null): void {
+    const { page$, onOtherUser } = this.options
+    const isReplaced = this.login === 'Renewed' && token !== (this.lastToken ?? token)
+    if (isReplaced && page$.value.phase === 'Unidentified') onOtherUser(null)
+    this.lastToken = token ?? this.lastToken
+    this.login = noteToken(this.login, token)
   }
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */

@@ -1,5 +1,5 @@
 import { filter, interval, map, type Observable, of, race, take } from 'rxjs'
-import { serial, sessionId } from '../../../src/service/ids.js'
+import { findAnswer, findLastBatch } from '../../../src/store/log/batches.js'
 import type { Answer, BatchName, Propose } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
 import { isPaused } from '../../../src/store/versions/rollout.js'
@@ -20,6 +20,7 @@ import { isBuiltInProblem } from '../../../src/store/format/problems.js'
  *
  * A refusal cannot answer a retry: another server may have taken an earlier try, which may reach the log at any time.
  * So the server proposes a fence, an empty batch under the same serial. The log reduces only the first of the two.
+ * The end of a session is a fence too, and its receipt tells whether the batch came before it.
  */
 export const answerProposal = (
   { entry, proof, isRetry }: Propose,
@@ -56,8 +57,12 @@ export const answerProposal = (
   return execute(
     proposal._tag === 'Entry' ? { ...proposal.entry, isRetry } : reduceEntry({ ...batch, commands: [] }),
     ({ result, mayBeApplied }) => {
-      const first = isRetry !== false && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
-      if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || result._tag !== 'UnknownSession')
+      const hasEnded = result._tag === 'UnknownSession'
+      if (hasEnded && isSurelyUnapplied(replica$.value, batch))
+        return isRetry ? answer({ _tag: 'Fenced' }, false) : unknownSession(batch.session, false)
+      const mayHaveAnswer = hasEnded || (isRetry !== false && result._tag === 'DifferentCommand')
+      const first = mayHaveAnswer ? rememberedAnswer(replica$.value, batch) : result
+      if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || !hasEnded)
       if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
       if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
       const { index, replies } = first
@@ -68,8 +73,10 @@ export const answerProposal = (
   )
 }
 
-export const rememberedAnswer = ({ clients }: ReplicaState, batch: BatchName): BatchAnswer | undefined =>
-  clients.answers.get({ session: sessionId(batch.session), serial: serial(batch.serial) })?.result
+const isSurelyUnapplied = (replica: ReplicaState, { session, serial }: BatchName): boolean =>
+  serial > (findLastBatch(replica, session)?.serial ?? Infinity)
+
+const rememberedAnswer = (replica: ReplicaState, batch: BatchName): BatchAnswer | undefined => findAnswer(replica, batch)?.result
 
 export const isFence = ({ problems }: BatchAnswer): boolean => problems.length === 0
 

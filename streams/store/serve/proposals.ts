@@ -1,12 +1,12 @@
 import { crc32 } from '../../../src/crc32.js'
 import { KnownVersion } from '../../../src/raft/state/version.js'
-import { Serial, serial as serialOf, sessionId } from '../../../src/service/ids.js'
+import { Serial } from '../../../src/service/ids.js'
 import { defaultClientLimits } from '../../../src/service/limits.js'
 import { whyNoUsers } from '../../../src/store/format/users.js'
 import type { Refused } from '../../../src/store/dispatch/outbox.js'
 import type { PageMessage } from '../../../src/store/page/messages.js'
 import { validatePageCommand } from '../../../src/store/reduce/rootReducer.js'
-import { hasAppliedBatch } from '../../../src/store/log/replica.js'
+import { findAnswer } from '../../../src/store/log/batches.js'
 import { clonePlain, toJson } from '../../../src/store/values/json.js'
 import { convertCommand, isOutdated } from '../../../src/store/reduce/conversions.js'
 import type { PagesContext } from './context.js'
@@ -34,7 +34,7 @@ export const validateBatch = (
   const replica = replica$.value
   const noUsers = user === null ? null : whyNoUsers(replica)
   // The retry of a batch that was reduced only fetches its answer, whatever the user may do by now.
-  const isRetry = hasAppliedBatch(replica, sessionId(session), serial)
+  const isRetry = findAnswer(replica, { session, serial }) !== undefined
   const accepted: LoggedCommand[] = []
   let bytes = envelopeBytes
   for (const [at, command] of commands.entries()) {
@@ -74,8 +74,7 @@ const isInternal = (command: LoggedCommand, store: PagesContext['store']): boole
 
 /** True if the log has reduced this very batch under its name. After a rollback, two pages may have one session. */
 export const isLogged = (batch: Batch, user: User | null, context: PagesContext): boolean => {
-  const { clients } = context.store.replica$.value
-  const hash = clients.answers.get({ session: sessionId(batch.session), serial: serialOf(batch.serial) })?.hash
+  const hash = findAnswer(context.store.replica$.value, batch)?.hash
   // A page may have given a version to the commands that it has restored.
   const bare = batch.commands.map(({ version: _, ...command }) => command)
   // The first try may have come before the format in which a hash covers the user.

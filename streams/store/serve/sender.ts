@@ -1,12 +1,12 @@
 import { defaultIfEmpty, type Observable, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
-import { sessionId } from '../../../src/service/ids.js'
-import type { BatchName, Hello, ServerMessage, Snapshot } from '../../../src/store/page/messages.js'
+import { findLastBatch } from '../../../src/store/log/batches.js'
+import type { Hello, ServerMessage, Snapshot } from '../../../src/store/page/messages.js'
 import type { CaughtUp, CloseReason } from '../../../src/store/page/server.js'
 import { matchesVersion } from '../page/pageState.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { toJson, withoutBareMarks } from '../../../src/store/values/json.js'
-import { isFence, rememberedAnswer } from './answers.js'
+import { isFence } from './answers.js'
 import type { PagesContext } from './context.js'
 import type { Feed, FeedText, PageConnection, SnapshotText } from './feed.js'
 import { inParts, partLength } from './framing.js'
@@ -175,14 +175,15 @@ const headerOf = ({ replica, place, kept }: SnapshotText, session: number | null
   appliedIndex: replica.appliedIndex,
   version: replica.version,
   place,
-  reduced: session === null ? null : lastBatch(replica, session),
-  hasSession: session !== null && replica.clients.sessions.get(sessionId(session)) !== undefined,
+  ...describeSession(replica, session),
   kept,
 })
 
 /** The last batch of a session that the replica has: an outbox sends one at a time, so the others are forgotten. */
-const lastBatch = (replica: ReplicaState, session: number): BatchName | null => {
-  const batch = { session, serial: replica.clients.sessions.get(sessionId(session))?.value ?? 0 }
-  const answer = rememberedAnswer(replica, batch)
-  return answer === undefined || isFence(answer) ? null : batch
+const describeSession = (replica: ReplicaState, session: number | null): Pick<Snapshot, 'reduced' | 'hasSession'> => {
+  const last = session === null ? undefined : findLastBatch(replica, session)
+  if (session === null || last === undefined) return { reduced: null, hasSession: false }
+  const { serial, answer } = last
+  const isReduced = answer === undefined ? serial >= 0 : !isFence(answer.result)
+  return { reduced: isReduced ? { session, serial } : null, hasSession: true }
 }

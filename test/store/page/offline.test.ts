@@ -96,7 +96,7 @@ describe('a page that is closed offline', () => {
     expect([restored, others]).toMatchObject([[{ event: { answer: stamp } }, { event: { _tag: 'Declined', reason: 'not yours' } }], []])
   })
 
-  it('until its session has ended: a sent command is `Indeterminate`, and a waiting one is sent', async () => {
+  it('until its session has ended: a sent command gets its outcome, and a waiting one is sent', async () => {
     const { tab, texts, store } = await browser()
     const first = tab('ann')
     await sendAndLose(first, 'answer')
@@ -104,7 +104,7 @@ describe('a page that is closed offline', () => {
     await first.leave()
     await firstValueFrom(internalsOfStore(store).execute({ _tag: 'Expire', unusedSince: 1000, limit: 9 }))
     expect([await tab('ann').fates(2), await texts()]).toEqual([
-      ['Indeterminate', 'Reduced'],
+      ['Reduced', 'Reduced'],
       ['sent', 'waiting'],
     ])
   })

@@ -10,7 +10,7 @@ import { counter } from '../cluster.js'
 
 /** A server whose log has a batch with this hash under every name. */
 const serverWith = (rootReducer: RootReducer, hash?: number): PagesContext => {
-  const clients = { answers: { get: () => (hash === undefined ? undefined : { hash }) } }
+  const clients = { sessions: { get: () => ({ value: 1 }) }, answers: { get: () => (hash === undefined ? undefined : { hash }) } }
   const value = { ...emptyReplica(rootReducer), version: 1, logFormat: newestLogFormat, clients }
   const store = { rootReducer, replica$: { value }, maxCommandBytes: 1_000 }
   return { store, access: { whyNot: () => null }, options: {} } as unknown as PagesContext

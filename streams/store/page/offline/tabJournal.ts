@@ -134,7 +134,7 @@ export class TabJournal implements PageJournal {
       this.commands.end(command)
       const sent = fromJson(command.text) as StoreCommand
       if (!isOwn) this.announce(sent, outcome)
-      if (outcome._tag === 'Indeterminate') this.handedBack$.next(sent)
+      if (outcome._tag === 'Indeterminate') this.handBack(sent, isOwn)
     }
     this.tasks.flush(() => {
       for (const [command, outcome] of outcomes)
@@ -303,6 +303,12 @@ export class TabJournal implements PageJournal {
 
   private lockOf(tab: string): string {
     return `${this.options.name} ${tab}`
+  }
+
+  /** `announce` has the warning for the command of a closed page. */
+  private handBack(command: StoreCommand, isOwn: boolean): void {
+    if (isOwn && !this.handedBack$.observed) this.report('A command may be lost: subscribe to `handedBack$`', command.type)
+    this.handedBack$.next(command)
   }
 
   /** A failure that no subscriber hears becomes a warning. */

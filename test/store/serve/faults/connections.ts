@@ -54,7 +54,7 @@ const slowPage = (site: Site) => {
 }
 
 /** A command is applied, and the page hears nothing of it. Then this entry ends its session, and it gets a snapshot. */
-const loseSession = async (site: Site, expiry: { unusedSince: number; pagesKey?: string }): Promise<void> => {
+const loseSession = async (site: Site, expiry: { unusedSince: number; pagesKey?: string }, b: string): Promise<void> => {
   site.start()
   const page = site.open(['n1'])
   page.add('a')
@@ -71,7 +71,7 @@ const loseSession = async (site: Site, expiry: { unusedSince: number; pagesKey?:
   await site.run(500)
   Object.assign(page.link, { isDeaf: false, rewrite: (text: string) => text.replace(/"term":\d+/, '"term":0') }).cut()
   await page.settle()
-  equal([page.endings, [...shown]], [{ a: 'Reduced', b: 'Indeterminate', c: 'Reduced' }, ['abc']])
+  equal([page.endings, [...shown]], [{ a: 'Reduced', b, c: 'Reduced' }, ['abc']])
 }
 
 export const connectionStories: Readonly<Record<string, Story>> = {
@@ -135,9 +135,27 @@ export const connectionStories: Readonly<Record<string, Story>> = {
     equal(page.endings, { a: 'Indeterminate', b: 'Indeterminate', c: 'Indeterminate' })
   },
 
-  'a command in flight is shown once after a recovery': (site) => loseSession(site, { unusedSince: 0, pagesKey: 'new' }),
+  'a command in flight is shown once after a recovery': (site) => loseSession(site, { unusedSince: 0, pagesKey: 'new' }, 'Indeterminate'),
 
-  'a command in flight is shown once after its session has expired': (site) => loseSession(site, { unusedSince: 1_000 }),
+  'a command in flight is shown once after its session has expired': (site) => loseSession(site, { unusedSince: 1_000 }, 'Reduced'),
+
+  'a batch that reached no server before its session expired is applied once, also if its first try comes late': async (site) => {
+    const { page, arrive } = await holdUpBatch(site)
+    site.expireSessions()
+    await page.settle()
+    arrive()
+    await site.run(200)
+    equal([page.endings, site.texts()], [{ b: 'Refused', a: 'Reduced', c: 'Reduced' }, ['a', 'c']])
+  },
+
+  'a retry does not get the receipt of another batch with its name': async (site) => {
+    const { page, arrive } = await holdUpBatch(site)
+    arrive((entry) => entry.replace('"a"', '"other"'))
+    await site.run(100)
+    site.expireSessions()
+    await page.settle()
+    equal(page.endings, { a: 'Indeterminate', b: 'Indeterminate', c: 'Indeterminate' })
+  },
 
   'a page asks for the whole state if its server is outvoted within a long message': async (site) => {
     site.start(() => ({ maxBufferedBytes: 1 }))

@@ -105,7 +105,38 @@ const strandCommand =
     equal(site.texts(), ['later', 'stored'])
   }
 
+/** A command goes into a silent socket, and another one follows. Their session ends before a page is back. */
+const returnLate =
+  (lost: 'request' | 'answer', tab: 'same' | 'next', recovery?: { pagesKey: string }): Story =>
+  async (site) => {
+    const browser = browserAt(site)
+    const first = browser.tab()
+    first.add('a')
+    await first.settle()
+    Object.assign(first.link, { isDeaf: true, rewrite: (text: string) => (lost === 'request' ? null : text) })
+    first.add('b')
+    await site.run(1_000)
+    first.add('c')
+    site.expireSessions(recovery)
+    await site.run(1_000)
+    if (tab === 'next') await first[Symbol.asyncDispose]()
+    else Object.assign(first.link, { isDeaf: false, rewrite: (text: string) => text }).cut()
+    const page = tab === 'next' ? browser.tab() : first
+    await page.settle()
+    const handedBack: unknown[] = []
+    page.handedBack$.subscribe(({ payload }) => handedBack.push(payload))
+    await page[Symbol.asyncDispose]()
+    await browser.tab().settle()
+    equal([site.texts().join(''), handedBack, browser.troubles.length], recovery ? ['ac', ['b'], 1] : ['abc', [], 0])
+  }
+
 export const databaseStories: Readonly<Record<string, Story>> = {
+  'a command whose request was lost is applied after its session has ended': returnLate('request', 'same'),
+  'so is that of a closed page': returnLate('request', 'next'),
+  'a command whose answer was lost is not applied again after its session has ended': returnLate('answer', 'next'),
+  'a command without a receipt is handed back, and no page sends it again': returnLate('request', 'same', { pagesKey: 'new' }),
+  "a closed page's command without a receipt is handed back too": returnLate('request', 'next', { pagesKey: 'new' }),
+
   'a database that hangs from the beginning costs no connection, and is reported': async (site) => {
     const browser = browserAt(site)
     browser.fault = 'frozen'

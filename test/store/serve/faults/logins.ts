@@ -32,7 +32,7 @@ const waitForLogin =
     await cut(token, 100)
     page.add('a')
     await site.run(20_000)
-    equal([page.endings, page.reasons.at(-1)], [{}, 'The token names no user: log in again.'])
+    equal([page.endings, page.reasons.at(-1)], [{}, 'The token names no user.'])
     equal([await renew('ann'), page.endings, writers], [['Following', 'ann'], { a: 'Reduced' }, ['ann']])
   }
 
@@ -80,6 +80,27 @@ export const loginStories: Readonly<Record<string, Story>> = {
     page.link.isDeaf = false
     await cut(null, 2_000)
     equal([page.endings, page.status.getState().user], [{}, 'ann'])
+  },
+
+  'the first command does not go out as that of a visitor because one token is missing': async (site) => {
+    const { writers } = await logIn(site)
+    const tokens = [null, 'ben']
+    const page = site.open(['n1'], { token: () => tokens.shift() })
+    page.add('a')
+    await page.settle()
+    equal(writers, ['ben'])
+  },
+
+  'a command from before the first welcome does not go out with a renewed token': async (site) => {
+    const { writers } = await logIn(site)
+    const tokens = ['ann', 'ben']
+    const page = site.open(['n1'], { token: () => tokens.shift() })
+    page.link.isDeaf = true
+    page.add('of ann')
+    await site.run(500)
+    page.link.isDeaf = false
+    await Promise.all([page.renewToken(), page.settle()])
+    equal([page.endings, writers], [{ 'of ann': 'Refused' }, []])
   },
 
   'a tab that wakes up keeps a sound socket, and replaces a dead one after one heartbeat': async (site) => {

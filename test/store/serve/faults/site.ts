@@ -8,6 +8,7 @@ import { WebSocket } from 'ws'
 import type { ServeStoreOptions } from '../../../../streams/store/serve/options.js'
 import { serveStore } from '../../../../streams/store/serve/serveStore.js'
 import type { WaitOptions } from '../../../../streams/base/abort.js'
+import { internalsOfStore } from '../../../../streams/store/internals.js'
 import { connectStore } from '../../../../streams/store/page/connectStore.js'
 import type { ConnectOptions } from '../../../../streams/store/page/options.js'
 import { reducer } from '../../../../src/store/reduce/reducer.js'
@@ -44,6 +45,13 @@ export class Site {
       this.cluster.run(tickMs)
       await nextTurn()
     }
+  }
+
+  /** With a key, it begins a new history. */
+  expireSessions(recovery?: { pagesKey: string }): void {
+    internalsOfStore(this.cluster.store('n1'))
+      .execute({ _tag: 'Expire', unusedSince: 1_000, limit: 10, ...recovery })
+      .subscribe()
   }
 
   texts(): ReadonlyArray<string> {

@@ -1,0 +1,80 @@
+import * as t from 'io-ts'
+import type { RememberedAnswer } from '../../service/sessions.js'
+import { Reply } from '../format/command.js'
+import { fromJson, toJson } from '../values/json.js'
+
+/*
+ * A receipt is what stays of a session that has ended: the serial, the hash and the outcomes of its last batch. The log
+ * applies nothing more under that session, so a page that returns after weeks learns for sure how its batch has ended.
+ *
+ * Receipts are written once and seldom read, so they are lines of text: a session, a space, and JSON.
+ */
+
+/** Blocks of lines, the oldest first. */
+const Ring = t.readonlyArray(t.string)
+type Ring = t.TypeOf<typeof Ring>
+
+/** Replies and problems have a ring of their own, so that long ones displace no serials. */
+export const Receipts = t.type({ batches: Ring, outcomes: Ring })
+export type Receipts = t.TypeOf<typeof Receipts>
+
+export const noReceipts: Receipts = { batches: [], outcomes: [] }
+
+/** The characters of one ring: some 200,000 batches. Beyond them, the oldest block goes. */
+export const maxRingLength = 8 << 20
+const blockLength = 32 << 10
+
+/** Longer outcomes are not kept. */
+const maxLineLength = 1 << 20
+
+/** The serial, the hash, the index, and the number of commands. That is null if the other ring has their outcomes. */
+const AppliedBatch = t.tuple([t.number, t.number, t.number, t.union([t.number, t.null])])
+
+const Outcomes = t.intersection([
+  t.type({ problems: t.readonlyArray(t.union([t.string, t.null])) }),
+  t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])) }),
+])
+
+/** The last batch of a session. No batch with a higher serial is applied. */
+export interface LastBatch {
+  /** Its first serial. -1 if the session has had no batch. */
+  readonly serial: number
+  /** Undefined if the answer is not kept. */
+  readonly answer?: RememberedAnswer<{ readonly _tag: 'Reduced'; readonly index: number } & t.TypeOf<typeof Outcomes>>
+}
+
+export const addReceipt = ({ batches, outcomes }: Receipts, session: number, { serial, answer }: LastBatch): Receipts => {
+  if (answer === undefined) return { batches: append(batches, session, serial), outcomes }
+  const { index, problems, replies } = answer.result
+  const isPlain = replies === undefined && problems.every((problem) => problem === null)
+  return {
+    batches: append(batches, session, [serial, answer.hash, index, isPlain ? problems.length : null]),
+    outcomes: isPlain ? outcomes : append(outcomes, session, { problems, ...(replies && { replies }) }),
+  }
+}
+
+/** Undefined if the session has no receipt. */
+export const findReceipt = (receipts: Receipts, session: number): LastBatch | undefined => {
+  const batch = find(receipts.batches, session)
+  if (typeof batch === 'number') return { serial: batch }
+  if (!AppliedBatch.is(batch)) return undefined
+  const [serial, hash, index, count] = batch
+  const outcomes = count === null ? find(receipts.outcomes, session) : { problems: Array.from({ length: count }, () => null) }
+  return Outcomes.is(outcomes) ? { serial, answer: { hash, result: { _tag: 'Reduced', index, ...outcomes } } } : { serial }
+}
+
+const append = (ring: Ring, session: number, value: unknown): Ring => {
+  const line = `\n${session} ${toJson(value)}`
+  if (line.length > maxLineLength) return ring
+  const last = ring.at(-1)
+  // `+` would keep each line as an object of its own.
+  const blocks = last === undefined || last.length >= blockLength ? [...ring, line] : [...ring.slice(0, -1), [last, line].join('')]
+  let length = 0
+  return blocks.slice(blocks.findLastIndex((block) => (length += block.length) > maxRingLength) + 1)
+}
+
+const find = (ring: Ring, session: number): unknown => {
+  const head = `\n${session} `
+  const block = ring.findLast((lines) => lines.includes(head))
+  return block && fromJson(block.slice(block.indexOf(head) + head.length).split('\n', 1)[0]!)
+}
