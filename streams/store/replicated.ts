@@ -5,6 +5,7 @@ import { createStoreMachine, type StoreMachine } from './log/machine.js'
 import type { tunedStore } from './options.js'
 import { RootReducer } from '../../src/store/reduce/rootReducer.js'
 import type { ReducedBatch, StoreResult } from '../../src/store/log/replica.js'
+import { keepCursorsCompatible } from '../../src/store/log/former/cursors.js'
 import { streamedSnapshotOf } from './log/snapshots.js'
 import { type StateChecks, stateChecks } from './log/stateChecks.js'
 import { warnOfMissingBranches } from './versions/branches.js'
@@ -35,6 +36,7 @@ export const createReplicatedStore = (
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere.get(id) }
   const machine = createStoreMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
+  store$.subscribe(keepCursorsCompatible)
   const defaultMaxStateBytes = defaultStateLimit(heap)
   const leading = { ...timing, reduce: machine.countAsReplay(timing.reduce) }
   const writes: WritePath = createWritePath({

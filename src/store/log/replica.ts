@@ -105,6 +105,8 @@ export interface ReplicaState extends Omit<LogRules, 'paths'> {
   readonly mismatch: { readonly index: number; readonly type: string } | null
   /** Set if the code of this server seems to be newer than a command of a former format that it has reduced. */
   readonly codeSkew: CodeSkew | null
+  /** The paths of `initial` that such commands have deleted since that snapshot. */
+  readonly deletedPaths: Paths
   /** The changes since the previous replica. */
   readonly changes: ReadonlyArray<ReplicaChange>
 }
@@ -139,6 +141,7 @@ export const emptyReplica = ({ initial: state }: Pick<RootReducer, 'initial'>): 
   codeInLogs: null,
   mismatch: null,
   codeSkew: null,
+  deletedPaths: noPaths,
   changes: [],
 })
 

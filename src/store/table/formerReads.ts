@@ -8,24 +8,27 @@ import { supports } from '../format/formats.js'
  * so no argument can carry the format, and a module variable does.
  */
 
-let isFormer = false
+let inForce: { readonly logFormat: number } | null = null
+
+/** True while code runs for an entry of any format. */
+export const isInEntry = (): boolean => inForce !== null
 
 /** True while code runs for an entry of such a format. */
-export const hasFormerReads = (): boolean => isFormer
+export const hasFormerReads = (): boolean => inForce !== null && !supports(inForce, 'strictSearches')
 
 const formerText = must('a text', (value) => typeof value === 'string')
 
 /** Checks an argument of a table. Under a former format each replica stores the message, so its wording stays. */
-export const checkString: Check = (name, value) => (isFormer ? formerText : text)(name, value)
+export const checkString: Check = (name, value) => (hasFormerReads() ? formerText : text)(name, value)
 
 /** Runs the code of an application for an entry of this format. */
 export const runUnderFormat = <T>(rules: { readonly logFormat: number }, run: () => T): T => {
-  const outer = isFormer
-  isFormer = !supports(rules, 'strictSearches')
+  const outer = inForce
+  inForce = rules
   try {
     return run()
   } finally {
-    isFormer = outer
+    inForce = outer
   }
 }
 

@@ -116,7 +116,7 @@ class TableSelection extends AnyRows {
   }
 
   get next(): string | null {
-    return cursorOf(this.#span.index, nextOf(this.#span))
+    return cursorOf(this.#span, nextOf(this.#span))
   }
 
   protected rowAt(line: string, position: number): unknown {

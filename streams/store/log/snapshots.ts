@@ -211,6 +211,7 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
     codeIndex: 0,
     mismatch: null,
     codeSkew: null,
+    deletedPaths: new Set(),
     changes: [wholeStateChange(appliedIndex, null, state)],
   }
 }

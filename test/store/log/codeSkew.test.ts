@@ -25,12 +25,12 @@ const logOfFormat3: ReadonlyArray<StoreEntry> = [
 /**
  * What a leader with this slice does about format 4, and what it says in two minutes, after it has replayed that log.
  */
-const upgradedWith = (initial: object, paid: (draft: Bank) => void) => {
+const upgradedWith = (initial: object, paid: (draft: Bank) => void, log = logOfFormat3) => {
   const rootReducer = new RootReducer({
-    bank: slice({ name: 'bank', initial: initial as Bank, reducers: (reducer) => ({ paid: reducer(z.undefined(), paid) }) }),
+    bank: slice({ name: 'bank', initial: initial as Bank, reducers: (reducer) => ({ paid: reducer(z.unknown(), paid) }) }),
   })
   const rules = { rootReducer, version: 1, migrations: {}, commandMigrations: {} }
-  const msgs = logOfFormat3.map((entry, i) => ({ index: i + 1, term: 1, command: encodeEntry(entry) }))
+  const msgs = log.map((entry, i) => ({ index: i + 1, term: 1, command: encodeEntry(entry) }))
   const { store } = applyEntries(rules, emptyReplica(rootReducer), msgs)
   const check = { _tag: 'CheckHashes', voters: [], members: [] } as const
   const agreed = { ...store, hashCheck: { index: 9, voters: [], replicas: [] } }
@@ -57,5 +57,26 @@ describe('an upgrade from 0.3.0 with new code', () => {
     ['nothing is new in `initial`', { total: 0 }, (draft: Bank): void => void draft.audit.count++],
   ])('goes on if %s', (_, initial, paid) => {
     expect(upgradedWith(initial, paid)).toEqual({ next: 'Format', said: [] })
+  })
+})
+
+describe('an upgrade from 0.3.0 with unchanged code goes on', () => {
+  const initial = { total: 0, audit: { count: 0 } }
+  const logOf = (bank: object, ...payloads: ReadonlyArray<unknown>): ReadonlyArray<StoreEntry> => [
+    { _tag: 'Begin', version: 1, initial: { bank }, logFormat: 3, maxStateBytes: 1e6 },
+    { _tag: 'Register' },
+    { _tag: 'Reduce', session: 2, serial: 1, commands: payloads.map((payload) => ({ type: 'bank/paid', payload })), now: 0 },
+  ]
+  const closing = (draft: Bank): void => {
+    draft.audit.count++
+    Reflect.deleteProperty(draft, 'audit')
+  }
+
+  it.each([
+    ['a command has deleted the field', closing, logOf(initial, 1, 2)],
+    ['the field was gone before the log, and is a key in the payload', closing, logOf({ total: 0 }, { room: 'audit' })],
+    ['the command would throw with the field too', (): void => void BigInt('undefined'), logOfFormat3],
+  ])('if %s', (_, paid, log) => {
+    expect(upgradedWith(initial, paid, log)).toEqual({ next: 'Format', said: [] })
   })
 })

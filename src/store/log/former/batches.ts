@@ -10,7 +10,7 @@ import { hashOfBatch, type LoggedReduce } from '../entry.js'
 import { supports } from '../../format/formats.js'
 import type { AppliedResult, CommittedEntry, MachineConfig, ReplicaDraft, StoreResult } from '../replica.js'
 import { isPaused } from '../../versions/rollout.js'
-import { detectCodeSkew } from './codeSkew.js'
+import { detectCodeSkew, type Replay, withDeletedPaths } from './codeSkew.js'
 import type { LazyPatches } from '../../changes/patches.js'
 
 /** Up to format 3 the log held only commands, and every replica reduced them with the code that it had. */
@@ -47,13 +47,19 @@ export function* reduceFormerBatch(
       isEdit: state !== draft.state,
       patches: patchesOf(draft, reduced, sliceOf(command.type)),
     }
-    if (draft.version === config.version) draft.codeSkew ??= detectCodeSkew(config.rootReducer.initial, state, index, command.type, problem)
+    const problemOn: Replay['problemOn'] = (other) => config.rootReducer.reduce(other, command, draft.version, draft, now).problem
+    watchCodeSkew(config, draft, { index, command, before: draft.state, after: state, problem, problemOn })
     draft.state = state
     recordCommand(config, draft, { index, term: msg.term, checksum }, batch, at, result)
     results.push(result)
     yield
   }
   return rememberBatch(draft, index, batch, results)
+}
+
+const watchCodeSkew = ({ rootReducer: { initial }, version }: MachineConfig, draft: ReplicaDraft, replay: Replay): void => {
+  draft.deletedPaths = withDeletedPaths(initial, replay, draft.deletedPaths)
+  if (draft.version === version) draft.codeSkew ??= detectCodeSkew(initial, replay, draft.deletedPaths)
 }
 
 const missingReducerError = (type: string, index: number): CannotApply =>

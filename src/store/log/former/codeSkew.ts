@@ -1,6 +1,7 @@
 import { sliceOf } from '../../reduce/rootReducer.js'
-import type { State } from '../../values/state.js'
-import { hasPath, pathsOf } from '../../values/initialPaths.js'
+import type { LoggedCommand } from '../../format/command.js'
+import { isRecord, type State } from '../../values/state.js'
+import { hasPath, parsePath, type Paths, pathsOf, withInitialAt } from '../../values/initialPaths.js'
 
 /*
  * Detects that a log of format 3 or older is replayed with newer reducers than those that wrote it. Such a log has no
@@ -15,12 +16,43 @@ export interface CodeSkew {
   readonly path: string
 }
 
-/** Null unless the problem looks like an access to a missing field. Every engine says `undefined` in that message. */
-export const detectCodeSkew = (initial: State, state: State, index: number, type: string, problem: string | null): CodeSkew | null => {
-  if (problem?.includes('undefined') !== true) return null
-  const path = pathsOf(initial).find((one) => one.startsWith(`${sliceOf(type)}/`) && !hasPath(state, one))
-  return path === undefined || !hasPath(state, sliceOf(type)) ? null : { index, type, path }
+/** A command of a former format, as this code has reduced it. */
+export interface Replay {
+  readonly index: number
+  readonly command: LoggedCommand
+  readonly before: State
+  readonly after: State
+  readonly problem: string | null
+  /** Reduces it on another state. */
+  readonly problemOn: (state: State) => string | null
 }
+
+/** The fields of `initial` that the slice of the command lacks after it. */
+const missingPaths = (initial: State, { command, after }: Replay): ReadonlyArray<string> => {
+  const name = sliceOf(command.type)
+  return hasPath(after, name) ? pathsOf({ [name]: initial[name] }).filter((path) => !hasPath(after, path)) : []
+}
+
+/** `deleted`, and the fields of `initial` that the command has deleted. */
+export const withDeletedPaths = (initial: State, replay: Replay, deleted: Paths): Paths => {
+  const paths = missingPaths(initial, replay).filter((path) => hasPath(replay.before, path))
+  return paths.length === 0 ? deleted : new Set([...deleted, ...paths])
+}
+
+/** Null unless a field that the state never had causes the problem. Every engine says `undefined` in that message. */
+export const detectCodeSkew = (initial: State, replay: Replay, deleted: Paths): CodeSkew | null => {
+  const { index, command, before, problem, problemOn } = replay
+  if (problem?.includes('undefined') !== true) return null
+  const paths = missingPaths(initial, replay).filter((path) => !deleted.has(path) && !isKeyIn(command, path))
+  const [path] = paths
+  return path === undefined || problemOn(withInitialAt(before, initial, paths)) === problem ? null : { index, type: command.type, path }
+}
+
+/** A snapshot hides what was deleted before it. But a field that a command has as a value is data, and not new code. */
+const isKeyIn = ({ payload, user }: LoggedCommand, path: string): boolean =>
+  [payload, user, ...(isRecord(payload) ? Object.values(payload) : [])]
+    .flat()
+    .some((value) => (typeof value === 'number' ? String(value) : value) === parsePath(path)[1])
 
 export const codeSkewWarning = ({ index, type, path }: CodeSkew): string =>
   `${type} (entry ${index}) has thrown, and the state lacks ${path} of \`initial\`. If this code is newer than the log, acknowledged ` +
