@@ -42,6 +42,8 @@ const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = 
       .pipe(mergeMap(() => runs.drain(() => of('h'))))
       .subscribe(hands$)
     const event$ = dueRuns('job', options, {
+      clock: { usable$: of(null) },
+      mark: (run$) => run$,
       store$,
       dispatch,
       runs,

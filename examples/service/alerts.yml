@@ -40,6 +40,11 @@ groups:
         for: 5m
         annotations:
           summary: The state of {{ $labels.job }} has {{ $value | humanizePercentage }} of maxStateBytes. At the limit it cannot grow.
+      - alert: ClockWrong
+        expr: rxraft_clock_error_seconds != 0
+        for: 1m
+        annotations:
+          summary: The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}, so it does not lead. Check NTP.
       # For a daily backup. A job that is younger than this period is left out.
       - alert: BackupMissing
         expr: sum by (job) (increase(rxraft_backups_total[26h])) == 0 and on (job) last_over_time(rxraft_backups_total[7d] offset 26h)

@@ -9,6 +9,7 @@ import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
+import { clockFamily } from '../store/lead/wrongClock.js'
 import type { StoreOptions } from '../store/options.js'
 import { internalsOfStore } from '../store/internals.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
@@ -60,6 +61,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       families: () => [
         ...sizeFamilies(server.size()),
         hashAlarmFamily(Number(present(server.hashAlarm$) !== null)),
+        clockFamily(internalsOfStore(server).clock.verdict()),
         ...dueFamilies(internalsOfStore(server)),
       ],
     }

@@ -123,13 +123,13 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes })
   const { rootReducer } = code
   const { store$ } = machine
-  const { execute } = writes
+  const { execute, clock } = writes
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)
   const versions = manageVersions({ ...tuned, raft, rootReducer, store$, execute, readIndex, trialCache, maxCommandBytes })
   const dispatch = (command: Command): Dispatched => store.dispatch(command)
-  const jobRunner = createJobs({ ...tuned, raft, rootReducer, store$, execute, settled$: versions.settled$, isStopped$, dispatch })
+  const jobRunner = createJobs({ ...tuned, raft, rootReducer, store$, execute, clock, settled$: versions.settled$, isStopped$, dispatch })
   const { jobs, dueReports } = jobRunner
   const close = (): Observable<StopReason> => jobRunner.raft.close()
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
@@ -171,5 +171,5 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...disposing(close),
   }
   const reads = { replica$: served$, readIndex, settledReadIndex: versions.readIndex }
-  return attachInternals(store, { ...code, ...reads, execute, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
+  return attachInternals(store, { ...code, ...reads, execute, clock, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
 }

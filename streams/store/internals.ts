@@ -2,6 +2,7 @@ import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import type { Execute } from './dispatch/executor.js'
 import type { DueReport } from './jobs/due/report.js'
+import type { ClockCheck } from './lead/clockCheck.js'
 import type { ReadIndex } from './log/machine.js'
 import type { ReplicaState } from '../../src/store/log/replica.js'
 import type { CommandCode } from '../../src/store/reduce/conversions.js'
@@ -20,6 +21,8 @@ export interface StoreInternals extends CommandCode {
   readonly stopped$: Observable<unknown>
   /** True while the server is outvoted, and serves no page. */
   readonly isStopped$: BehaviorSubject<boolean>
+  /** Says whether a majority of the voters confirms this server's wall clock. */
+  readonly clock: Pick<ClockCheck, 'verdict'>
   readonly dueReports: ReadonlySet<DueReport>
 }
 

@@ -26,6 +26,8 @@ import { createSubmitter, type Route } from './dispatch/submit.js'
 import type { StoreMachine } from './log/machine.js'
 import type { TimedReducer } from './log/warnings.js'
 import { createBatchChannel } from './lead/channel.js'
+import { ClockCheck } from './lead/clockCheck.js'
+import { handleWrongClock } from './lead/wrongClock.js'
 import { reduceWhileLeading } from './lead/lead.js'
 import { createElectionGrace } from './lead/electionGrace.js'
 import { dutyTriggers, performDuties } from './lead/upkeep.js'
@@ -46,8 +48,9 @@ export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electi
 export interface WritePath {
   readonly hooks: Required<Pick<StoreHooks, 'beside' | 'isPatient'>>
   readonly execute: Execute
-  /** Subscribe to it before anything is executed. Emits nothing. */
-  readonly run: () => Observable<never>
+  readonly clock: ClockCheck
+  /** Subscribe to it before anything is executed. Emits warnings. */
+  readonly run: () => Observable<string>
 }
 
 export const createWritePath = (options: WriteOptions): WritePath => {
@@ -56,6 +59,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   const { store$, result$, isRestoring } = machine
   const server = (): Server | null => present(raft().state$)
   const channel = createBatchChannel(server)
+  const clock = new ClockCheck(server, scheduler)
   const grace = createElectionGrace(store$, server, scheduler)
   const route$ = new ReplaySubject<Route | null>(1)
   route$.next(null)
@@ -68,18 +72,19 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   const isReducible = (replica: ReplicaState): boolean =>
     supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)
 
-  const run = (): Observable<never> => {
+  const run = (): Observable<string> => {
     const { state$ } = raft()
     const isCurrent$ = combineLatest([state$, store$]).pipe(
       map(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
       distinctUntilChanged(),
     )
     const mayReduce$ = combineLatest([isCurrent$, dutyTriggers(store$)]).pipe(map(([isCurrent]) => isCurrent && isReducible(store$.value)))
-    const leader = { ...options, ...options.timed, raft: raft(), store$ }
+    const leader = { ...options, ...options.timed, raft: raft(), store$, clock }
     return merge(
       // The leader listens before its own dispatchers learn that it leads.
       reduceWhileLeading({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
       performDuties({ ...leader, isCurrent$ }),
+      handleWrongClock(raft(), clock, scheduler),
       routes(state$, store$).pipe(
         tap((route) => route$.next(route)),
         ignoreElements(),
@@ -87,7 +92,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     )
   }
   return {
-    hooks: { beside: bothBeside(channel, grace)!, isPatient: grace.isPatient },
+    clock,
+    hooks: { beside: bothBeside(clock, bothBeside(channel, grace))!, isPatient: grace.isPatient },
     execute: createExecutor({ propose: (entry) => raft().propose(entry), submit, store$, scheduler }),
     run,
   }

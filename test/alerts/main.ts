@@ -48,6 +48,8 @@ const record = async (name: string, lane: number): Promise<void> => {
 const names = process.argv.slice(2)
 if (names[0] === 'replica') {
   const [, id, peers, data = '', port] = names
+  const realNow = Date.now
+  Date.now = () => realNow() + Number(process.env['CLOCK_ERROR_MS'] ?? 0)
   const note = slice({ name: 'note', initial: '', reducers: (reducer) => ({ written: reducer(z.string(), (_, text) => text) }) })
   const electionTimeoutMs = { min: 2_000, max: 4_000 } // a busy machine must cause no election
   const store = await openStore({ id, peers, data, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })

@@ -172,6 +172,15 @@ export const outages: Readonly<Record<string, Outage>> = {
     cause: (cluster) => cluster.atReplicas('dispatch', 'note/written', JSON.stringify('x'.repeat(9_000))),
     fires: ['StateNearlyFull'],
   },
+  'app-clock-wrong': {
+    ...apps,
+    cause: async (cluster) => {
+      await cluster.kill(['n3'])
+      cluster.start('n3', { CLOCK_ERROR_MS: '3600000' })
+      await cluster.until(3, 'rxraft_ready', 1)
+    },
+    fires: ['ClockWrong'],
+  },
   'app-backups-end': {
     ...apps,
     cause: (cluster) => cluster.atReplicas('backup', 'last.backup'),

@@ -5,6 +5,7 @@ import { asyncScheduler } from 'rxjs'
 import { countedBackups } from '../../streams/open/backup/counted.js'
 import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
 import { noLines } from '../../src/store/rows/lines.js'
+import { clockFamily } from '../../streams/store/lead/wrongClock.js'
 import { dueFamilies } from '../../streams/store/jobs/due/metrics.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 
@@ -17,7 +18,12 @@ beforeAll(async () => {
   const health = () => ({ isReady: true, voters: [], failureTolerance: 0, version: 1, activation: { _tag: 'Ready', version: 2 } }) as never
   const dueReports = new Set([{ name: 'mail', index: () => noLines, ends: { Done: 0 } }])
   const backups = countedBackups(() => Readable.from([])).family()
-  const families = [backups, ...sizeFamilies({ bytes: 0, maxBytes: 1 }), ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never)]
+  const families = [
+    backups,
+    clockFamily({ _tag: 'Unknown' }),
+    ...sizeFamilies({ bytes: 0, maxBytes: 1 }),
+    ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never),
+  ]
   const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft, () => families).metrics()
   reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
 })

@@ -26,8 +26,8 @@ export interface LeaderContext extends CommandCode {
   /** True for the type of a command that has blocked this server. */
   readonly isSlow: (type: string) => boolean
   readonly replica: () => ReplicaState
-  /** The wall clock, in whole milliseconds. */
-  readonly now: () => number
+  /** The wall clock, in whole milliseconds. Null while it may be wrong (clockVerdict.ts). */
+  readonly now: () => number | null
   /** A counter for the ids of entries. */
   readonly nextNumber: () => number
   readonly maxCommandBytes: number
@@ -52,13 +52,19 @@ export function* reduceBatches(
   const inflight: InflightEntry[] = []
   let bytes = 0
   for (const request of requests) {
+    const now = leader.now()
+    if (now === null) break
     const base = inflight.at(-1)?.after ?? speculative
     const isSuspect = mustMarkEachCommand(findMarker(replica().attemptMarkers, request.batch), term)
-    const entry = isDecided(replica(), request.batch) ? makeRetryEntry(leader, request, base) : yield* reduceBatch(leader, request, base)
+    const entry = isDecided(replica(), request.batch)
+      ? makeRetryEntry(leader, request, base)
+      : yield* reduceBatch(leader, request, base, now)
     inflight.push(entry)
     bytes += entry.chunks[0]!.length
     // Propose a suspect's entry before the next marker, or it would be blamed for a crash in the next batch.
     if (isSuspect || entry.chunks.length > 1 || bytes >= leader.maxInflightBytes) break
+    // Slow work is saved at once, and the next batch gets a grace period of its own.
+    if (request.batch.commands.some(({ type }) => leader.isSlow(type))) break
   }
   return inflight
 }
@@ -87,19 +93,21 @@ const makeRetryEntry = (leader: LeaderContext, request: ReceivedBatch, speculati
 /** The encoded changes of a batch may have this length, or twice `maxStateBytes` if that is more. */
 export const minChangesLimit = 256 << 20
 
-function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: SpeculativeState): MarkedWork<InflightEntry> {
+function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: SpeculativeState, now: number): MarkedWork<InflightEntry> {
   const { batch, text } = request
   const { session, serial } = batch
   const { term, replica } = leader
   const id = nextEntryId(leader)
-  const now = leader.now()
   const marksEachCommand = mustMarkEachCommand(findMarker(replica().attemptMarkers, batch), term)
+  const marker: MarkerEntry = { _tag: 'Note', term, batches: [{ session, serial }] }
   const results: AppliedResult[] = []
   const lines = [`${text}\n`]
   let speculative = base
   let lengthLeft = Math.max(minChangesLimit, 2 * (base.maxStateBytes ?? 0))
   for (const [at, dispatched] of decodeRequest(text)!.commands.entries()) {
-    if (marksEachCommand) yield { _tag: 'Note', term, batches: [{ session, serial }], at }
+    if (marksEachCommand) yield { ...marker, at }
+    // A slow command has used up its grace period.
+    else if (at > 0 && leader.isSlow(results[at - 1]!.command.type)) yield marker
     yield* measureIfNewSliced(speculative.state[sliceOf(dispatched.type)])
     const mustSkip = marksEachCommand && isPoison(findMarker(replica().attemptMarkers, batch), at)
     const run = mustSkip ? failedRun(poisonProblem) : runReducer(leader, speculative, dispatched, now, lengthLeft)

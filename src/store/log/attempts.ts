@@ -1,4 +1,5 @@
 import * as t from 'io-ts'
+import type { Jobs } from './jobs.js'
 
 /*
  * Protection from poison commands, whose reducer blocks the leader beyond an election timeout, or crashes it. Without
@@ -8,6 +9,8 @@ import * as t from 'io-ts'
  *     then wait longer before they start an election.
  *  2. After two terms without a result, each command of the batch gets its own marker, which finds the culprit.
  *  3. A command that was running at the end of two such terms is poison. It fails without being run.
+ *
+ * The runs of jobs use the first step too. Their marker is the `grace` of a note (jobs.ts).
  */
 
 /** Announces that these batches are reduced next, or with `at` one command. It is ignored in another term. */
@@ -41,8 +44,17 @@ const maxCommandAttempts = 2
 /** Enough for each command of a batch. */
 const maxSuspects = 4_096
 
-/** The wait for a leader after the first marker. It doubles with each term, three times. */
+/** Work of this length comes close to an election timeout. */
+export const blockingMs = 150
+
+/** The followers learn that a marker is committed from the next message, which must leave before the work blocks. */
+export const commitNoticeMs = 5
+
 const firstGraceMs = 10_000
+export const maxGraceMs = 80_000
+
+/** The wait for a leader whose work was marked in this many terms. It doubles with each. */
+export const graceAfter = (terms: number): number => Math.min(firstGraceMs * 2 ** (terms - 1), maxGraceMs)
 
 export const findMarker = (markers: ReadonlyArray<AttemptMarker>, batch: BatchName): AttemptMarker | undefined =>
   markers.find(({ session, serial }) => session === batch.session && serial === batch.serial)
@@ -79,9 +91,21 @@ export const isPoison = (marker: AttemptMarker | undefined, at: number): boolean
 export const poisonProblem =
   'Several leaders were lost while they ran this reducer, so it is not run again. It may never return, take more than a minute, or fill the heap.'
 
-/** How long followers put off an election for the leader of `term`. 0 if it has no marked batch to reduce. */
-export const electionGraceMs = (markers: ReadonlyArray<AttemptMarker>, term: number): number =>
-  markers.reduce(
-    (longest, marker) => (marker.term === term ? Math.max(longest, firstGraceMs << Math.min(marker.terms - 1, 3)) : longest),
-    0,
-  )
+/** The parts of a replica that hold markers. */
+export interface Marked {
+  readonly attemptMarkers: ReadonlyArray<AttemptMarker>
+  readonly jobs: Jobs
+}
+
+/** Followers put off an election for the leader of `term`, for `ms` after they have applied `marker`. */
+export interface Grace {
+  /** It keeps its identity until the leader writes it anew. */
+  readonly marker: object
+  readonly term: number
+  readonly ms: number
+}
+
+export const gracesOf = ({ attemptMarkers, jobs: { runs = [] } }: Marked): ReadonlyArray<Grace> => [
+  ...attemptMarkers.map((marker) => ({ marker, term: marker.term, ms: graceAfter(marker.terms) })),
+  ...runs.flatMap(({ note }) => (note.grace === undefined ? [] : { marker: note, ...note.grace })),
+]

@@ -13,7 +13,11 @@ export type TickClaim = t.TypeOf<typeof TickClaim>
 export const maxRunNotes = 1_000
 
 /** How often the work of a due row was begun and has not ended. A count of 0 deletes the note. */
-export const RunNote = t.type({ row: t.string, count: t.number, pausedUntil: t.union([t.number, t.null]) })
+export const RunNote = t.intersection([
+  t.type({ row: t.string, count: t.number, pausedUntil: t.union([t.number, t.null]) }),
+  /** Makes the note an attempt marker (attempts.ts). Release 0.4.0 stores it, and does not wait. */
+  t.partial({ grace: t.type({ term: t.number, ms: t.number }) }),
+])
 export type RunNote = t.TypeOf<typeof RunNote>
 
 /** Beyond this many jobs in one term, each counts as held. */

@@ -11,6 +11,7 @@ import {
   map,
   merge,
   Observable,
+  of,
   type SchedulerLike,
   take,
   tap,
@@ -29,6 +30,7 @@ import type { Filled } from '../../../src/filled.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { DispatchError } from '../dispatch/dispatch.js'
 import type { Execute } from '../dispatch/executor.js'
+import type { ClockCheck } from '../lead/clockCheck.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
@@ -37,6 +39,7 @@ import { type DueContext, dueRuns, indexIn } from './due/due.js'
 import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
 import { DueReport } from './due/report.js'
 import { checkJobName, jobLog, type ProposeJob, runLog } from './log.js'
+import { RunMarkers } from './runMarkers.js'
 import { failureText, Runs } from './runs.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, ScheduleRunner, tunedSchedule } from './schedule.js'
 import { type Holder, type HeldJob, type JobOptions, Singletons, type Work } from './singleton.js'
@@ -64,7 +67,8 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
   due<Row, Indexes>(name: string, options: DueOptions<S, Row, Indexes, Type>): Observable<DueEvent>
   /**
    * For a scheduler that runs on every replica: resolves with true at the one replica whose claim of the planned time
-   * is the first in the log, unless a later time is claimed. It waits for a leader. Rejects with a `DispatchError`.
+   * is the first in the log, unless a later time is claimed. It waits for a leader. A replica whose clock is wrong
+   * claims nothing. Rejects with a `DispatchError`.
    */
   claimTick(name: string, at: number | { getTime(): number }, options?: WaitOptions): Promise<boolean>
 }
@@ -72,6 +76,7 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
 interface JobsContext {
   readonly raft: Raft<Uint8Array, StoreResult>
   readonly execute: Execute
+  readonly clock: ClockCheck
   readonly dispatch: DueContext['dispatch']
   readonly rootReducer: RootReducer
   readonly store$: BehaviorSubject<ReplicaState>
@@ -95,10 +100,11 @@ interface Jobs {
 }
 
 export const createJobs = (context: JobsContext): Jobs => {
-  const { raft, execute, store$, isStopped$, version, scheduler, onTrouble } = context
+  const { raft, execute, clock, store$, isStopped$, version, scheduler, onTrouble } = context
   const propose = jobLog(execute, store$, version)
   const warnings = (name: string): Observable<unknown> => warnIfUnheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
-  const singletons = new Singletons(raft, propose, wallNowOf(scheduler), () => store$.value.version, warnings, isStopped$)
+  const time$ = clock.usable$.pipe(map(wallNowOf(scheduler)))
+  const singletons = new Singletons(raft, propose, time$, () => store$.value.version, warnings, isStopped$)
   const runs = new Runs(context.drainMs, scheduler)
   const dueReports = new Set<DueReport>()
   const explain = once(warnOfFailure)
@@ -127,12 +133,14 @@ export const createJobs = (context: JobsContext): Jobs => {
       checkJobName(name)
       const tuned = tunedSchedule(options)
       fn('work', work)
+      const markers = new RunMarkers(scheduler, raft.stopped$)
       return runSingleton<ScheduleEvent>(name, versionsFor(options, context), (holding, emit) => {
         const onCutOff = (at: number): void => {
           onTrouble(`The run of the schedule ${JSON.stringify(name)} for the time ${at} was cut off.`)
           emit({ _tag: 'CutOff', at })
         }
-        return new ScheduleRunner(name, tuned, work, holding, propose, scheduler, runs, onCutOff).event$
+        const mark = markers.inTerm(holding.term, runLog(name, holding.term, propose, store$))
+        return new ScheduleRunner(name, tuned, work, { holding, propose, scheduler, runs, clock, mark, onCutOff }).event$
       })
     },
     due: (name, options) => {
@@ -141,6 +149,7 @@ export const createJobs = (context: JobsContext): Jobs => {
       const version$ = versionsFor(options, context)
       return defer(() => {
         const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
+        const markers = new RunMarkers(scheduler, raft.stopped$)
         dueReports.add(report)
         return runSingleton<DueEvent>(name, version$, (holding, emit) => {
           const onCutOff = (event: DueEvent): void => {
@@ -148,7 +157,8 @@ export const createJobs = (context: JobsContext): Jobs => {
             emit(event)
           }
           const log = runLog(name, holding.term, propose, store$)
-          return dueRuns(name, tuned, { ...context, holder: holding.holder, runs, log, onCutOff, onOddTime: report.oddTime }).pipe(
+          const mark = markers.inTerm(holding.term, log)
+          return dueRuns(name, tuned, { ...context, holder: holding.holder, runs, log, mark, onCutOff, onOddTime: report.oddTime }).pipe(
             tap((event) => report.add(event)),
           )
         }).pipe(finalize(() => dueReports.delete(report)))
@@ -178,7 +188,7 @@ const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Jo
 }
 
 const createClaimTick = (
-  { raft, maxPending, scheduler, random = Math.random }: JobsContext,
+  { raft, clock, maxPending, scheduler, random = Math.random }: JobsContext,
   propose: ProposeJob,
 ): StoreJobs['claimTick'] => {
   const wallNow = wallNowOf(scheduler)
@@ -196,9 +206,10 @@ const createClaimTick = (
     claims++
     const claimed$ = propose({ _tag: 'ClaimTick', term: null, tick: { name, at, by: randomId(random), hasEnded: true } })
     const ended$ = merge(whenAborted(signal), raft.stopped$).pipe(map(unsure))
-    const { verdict, last } = await firstValueFrom(merge(ended$, claimed$)).finally(() => claims--)
-    if (verdict === 'Late') isAhead(last, wallNow())
-    return verdict === 'Granted'
+    const result$ = clock.until(({ _tag }) => _tag !== 'Pending').pipe(concatMap(({ _tag }) => (_tag === 'Wrong' ? of(null) : claimed$)))
+    const result = await firstValueFrom(merge(ended$, result$)).finally(() => claims--)
+    if (result?.verdict === 'Late') isAhead(result.last, wallNow())
+    return result?.verdict === 'Granted'
   }
 }
 

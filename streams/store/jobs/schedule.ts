@@ -21,7 +21,10 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
+import { maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
+import type { ClockCheck } from '../lead/clockCheck.js'
 import type { ProposeJob } from './log.js'
+import type { MarkRun } from './runMarkers.js'
 import { failureText, type Runs } from './runs.js'
 import type { Holder, HeldJob, JobOptions, Work } from './singleton.js'
 import { kindOf } from '../../../src/options/kind.js'
@@ -91,17 +94,24 @@ export const maxWaitMs = 10_000
 /** The missed ticks that are passed in one turn. */
 const maxSteps = 10_000
 
-/** A claim that is further in the future comes from a wrong clock. */
-const maxSkewMs = 5_000
-
 /** True, with a warning, if the last claim keeps the schedule from running. */
 export const isAhead = (last: Pick<TickClaim, 'name' | 'at'> | null, nowMs: number): boolean => {
-  if (last === null || last.at <= nowMs + maxSkewMs) return false
+  if (last === null || last.at <= nowMs + maxClockSkewMs) return false
   const seconds = Math.round((last.at - nowMs) / 1_000)
   warn(
     `The schedule ${JSON.stringify(last.name)} does not run for ${seconds} s, because a tick then is claimed already. Check the clocks. Under a new name it runs at once.`,
   )
   return true
+}
+
+interface ScheduleContext {
+  readonly holding: HeldJob
+  readonly propose: ProposeJob
+  readonly scheduler: SchedulerLike
+  readonly runs: Runs
+  readonly clock: Pick<ClockCheck, 'usable$'>
+  readonly mark: MarkRun
+  readonly onCutOff: (at: number) => void
 }
 
 /** One holder's run of a schedule. A tick runs only after the log has granted its claim, and one after the other. */
@@ -116,27 +126,29 @@ export class ScheduleRunner {
     private readonly name: string,
     private readonly options: ReturnType<typeof tunedSchedule>,
     private readonly work: (tick: Required<Tick>) => Work<unknown>,
-    private readonly holding: HeldJob,
-    private readonly propose: ProposeJob,
-    private readonly scheduler: SchedulerLike,
-    private readonly runs: Runs,
-    private readonly onCutOff: (at: number) => void,
+    private readonly context: ScheduleContext,
   ) {
-    this.now = wallNowOf(scheduler)
+    this.now = wallNowOf(context.scheduler)
   }
 
   readonly event$: Observable<ScheduleEvent> = concat(
-    defer(() => this.runs.whenAllowed(() => this.begin())),
-    defer(() => this.runs.whenAllowed(() => this.next())).pipe(repeat({ delay: () => timer(0, this.scheduler) })),
+    defer(() => this.whenAllowed(() => this.begin())),
+    defer(() => this.whenAllowed(() => this.next())).pipe(repeat({ delay: () => timer(0, this.context.scheduler) })),
   )
+
+  /** A drain may begin during the wait for the clock. */
+  private whenAllowed(start: () => Observable<ScheduleEvent>): Observable<ScheduleEvent> {
+    const { runs, clock } = this.context
+    return runs.whenAllowed(() => clock.usable$).pipe(concatMap(() => (runs.isDraining ? this.whenAllowed(start) : start())))
+  }
 
   /** A new schedule records its beginning, so that the next holder knows which ticks it has missed. */
   private begin(): Observable<ScheduleEvent> {
-    const { last } = this.holding
+    const { last } = this.context.holding
     this.cursor = last?.at ?? Math.floor(this.now())
     if (last === null) return this.claim(this.cursor, true).pipe(ignoreElements())
     const repeated$: Observable<ScheduleEvent> = last.hasEnded ? EMPTY : this.run(last.at, true)
-    return repeated$.pipe(this.runs.counted(() => this.onCutOff(last.at)))
+    return repeated$.pipe(this.context.runs.counted(() => this.context.onCutOff(last.at)))
   }
 
   private next(): Observable<ScheduleEvent> {
@@ -147,7 +159,7 @@ export class ScheduleRunner {
       return of({ _tag: 'Ahead', at: this.cursor })
     }
     let at = this.after(this.cursor)
-    if (at > now) return timer(Math.min(Math.ceil(at - now), maxWaitMs), this.scheduler).pipe(ignoreElements())
+    if (at > now) return timer(Math.min(Math.ceil(at - now), maxWaitMs), this.context.scheduler).pipe(ignoreElements())
     let count = 0
     for (let later = this.after(at); missed !== 'all' && later <= now && count < maxSteps; later = this.after(at)) {
       this.cursor = at
@@ -164,7 +176,7 @@ export class ScheduleRunner {
       missed$,
       claimed$.pipe(
         concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.run(at, false) : this.goOnAfter(last))),
-        this.runs.counted(() => this.onCutOff(at)),
+        this.context.runs.counted(() => this.context.onCutOff(at)),
       ),
     )
   }
@@ -185,15 +197,17 @@ export class ScheduleRunner {
   }
 
   private claim(at: number, hasEnded: boolean): ReturnType<ProposeJob> {
-    const { term, token } = this.holding
-    return this.propose({ _tag: 'ClaimTick', term, tick: { name: this.name, at, by: String(token), hasEnded } })
+    const { term, token } = this.context.holding
+    return this.context.propose({ _tag: 'ClaimTick', term, tick: { name: this.name, at, by: String(token), hasEnded } })
   }
 
   private run(at: number, isRepeat: boolean): Observable<ScheduleEvent> {
-    const { name, holding } = this
+    const { name } = this
+    const { holding, mark } = this.context
     const recorded$: Observable<unknown> =
-      isRepeat || this.options.runs === 'atLeastOnce' ? this.propose({ _tag: 'EndTick', name, at }) : of(null)
-    return defer(() => untilEnd(this.work({ at, isRepeat, ...holding.holder() }))).pipe(
+      isRepeat || this.options.runs === 'atLeastOnce' ? this.context.propose({ _tag: 'EndTick', name, at }) : of(null)
+    const work$ = defer(() => untilEnd(this.work({ at, isRepeat, ...holding.holder() })))
+    return mark(work$, Number(isRepeat)).pipe(
       ignoreElements(),
       endWith<never, [ScheduleEvent]>({ _tag: 'Done', at }),
       catchError((error: unknown) => {

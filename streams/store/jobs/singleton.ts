@@ -70,7 +70,8 @@ export class Singletons {
   constructor(
     private readonly raft: Pick<Raft<never>, 'state$' | 'stopped$'>,
     private readonly propose: ProposeJob,
-    private readonly wallNow: () => number,
+    /** Emits the wall time once, as soon as the clock is usable. */
+    private readonly time$: Observable<number>,
     private readonly version: () => number,
     /** Warns if the leader does not hold a job. */
     private readonly unheld: (name: string) => Observable<unknown>,
@@ -126,7 +127,8 @@ export class Singletons {
   private hold<T>(name: string, term: number, work: (holding: HeldJob) => Work<T>): Observable<T> {
     const controller = new AbortController()
     const { signal } = controller
-    return this.propose({ _tag: 'Hold', term, name, wallMs: Math.floor(this.wallNow()) }).pipe(
+    return this.time$.pipe(
+      concatMap((now) => this.propose({ _tag: 'Hold', term, name, wallMs: Math.floor(now) })),
       filter(({ verdict }) => verdict === 'Granted'),
       map(({ token, last }): HeldJob => ({ token, signal, term, last, holder: () => ({ token, signal, version: this.version() }) })),
       // Work that has completed holds on, so that its signal ends what it has started.

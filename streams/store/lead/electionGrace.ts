@@ -1,6 +1,6 @@
 import { distinctUntilChanged, EMPTY, map, type Observable, type SchedulerLike } from 'rxjs'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { type AttemptMarker, electionGraceMs } from '../../../src/store/log/attempts.js'
+import { gracesOf, type Marked } from '../../../src/store/log/attempts.js'
 import type { Beside } from '../../raft/loop/sources.js'
 
 /** While `isPatient`, this server starts no election, and drops the pre-votes of others. */
@@ -9,34 +9,33 @@ export interface ElectionGrace extends Beside {
 }
 
 /**
- * Keeps a leader in office while a slow reducer blocks it. The grace period begins with an attempt marker of the
- * current term, and ends with the entry of that batch, or with a timeout. There is none for a leader whose process has
- * ended, or which asks for votes itself.
+ * Keeps a leader in office while a slow reducer or job blocks it. A grace period begins with an attempt marker of the
+ * current term, and ends with that work, or with a timeout which nothing else renews. There is none for a leader whose
+ * process has ended, or which asks for votes itself.
  */
-export const createElectionGrace = (
-  store$: Observable<{ readonly attemptMarkers: ReadonlyArray<AttemptMarker> }>,
-  server: () => Server | null,
-  scheduler: SchedulerLike,
-): ElectionGrace => {
-  let marked: { readonly attemptMarkers: ReadonlyArray<AttemptMarker>; readonly at: number } | null = null
+export const createElectionGrace = (store$: Observable<Marked>, server: () => Server | null, scheduler: SchedulerLike): ElectionGrace => {
+  let periods = new Map<object, { readonly term: number; readonly endsAt: number }>()
   store$
     .pipe(
-      map(({ attemptMarkers }) => attemptMarkers),
-      distinctUntilChanged(),
+      map(({ attemptMarkers, jobs }) => ({ attemptMarkers, jobs })), // The next operator would keep a whole state alive.
+      distinctUntilChanged((a, b) => a.attemptMarkers === b.attemptMarkers && a.jobs === b.jobs),
+      map(gracesOf),
     )
-    .subscribe((attemptMarkers) => (marked = attemptMarkers.length === 0 ? null : { attemptMarkers, at: scheduler.now() }))
+    .subscribe((graces) => {
+      periods = new Map(graces.map(({ marker, term, ms }) => [marker, periods.get(marker) ?? { term, endsAt: scheduler.now() + ms }]))
+    })
   const isPatient = (): boolean => {
-    const current = marked && server()
+    const current = periods.size === 0 ? null : server()
     if (current === null || leaderOf(current) === null || current.counters.leaderEndedAt !== null) return false
-    return scheduler.now() < marked!.at + electionGraceMs(marked!.attemptMarkers, current.currentTerm)
+    return [...periods.values()].some(({ term, endsAt }) => term === current.currentTerm && scheduler.now() < endsAt)
   }
   return {
     isPatient,
     message$: EMPTY,
     takes: (event) => {
       if (event._tag !== 'Received' || event.message._tag !== 'PreVote' || !isPatient()) return false
-      if (event.message.from === leaderOf(server()!)) marked = null
-      return marked !== null
+      if (event.message.from === leaderOf(server()!)) periods.clear()
+      return periods.size > 0
     },
   }
 }

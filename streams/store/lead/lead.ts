@@ -28,7 +28,8 @@ import type { InflightEntry, ReceivedBatch, SpeculativeState } from '../../../sr
 import { type LeaderContext, type MarkedWork, reduceBatches } from '../../../src/store/lead/reduce.js'
 import { initialLeadState, type LeadEffect, type LeadEvent, stepLead } from '../../../src/store/lead/step.js'
 import { encodeEntry } from '../../../src/store/log/entry.js'
-import type { MarkerEntry } from '../../../src/store/log/attempts.js'
+import { isUsable } from '../../../src/store/lead/clockVerdict.js'
+import { commitNoticeMs, type MarkerEntry } from '../../../src/store/log/attempts.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -36,6 +37,7 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { type ExecutionResult, proposeUntilApplied } from '../dispatch/executor.js'
+import type { ClockCheck } from './clockCheck.js'
 
 /** The inputs of `stepLead`, and the functions that run its effects. */
 export interface LeadSinks {
@@ -90,16 +92,14 @@ export interface LeaderOptions extends Pick<LeaderContext, 'rootReducer' | 'comm
   readonly request$: Observable<ReceivedBatch>
   /** The results of the entries in flight, by their ids. The state machine reuses them. */
   readonly reducedHere: Map<string, ReducedBatch>
+  readonly clock: ClockCheck
   readonly maxUncommittedBytes: number
   readonly scheduler: SchedulerLike
 }
 
-/** The followers learn that a marker is committed from the next message, which must leave before a reducer blocks. */
-const commitNoticeMs = 5
-
 /** Reduces the batches of all servers, whenever this one leads. Emits nothing. */
 export const reduceWhileLeading = (options: LeaderOptions): Observable<never> => {
-  const { raft, store$, mayReduce$, request$, reducedHere, scheduler } = options
+  const { raft, store$, mayReduce$, request$, reducedHere, clock, scheduler } = options
   const maxInflightBytes = Math.min(4 << 20, options.maxUncommittedBytes / 4)
   const wallNow = wallNowOf(scheduler)
   const commit = (entry: Uint8Array): Observable<ExecutionResult> => proposeUntilApplied(() => raft.propose(entry), scheduler)
@@ -118,7 +118,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   const commitMarker = (marker: MarkerEntry): Observable<unknown> => commit(encodeEntry(marker)).pipe(delay(commitNoticeMs, scheduler))
   let count = 0
   const leadIn = (term: number): Observable<never> => {
-    const now = (): number => Math.floor(wallNow())
+    const now = (): number | null => (isUsable(clock.verdict()) ? Math.floor(wallNow()) : null)
     const leader: LeaderContext = {
       ...options,
       id: raft.id,
@@ -129,7 +129,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
       maxInflightBytes,
     }
     const reduce: LeadSinks['reduce'] = (requests, base) =>
-      defer(() => runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler))
+      clock.usable$.pipe(concatMap(() => runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler)))
     return lead({ applied$, request$, reduce, propose, maxInflightBytes })
   }
   return raft.state$.pipe(

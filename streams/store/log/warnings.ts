@@ -18,6 +18,7 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { codeSkewWarning } from '../../../src/store/log/former/codeSkew.js'
+import { blockingMs } from '../../../src/store/log/attempts.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { Heap } from '../../../src/store/log/heap.js'
 
@@ -88,9 +89,6 @@ export const sizeWarnings = (
 /** A reducer is slow if each of its last runs took `slowMs`, and together they took an election timeout. */
 const slowMs = 15
 const slowTogetherMs = 300
-
-/** A run of this length comes close to an election timeout. */
-const blockingMs = 150
 
 export interface TimedReducer {
   /** `rootReducer.reduce`, with a warning for each reducer that is slow. */

@@ -6,7 +6,7 @@ export type StoreFaultName =
   | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longIsolation')
   | ('powerLoss' | 'tornWrite' | 'slowDisk' | 'hungDisk' | 'failingDisk' | 'fullDisk' | 'emptyDisk' | 'flippedBit')
   | ('afterReducing' | 'betweenParts')
-  | ('clockRate' | 'wrongClock')
+  | ('clockRate' | 'wrongClock' | 'wrongLeaderClock' | 'slowJob')
   | ('offline' | 'flakyPage' | 'reload' | 'slowPage' | 'hungDatabase' | 'closedDatabase')
   | ('transfer' | 'rollingRestart' | 'replaceMachines' | 'scale' | 'removeServer' | 'clone' | 'deploy' | 'restore' | 'recover')
 

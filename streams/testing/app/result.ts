@@ -11,6 +11,7 @@ export type StoreRule =
   | 'previous reducers'
   | 'each command once'
   | 'fresh reads'
+  | 'one wrong clock'
   | 'changes without a gap'
   | 'pages show their view'
   | 'pages show their queries'

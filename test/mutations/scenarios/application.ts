@@ -36,6 +36,8 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with pages', (fault) => fault in pageFaults || fault === 'longIsolation'),
   applicationUnder('application with leaders', (fault) => fault in leaderFaults || ['crash', 'isolate', 'transfer'].includes(fault)),
   applicationUnder('application with clocks', (fault) => fault === 'wrongClock' || fault === 'clockRate'),
+  applicationUnder('application with one wrong clock', (fault) => fault === 'wrongLeaderClock', jobsOf),
+  applicationUnder('application with a slow job', (fault) => fault === 'slowJob', jobsOf),
   applicationUnder('application with an operator', (fault) => fault in operatorActs),
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),
   applicationUnder('application with jobs', (fault) => jobFaults.includes(fault), jobsOf),

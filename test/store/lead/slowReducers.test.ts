@@ -2,12 +2,13 @@ import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { reduceEntry } from '../../../src/store/log/entry.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { applyMarker, electionGraceMs, poisonProblem } from '../../../src/store/log/attempts.js'
+import { applyMarker, gracesOf, poisonProblem } from '../../../src/store/log/attempts.js'
+import { noJobs } from '../../../src/store/log/jobs.js'
 import { slice } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
-import type { SchedulerAction, SchedulerLike } from 'rxjs'
+import { machinesOf } from '../machines.js'
 
 /** `strike` is called with the server at which the reducer `bad` runs. */
 const running = (strike: (id: string) => void, options: { readonly maxCommandBytes?: number } = {}) => {
@@ -19,27 +20,7 @@ const running = (strike: (id: string) => void, options: { readonly maxCommandByt
     })
   const counter = counterAt('')
   const cluster = storeCluster({ counter }, options)
-  const frozenUntil = new Map<string, number>()
-  /** The timers of a frozen server fire late. */
-  const schedulerAt = (id: string): SchedulerLike => ({
-    now: () => cluster.scheduler.now(),
-    schedule: <T>(work: (this: SchedulerAction<T>, state?: T) => void, delay?: number, first?: T) =>
-      cluster.scheduler.schedule<T>(
-        function (state) {
-          const left = (frozenUntil.get(id) ?? 0) - cluster.scheduler.now()
-          if (left > 0) this.schedule(state, left)
-          else work.call(this, state)
-        },
-        delay,
-        first,
-      ),
-  })
-  /** As a blocked event loop: its timers come first afterwards, and then its messages. */
-  const freeze = (id: string, ms: number): void => {
-    frozenUntil.set(id, cluster.scheduler.now() + ms)
-    cluster.network.hold(id)
-    cluster.scheduler.schedule(() => cluster.network.release(id), ms + 1)
-  }
+  const { schedulerAt, freeze } = machinesOf(cluster)
   // n3 dispatches, and never leads.
   const start = (id: string) =>
     cluster.start(id, { slices: { counter: counterAt(id) }, scheduler: schedulerAt(id), electionPriority: id === 'n3' ? 0 : 100 })
@@ -139,6 +120,17 @@ it('the patience doubles with each term of a note, up to 80 seconds, and is only
       [],
     ),
   )
-  expect(notes.map((all, i) => electionGraceMs(all, i + 1))).toEqual([10_000, 20_000, 40_000, 80_000, 80_000])
-  expect(electionGraceMs(notes[0]!, 2)).toBe(0)
+  const graces = notes.flatMap((attemptMarkers) => gracesOf({ attemptMarkers, jobs: noJobs }))
+  expect(graces).toMatchObject([10_000, 20_000, 40_000, 80_000, 80_000].map((ms, i) => ({ term: i + 1, ms })))
+})
+
+it('each slow command of a burst has its own grace period', () => {
+  const cluster = running((id) => cluster.freeze(id, 1_000))
+  const { counter, store, run, term } = cluster
+  store('n3').dispatch(counter.bad())
+  run(4_000)
+  const before = term()
+  for (let i = 0; i < 30; i++) store('n3').dispatch(counter.bad())
+  run(33_000)
+  expect([store('n3').getState().counter, term()]).toEqual([3_100, before])
 })

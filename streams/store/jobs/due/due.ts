@@ -1,7 +1,6 @@
 import {
   auditTime,
   type BehaviorSubject,
-  defer,
   distinctUntilChanged,
   EMPTY,
   map,
@@ -22,7 +21,9 @@ import { partAt, type State } from '../../../../src/store/values/state.js'
 import { type AnyTable, internals, isTable } from '../../../../src/store/values/tableInternals.js'
 import type { ReplicaChange } from '../../../../src/store/log/replica.js'
 import { sharedChangesBetween, type TableChanges } from '../../../../src/store/table/changes.js'
+import type { ClockCheck } from '../../lead/clockCheck.js'
 import type { RunLog } from '../log.js'
+import type { MarkRun } from '../runMarkers.js'
 import type { Runs } from '../runs.js'
 import { maxWaitMs } from '../schedule.js'
 import type { Holder, HostSignal } from '../singleton.js'
@@ -39,6 +40,8 @@ export interface DueContext extends Pick<AttemptContext, 'dispatch' | 'scheduler
   readonly holder: () => Required<Holder>
   readonly runs: Runs
   readonly log: RunLog
+  readonly mark: MarkRun
+  readonly clock: Pick<ClockCheck, 'usable$'>
   /** Gets a search for a time that cannot be meant. */
   readonly onOddTime: (find: () => string | null) => void
   /** Gets `CutOff`, which comes when the stream is unsubscribed. */
@@ -60,11 +63,11 @@ interface Retry {
  */
 export const dueRuns = (name: string, options: TunedDue, context: DueContext): Observable<DueEvent> => {
   const { concurrency } = options
-  const { store$, runs, scheduler } = context
+  const { store$, runs, clock, scheduler } = context
   const queue = new DueQueue<Retry>()
   const ended$ = new Subject<void>()
   const wallNow = wallNowOf(scheduler)
-  const suspects = new Suspects(context.log, options, wallNow)
+  const suspects = new Suspects(context.log, context.mark, options, wallNow)
   const now = (): Now => ({ wall: wallNow(), steady: scheduler.now() })
   const hasRoom = (): boolean => queue.runs < concurrency && !runs.isDraining
   const follow = createQueueSync(queue, options, context)
@@ -91,7 +94,7 @@ export const dueRuns = (name: string, options: TunedDue, context: DueContext): O
 
   const event$ = merge(store$.pipe(map(follow), distinctUntilChanged()), ended$, runs.isDraining$).pipe(
     auditTime(0, scheduler),
-    switchMap(() => defer(startable).pipe(repeat({ delay: nextTime }))),
+    switchMap(() => clock.usable$.pipe(mergeMap(startable), repeat({ delay: nextTime }))),
     mergeMap((entry) => run(entry, dueTimeOf(name, entry), options, { ...context, queue, suspects, follow, end })),
   )
   return suspects.holding(runs.isDraining$, event$)

@@ -16,6 +16,7 @@ import { crc32 } from '../../../../src/crc32.js'
 import { encodeUtf8 } from '../../../../src/platform.js'
 import type { RunNote } from '../../../../src/store/log/jobs.js'
 import type { RunLog } from '../log.js'
+import type { MarkRun } from '../runMarkers.js'
 import type { Failure } from './attempt.js'
 import type { TunedDue } from './options.js'
 import { timeOf } from './queue.js'
@@ -50,6 +51,7 @@ export class Suspects {
 
   constructor(
     private readonly log: RunLog,
+    private readonly mark: MarkRun,
     private readonly options: Pick<TunedDue, 'concurrency' | 'pauseMs'>,
     private readonly wallNow: () => number,
   ) {
@@ -98,7 +100,7 @@ export class Suspects {
   /** The run of an entry, between two notes if it is suspected. */
   watching(entry: string, attempt: number, run$: Observable<Failure | null>): Observable<Failure | null> {
     const isSuspected = this.suspected > 0 && timeOf(entry) <= this.heldAt && attempt <= maxNotedAttempts
-    if (!isSuspected && this.lostRuns(entry) === 0) return run$
+    if (!isSuspected && this.lostRuns(entry) === 0) return this.mark(run$, 0)
     const note = this.noteOf(rowOf(entry))
     const ended = (failure: Failure | null): Observable<Failure | null> => {
       const isDone = failure === null || failure.unsent !== undefined
@@ -110,7 +112,7 @@ export class Suspects {
       this.running.add(note.row)
       return this.log.write({ ...note, count: note.count + 1, pausedUntil: null })
     }).pipe(
-      concatMap((isNoted) => (isNoted ? run$ : NEVER)),
+      concatMap((isNoted) => (isNoted ? this.mark(run$, note.count + 1) : NEVER)),
       concatMap(ended),
     )
   }

@@ -4,12 +4,19 @@ import type { AnyApp } from '../application.js'
 import type { PlannedStoreFault, StoreFaultName, TunedOptions } from '../options.js'
 import { randomFor } from '../runtime/process.js'
 import type { StoreFault } from './fault.js'
+import { jobFaults } from './jobs.js'
 import { leaderFaults } from './leaders.js'
 import { machineFaults } from './machines.js'
 import { operatorActs } from './operator.js'
 import { pageFaults } from './pages.js'
 
-export const faults: Readonly<Record<StoreFaultName, StoreFault>> = { ...machineFaults, ...leaderFaults, ...pageFaults, ...operatorActs }
+export const faults: Readonly<Record<StoreFaultName, StoreFault>> = {
+  ...machineFaults,
+  ...leaderFaults,
+  ...pageFaults,
+  ...operatorActs,
+  ...jobFaults,
+}
 
 export const faultNames = Object.keys(faults) as ReadonlyArray<StoreFaultName>
 
@@ -39,8 +46,8 @@ export const planOf = (
   const plan: PlannedStoreFault[] = []
   for (let atMs = whole(random, gapMs); atMs < durationMs && names.length > 0; atMs += whole(random, gapMs)) {
     const name = weighted(random, names, weights)
-    // It takes as long as all the rest of a run.
-    if (name === 'longIsolation' && plan.some(([earlier]) => earlier === name)) continue
+    // These hold up all the rest of a run.
+    if ((name === 'longIsolation' || name in jobFaults) && plan.some(([earlier]) => earlier === name)) continue
     plan.push([name, atMs, whole(random, faults[name].forMs ?? { min: 0, max: 0 }), whole(random, { min: 0, max: 999_999 })])
   }
   return plan

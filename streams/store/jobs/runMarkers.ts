@@ -1,0 +1,90 @@
+import { concatMap, defer, delay, finalize, interval, NEVER, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
+import { blockingMs, commitNoticeMs, graceAfter, maxGraceMs } from '../../../src/store/log/attempts.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import type { RunLog } from './log.js'
+
+/** Runs work, after an attempt marker if it needs one. `lostLeaders` were lost during its earlier runs. */
+export type MarkRun = <T>(run$: Observable<T>, lostLeaders: number) => Observable<T>
+
+/** The longest time for which the event loop stood still during a run, and how far into the run it last did. */
+interface Stall {
+  readonly forMs: number
+  readonly afterMs: number
+}
+
+const noStall: Stall = { forMs: 0, afterMs: 0 }
+
+/** Between two looks at the event loop. */
+const probeMs = 50
+
+/** The `row` of the note that holds a job's marker. */
+const row = 'marker'
+
+/**
+ * The attempt markers (src/store/log/attempts.ts) of one job at one replica. A run gets one if it has outlived a leader,
+ * or if the job's last run here has blocked the event loop. Any other run costs no write, and delays no election.
+ */
+export class RunMarkers {
+  private stall = noStall
+
+  constructor(
+    private readonly scheduler: SchedulerLike,
+    private readonly stopped$: Observable<unknown>,
+  ) {}
+
+  /** Each marked run begins the grace period anew, and the last one to end takes it back. */
+  inTerm(term: number, log: RunLog): MarkRun {
+    /** The leaders in a row that were lost in spite of a marker. */
+    let lostTerms = log.notes.find((note) => note.row === row)?.count ?? 0
+    let running = 0
+    const unmark = (): void => {
+      if (--running > 0) return
+      lostTerms = 0
+      log.write({ row, count: 0, pausedUntil: null }).pipe(takeUntil(this.stopped$)).subscribe()
+    }
+    const mark = <T>(run$: Observable<T>, lostLeaders: number): Observable<T> => {
+      const count = Math.max(lostLeaders, lostTerms + 1)
+      running++
+      // Concurrent runs may block one after another, with no message in between.
+      const ms = Math.min(graceAfter(count) + this.stall.afterMs + running * this.stall.forMs, maxGraceMs)
+      return log.write({ row, count, pausedUntil: null, grace: { term, ms } }).pipe(
+        delay(commitNoticeMs, this.scheduler),
+        concatMap((isNoted) => (isNoted ? run$ : NEVER)),
+        finalize(unmark),
+      )
+    }
+    return (run$, lostLeaders) =>
+      log.isOpen$.pipe(
+        take(1),
+        concatMap((isOpen) =>
+          isOpen && (lostLeaders > 0 || this.stall !== noStall) ? mark(this.watch(run$), lostLeaders) : this.watch(run$),
+        ),
+      )
+  }
+
+  /** Work may block after any `await`, so only a timer can notice it. */
+  private watch<T>(run$: Observable<T>): Observable<T> {
+    const now = wallNowOf(this.scheduler)
+    return defer(() => {
+      const begunAt = now()
+      let lookedAt = begunAt
+      let stall = noStall
+      const look = (): void => {
+        const forMs = now() - lookedAt
+        if (forMs >= probeMs + blockingMs)
+          this.stall = stall = { forMs: Math.max(forMs, stall.forMs), afterMs: Math.max(0, lookedAt - begunAt) }
+        lookedAt += forMs
+      }
+      const probing = interval(probeMs, this.scheduler)
+        .pipe(take(maxGraceMs / probeMs))
+        .subscribe(look)
+      return run$.pipe(
+        finalize(() => {
+          if (!probing.closed) look()
+          probing.unsubscribe()
+          this.stall = stall
+        }),
+      )
+    })
+  }
+}

@@ -1,0 +1,124 @@
+import { defer, first, map, type Observable, of, type SchedulerLike, Subject } from 'rxjs'
+import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
+import { messageSeq, type NodeId, term } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { voterSets } from '../../../src/raft/state/configuration.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { type ClockOffset, type ClockVerdict, isUsable, judgeClock } from '../../../src/store/lead/clockVerdict.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import type { Beside } from '../../raft/loop/sources.js'
+import type { NetworkEvent } from '../../raft/network/network.js'
+import { isMember } from '../../raft/server/asks.js'
+
+/** Between two rounds of questions. */
+const roundMs = 1_000
+/** The same while the verdict is `Pending` or `Unknown`. */
+const retryMs = 100
+/** A later answer is too inexact. */
+const maxRoundTripMs = 1_000
+/** A voter's last answer outlasts a failover, and is forgotten after this many rounds. */
+const maxSilentRounds = 60
+/** The time that voters have for their first answers. */
+const startMs = 2_000
+
+/** No server leads in this term, so older releases ignore its `Propose`. And every network carries that message. */
+const noTerm = term(0)
+
+interface Sample {
+  readonly round: number
+  readonly aheadMs: number
+  readonly originMs: number
+}
+
+/**
+ * Compares this server's wall clock with those of the voters, by Cristian's algorithm: a question has the time of its
+ * sender, and the answer adds that of the voter. Raft's own messages start each round, so it needs no timer.
+ */
+export class ClockCheck implements Beside {
+  readonly message$ = new Subject<Message>()
+  private readonly answered$ = new Subject<void>()
+  /** Emits after each answer. */
+  readonly verdict$: Observable<ClockVerdict> = this.answered$.pipe(map(() => this.verdict()))
+  /** Emits once, as soon as reducers and jobs may act on the clock. That is usually at once. */
+  readonly usable$: Observable<unknown> = defer(() => this.until(isUsable))
+  private readonly samples = new Map<NodeId, Sample>()
+  private readonly wallNow: () => number
+  private round = 0
+  private firstRoundAt = Infinity
+  private lastRoundAt = -Infinity
+  private lookedAt = -Infinity
+
+  constructor(
+    private readonly server: () => Server | null,
+    private readonly scheduler: SchedulerLike,
+  ) {
+    this.wallNow = wallNowOf(scheduler)
+  }
+
+  /** The verdict at this moment. It shows a jump of this server's clock before any voter has answered. */
+  verdict(): ClockVerdict {
+    const server = this.server()
+    if (server === null) return { _tag: 'Unknown' }
+    const offsets = new Map<string, ClockOffset>([[server.id, { measuredMs: 0, estimatedMs: 0 }]])
+    const origin = this.originMs()
+    for (const [id, { aheadMs, originMs }] of this.samples)
+      offsets.set(id, { measuredMs: aheadMs, estimatedMs: aheadMs + origin - originMs })
+    return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.firstRoundAt + startMs)
+  }
+
+  /** Emits the first verdict that passes the test. */
+  until(test: (verdict: ClockVerdict) => boolean): Observable<ClockVerdict> {
+    return defer(() => of(this.verdict())).pipe(repeatAfter(retryMs, this.scheduler), first(test))
+  }
+
+  takes(event: NetworkEvent): boolean {
+    if (event._tag !== 'Received') return false
+    const { message, incarnation = null } = event
+    if (message._tag !== 'Propose' || message.term !== noTerm) {
+      this.askIfDue()
+      return false
+    }
+    const [, askedAt, answeredAt] = message.commands.map((bytes) => Number(decodeUtf8(bytes)))
+    if (askedAt === undefined || !isMember(this.server(), message.from, incarnation)) return true
+    if (answeredAt === undefined) this.send(message.from, [askedAt, this.wallNow()])
+    else this.record(message.from, askedAt, answeredAt)
+    return true
+  }
+
+  /** The wall time at which the monotonic clock showed 0. It changes when the wall clock jumps. */
+  private originMs(): number {
+    return this.wallNow() - this.scheduler.now()
+  }
+
+  /** A scheduler without a wall clock, such as a virtual one, has nothing to compare. */
+  private askIfDue(): void {
+    const now = this.scheduler.now()
+    if (now < this.lookedAt + retryMs || !('wallNow' in this.scheduler)) return
+    this.lookedAt = now
+    const server = this.server()
+    const { _tag } = this.verdict()
+    const isSettled = _tag === 'Confirmed' || _tag === 'Wrong'
+    if (server === null || (isSettled && now < this.lastRoundAt + roundMs)) return
+    this.round++
+    this.firstRoundAt = Math.min(this.firstRoundAt, now)
+    this.lastRoundAt = now
+    const voters = new Set(voterSets(server.log.configuration).flat())
+    for (const [id, { round }] of this.samples) if (!voters.has(id) || this.round > round + maxSilentRounds) this.samples.delete(id)
+    for (const id of voters) if (id !== server.id) this.send(id, [this.wallNow()])
+  }
+
+  private record(voter: NodeId, askedAt: number, answeredAt: number): void {
+    const roundTripMs = this.wallNow() - askedAt
+    const aheadMs = askedAt + roundTripMs / 2 - answeredAt
+    if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return
+    this.samples.set(voter, { round: this.round, aheadMs, originMs: this.originMs() })
+    this.answered$.next()
+  }
+
+  /** The empty first command keeps the message from the Raft of a 0.4.0 store, as in channel.ts. */
+  private send(to: NodeId, times: ReadonlyArray<number>): void {
+    const commands = ['', ...times].map((time) => encodeUtf8(String(time)))
+    this.message$.next({ _tag: 'Propose', from: this.server()!.id, to, seq: messageSeq(1), term: noTerm, heard: messageSeq(0), commands })
+  }
+}
