@@ -103,8 +103,10 @@ const page: App['page'] = (store) => {
 }
 
 const withUsers: App['serve'] = {
-  authenticate: (token) => token!,
-  view: ({ bank: { accounts, fees, transfers } }, user) => ({ bank: { accounts: where(accounts, 'owner', user!.id), fees, transfers } }),
+  authenticate: (token) => token ?? true,
+  view: ({ bank: { accounts, fees, transfers } }, user) => ({
+    bank: { accounts: where(accounts, 'owner', user?.id ?? []), fees, transfers },
+  }),
   mayDispatch: (command) => !bank.audited.match(command) && (Math.random() < 0.7 || 'Too many requests.'),
 }
 

@@ -8,6 +8,7 @@ export type StoreFaultName =
   | ('afterReducing' | 'betweenParts')
   | ('clockRate' | 'wrongClock' | 'wrongLeaderClock' | 'slowJob')
   | ('offline' | 'flakyPage' | 'reload' | 'slowPage' | 'hungDatabase' | 'closedDatabase')
+  | ('silentSocket' | 'sleep' | 'missingToken' | 'otherToken' | 'secondTab' | 'logout')
   | ('transfer' | 'rollingRestart' | 'replaceMachines' | 'scale' | 'removeServer' | 'clone' | 'deploy' | 'restore' | 'recover')
 
 /** A fault of a run, with the time of its beginning, its length, and the seed of its details. */

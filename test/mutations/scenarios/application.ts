@@ -31,9 +31,15 @@ const applicationUnder = (
 /** Each lets another replica take the jobs, perhaps from a snapshot. */
 const jobFaults: ReadonlyArray<StoreFaultName> = ['crash', 'blackout', 'isolate', 'pause', 'transfer', 'emptyDisk']
 
+/** What happens to a user's laptop and login. */
+const loginFaults: ReadonlyArray<StoreFaultName> = ['silentSocket', 'sleep', 'missingToken', 'otherToken', 'secondTab', 'logout']
+
+const isPageFault = (fault: StoreFaultName): boolean => fault in pageFaults && !loginFaults.includes(fault)
+
 /** Seeds that draw from one family of faults find its mistakes sooner than those that draw from all. */
 export const applications: ReadonlyArray<Scenario> = [
-  applicationUnder('application with pages', (fault) => fault in pageFaults || fault === 'longIsolation'),
+  applicationUnder('application with pages', (fault) => isPageFault(fault) || fault === 'longIsolation'),
+  applicationUnder('application with logins', (fault) => loginFaults.includes(fault) || fault === 'crash'),
   applicationUnder('application with leaders', (fault) => fault in leaderFaults || ['crash', 'isolate', 'transfer'].includes(fault)),
   applicationUnder('application with clocks', (fault) => fault === 'wrongClock' || fault === 'clockRate'),
   applicationUnder('application with one wrong clock', (fault) => fault === 'wrongLeaderClock', jobsOf),
@@ -41,7 +47,7 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with an operator', (fault) => fault in operatorActs),
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),
   applicationUnder('application with jobs', (fault) => jobFaults.includes(fault), jobsOf),
-  applicationUnder('application with queries', (fault) => fault in pageFaults || fault === 'crash', chatOf),
+  applicationUnder('application with queries', (fault) => isPageFault(fault) || fault === 'crash', chatOf),
   applicationUnder('application'),
 ]
 

@@ -1,13 +1,16 @@
+import { internalsOfStore } from '../../../store/internals.js'
 import { partLength } from '../../../store/serve/framing.js'
 import { grown } from '../../simulate/faults/fault.js'
 import { oneOf, type Range, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { Browser } from '../users/browser.js'
+import { type Browser, tokenOf } from '../users/browser.js'
+import type { Page } from '../users/page.js'
 import type { StoreFault } from './fault.js'
 
 type Act = (browser: Browser, cluster: Cluster, random: () => number, forMs: number) => boolean | Promise<boolean>
 
-const offline: Act = async ({ name, link }, { run, operator }, random, forMs) => {
+const offline: Act = async (browser, { run, operator }, random, forMs) => {
+  const { name, link } = browser
   if (link.outage !== null) return false
   const wasConnected = link.ends.size > 0
   run.story.tell('fault', `${name} is offline`)
@@ -15,6 +18,7 @@ const offline: Act = async ({ name, link }, { run, operator }, random, forMs) =>
   link.cut(link.outage)
   await operator.sleep(random() < 0.5 ? 1 : forMs)
   link.outage = null
+  if (random() < 0.5) browser.page?.notify('online')
   run.story.tell('fault', `is over: ${name} is offline`)
   return wasConnected
 }
@@ -82,6 +86,90 @@ const closedDatabase: Act = ({ name, data }, { run }) => {
   return data.closeConnections()
 }
 
+const silentSocket: Act = ({ name, link }, { run }) => {
+  run.story.tell('fault', `the socket of ${name} goes silent`)
+  link.cut('silent')
+  return link.ends.size > 0
+}
+
+/** A laptop's lid closes. All sessions expire meanwhile, so that seconds have the effect of hours. */
+const sleep: Act = async ({ name, link, page }, cluster, random, forMs) => {
+  if (page === undefined) return false
+  cluster.run.story.tell('fault', `the page of ${name} sleeps, and its session expires`)
+  link.cut('silent')
+  page.sleep(forMs)
+  await cluster.operator.sleep(forMs)
+  const replica = cluster.anyReplica(random)
+  replica?.process.after(0, () => {
+    const { execute, replica$ } = internalsOfStore(replica.store)
+    const expired$ = execute({ _tag: 'Expire', unusedSince: replica$.value.appliedIndex + 1, limit: Number.MAX_SAFE_INTEGER })
+    expired$.pipe(replica.process.whileAlive()).subscribe()
+  })
+  return true
+}
+
+const isFollowing = (page: Page | undefined): page is Page => page?.store.connection.getState()._tag === 'Following'
+
+const failToGetToken = (): never => {
+  throw new Error('The login service does not answer.')
+}
+
+/** The page reconnects while its token is being refreshed. */
+const missingToken: Act = ({ name, link, page }, { run }, random) => {
+  if (!isFollowing(page) || page.wrongTokens.length > 0) return false
+  run.story.tell('fault', `the page of ${name} finds no token`)
+  page.wrongTokens.push(random() < 0.7 ? () => null : failToGetToken)
+  link.cut('reset')
+  return true
+}
+
+/** Another user has logged in on this browser. Then the former one does again. */
+const otherToken: Act = async ({ name, page }, cluster, random, forMs) => {
+  const others = Object.keys(cluster.app.users ?? {}).filter((user) => user !== name)
+  if (!isFollowing(page) || others.length === 0) return false
+  const other = oneOf(random, others)
+  cluster.run.story.tell('fault', `the page of ${name} gets the token of ${other}`)
+  page.wrongTokens.unshift(() => tokenOf(cluster, other))
+  page.renewToken()
+  await cluster.operator.sleep(forMs)
+  page.renewToken()
+  return true
+}
+
+const inSecondTab =
+  (act: (tab: Page, ...args: Parameters<Act>) => Promise<void>): Act =>
+  async (browser, cluster, random, forMs) => {
+    if (browser.page === undefined) return false
+    cluster.run.story.tell('fault', `${browser.name} opens a second tab`)
+    const tab = await new Promise<Page>((resolve) => browser.openTab(resolve))
+    await cluster.operator.sleep(whole(random, { min: 0, max: forMs }))
+    await act(tab, browser, cluster, random, forMs)
+    tab.close()
+    return true
+  }
+
+/** Two tabs store their states, and compete for the commands that a reload leaves. */
+const secondTab = inSecondTab(async (_, browser, cluster, random, forMs) => {
+  await cluster.operator.until(() => browser.pending > 0, forMs, 10)
+  await reload(browser, cluster, random, forMs)
+  await cluster.operator.sleep(forMs)
+})
+
+/** Longer than `erase` waits for a database. */
+const logoutMs = 15_000
+
+/** The user logs out in a second tab, which must end the first one. Then the user logs in again. */
+const logout = inSecondTab(async (tab, browser, { run, operator }) => {
+  const { name, page } = browser
+  run.story.tell('fault', `${name} logs out in the second tab`)
+  tab.logOut()
+  const hasEnded = (): boolean => browser.page !== page || (browser.isLoading && page?.status.user === null)
+  if (!(await operator.until(hasEnded, logoutMs, 10))) run.story.fail('pages show their view', `A tab of ${name} outlives the logout.`)
+  await operator.sleep(100)
+  tab.close()
+  browser.reload()
+})
+
 /** Most often it waits for a page with a command in flight: there a fault does most harm. Some faults hit all pages. */
 const atPage = (weight: number, forMs: Range, act: Act, needs: StoreFault['needs'] = 'serve'): StoreFault => ({
   weight,
@@ -108,4 +196,10 @@ export const pageFaults = {
   slowPage: atPage(6, someSeconds, slowPage),
   hungDatabase: atPage(4, someSeconds, hungDatabase, 'serve.offline'),
   closedDatabase: atPage(4, instant, closedDatabase, 'serve.offline'),
+  silentSocket: atPage(2, instant, silentSocket),
+  sleep: atPage(4, someSeconds, sleep),
+  missingToken: atPage(4, instant, missingToken),
+  otherToken: atPage(2, someSeconds, otherToken, 'serve.offline'),
+  secondTab: atPage(4, someSeconds, secondTab, 'serve.offline'),
+  logout: { ...atPage(2, { min: 200, max: 2_000 }, logout, 'serve.offline'), turn: 'alone' } satisfies StoreFault,
 }

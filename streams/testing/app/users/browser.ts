@@ -15,7 +15,7 @@ import { Page } from './page.js'
 import { SiteData } from './siteData.js'
 import type { Web } from './web.js'
 
-/** The browser of a user. It has one page from the login on, and its link and its data outlive each page. */
+/** The browser of a user. Visits use one page from the login on. The link and the data outlive each page. */
 export class Browser {
   readonly link = new Link()
   readonly data = new SiteData()
@@ -97,7 +97,7 @@ export class Browser {
   }
 
   /** Undefined before the login. */
-  private get page(): Page | undefined {
+  get page(): Page | undefined {
     return this.pages.get(this.code)
   }
 
@@ -109,22 +109,36 @@ export class Browser {
     return status.phase === 'Received' && views.find(view, history, index) !== null && queries?.haveCaughtUp(history, index) !== false
   }
 
-  private readonly token = (): string => this.cluster.app.serve!.tokenOf?.(this.name) ?? this.name
+  private readonly token = (): string => tokenOf(this.cluster, this.name)
 
   private load(): void {
+    this.openTab((page, code) => {
+      this.code = code
+      this.pages.set(code, page)
+    })
+    this.loaded$.next()
+  }
+
+  /** Opens a page that shares the link and the data. `onOpen` is not called if its code throws. */
+  openTab(onOpen: (page: Page, code: UserCode) => void): void {
     const { name, user, token, data, cluster } = this
     const { run, servers } = cluster
-    const process = new Process(`the page of ${name}`, run, { start: ++this.loads, globals: (page) => data.globalsOf(page) })
+    const window = new EventTarget()
+    const events = { addEventListener: window.addEventListener.bind(window), removeEventListener: window.removeEventListener.bind(window) }
+    const process = new Process(`the page of ${name}`, run, {
+      start: ++this.loads,
+      globals: (page) => ({ ...data.globalsOf(page), ...events }),
+    })
     // Any replica may serve the files, so a new page can come before its version.
     const { release } = servers[this.loads % servers.length]!
     const code = cluster.userCodeOf(release.version)
     const webSocket = this.web.socketsOf(process, this.link)
-    this.code = code
     const { pagesKeys } = this.web
-    process.enter(() => this.pages.set(code, new Page({ name, user, token, code, process, webSocket, data, pagesKeys }, cluster)))
-    this.loaded$.next()
+    process.enter(() => onOpen(new Page({ name, user, token, code, process, window, webSocket, data, pagesKeys }, cluster), code))
   }
 }
+
+export const tokenOf = ({ app }: Cluster, name: string): string => app.serve!.tokenOf?.(name) ?? name
 
 /** Waits until each page shows all that any replica has now. */
 export const pagesCatchUp = (cluster: Cluster, browsers: ReadonlyArray<Browser>): Promise<void> => {

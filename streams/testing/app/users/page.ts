@@ -5,6 +5,7 @@ import type { Command } from '../../../store/define/slice.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
 import { connectStore } from '../../../store/page/connectStore.js'
 import { offlineStorage } from '../../../store/page/offline/offlineStorage.js'
+import type { OfflineStorage } from '../../../store/page/offline/types.js'
 import type { PageStatus } from '../../../store/page/status.js'
 import { some } from '../../simulate/random.js'
 import type { History } from '../checks/history.js'
@@ -13,10 +14,6 @@ import type { Cluster } from '../cluster/cluster.js'
 import { commandText } from '../story.js'
 import type { PageParts } from './pageParts.js'
 import { PageQueries, type QueryingStore } from './pageQueries.js'
-
-/** A simulated clock runs at most so many times too fast. */
-const fastestClock = 10
-const defaultSessionTtlMs = 600_000
 
 /** One load of a page, with the checks of its states and its commands. Make it as code of its process. */
 export class Page {
@@ -28,18 +25,21 @@ export class Page {
   readonly pending = new Set<{ readonly command: Command }>()
   /** The index of its last acknowledged command in each history. */
   private readonly written = new Map<History, number>()
-  private readonly loadedAt: number
+  /** The next calls of its function `token` are answered by these. */
+  readonly wrongTokens: Array<() => string | null> = []
+  private readonly offline: OfflineStorage | undefined
 
   constructor(
     private readonly parts: PageParts,
     private readonly cluster: Cluster,
   ) {
-    const { name, user, token, code, process, webSocket } = parts
+    const { name, user, code, process, webSocket } = parts
+    const token = (): string | null => (this.wrongTokens.shift() ?? parts.token)()
     const { app, run, servers, checks } = cluster
     const { scheduler, random } = process
     const url = some(random, servers, servers.length).map(({ id }) => `ws://${id}`)
     const offline = app.serve!.offline === true ? offlineStorage({ name: 'simulated', user: user?.id ?? null }) : undefined
-    this.loadedAt = run.time.now
+    this.offline = offline
     this.views = new Views(name, user, code, app, checks, run.story)
     this.queries = app.serve!.queries && new PageQueries(parts, cluster, app.serve!.queries)
     const queries = this.queries?.option
@@ -48,6 +48,8 @@ export class Page {
     this.store.state$.subscribe((state) => {
       if (this.status.phase !== 'Loading') this.views.check(this.view, state, this.written)
     })
+    this.store.handedBack$.subscribe((command) => this.checkIndeterminate(command))
+    this.store.status$.subscribe((status) => this.checkUser(status))
     process.follow(code.page?.(this.store, name))
   }
 
@@ -63,6 +65,26 @@ export class Page {
   /** The page ends without a last message. */
   close(): void {
     this.parts.process.end()
+  }
+
+  /** None of its code runs for this time. Then the browser tells it that it is visible again. */
+  sleep(ms: number): void {
+    const { process } = this.parts
+    process.gate.stopUntil(process.run.time.now + ms)
+    this.notify('visibilitychange')
+  }
+
+  notify(type: 'online' | 'visibilitychange'): void {
+    this.parts.process.after(0, () => this.parts.window.dispatchEvent(new Event(type)))
+  }
+
+  renewToken(): void {
+    this.parts.process.enter(() => void this.store.renewToken())
+  }
+
+  logOut(): void {
+    this.parts.data.hasFailed = true
+    this.parts.process.enter(() => this.parts.process.follow(this.offline!.erase()))
   }
 
   /** Follows a query as code of the page, until that ends. */
@@ -103,14 +125,18 @@ export class Page {
     this.views.check(this.view, this.store.getState(), this.written)
   }
 
-  /** A page knows the end of each command, unless it has lost its database or its session. */
+  private checkUser({ phase, user }: PageStatus): void {
+    const { name, user: expected } = this.parts
+    if (phase === 'Loading' || user === (expected?.id ?? null)) return
+    this.cluster.run.story.fail('pages show their view', `The page of ${name} has become that of ${user ?? 'a visitor'}.`)
+  }
+
+  /** A page knows the end of each command, unless it has lost its database, or a new history has begun. */
   private checkIndeterminate(command: Command): void {
-    const { app, checks, run } = this.cluster
+    const { checks, run } = this.cluster
     const { data, name } = this.parts
-    const ttlMs = Math.min(app.sessionTtlMs ?? defaultSessionTtlMs, app.previous?.sessionTtlMs ?? defaultSessionTtlMs)
-    const mayHaveExpired = run.time.now - this.loadedAt > ttlMs / fastestClock
     const hasNewHistory = checks.histories.length > 1
-    if (data.hasFailed || mayHaveExpired || hasNewHistory) return
+    if (data.hasFailed || hasNewHistory) return
     run.story.fail('each command once', `${commandText(command, name)} is indeterminate without a cause.`)
   }
 }

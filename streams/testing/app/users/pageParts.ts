@@ -13,6 +13,8 @@ export interface PageParts {
   readonly token: () => string
   readonly code: UserCode
   readonly process: Process
+  /** Gets the events of the browser. */
+  readonly window: EventTarget
   readonly webSocket: ConnectTuning['webSocket']
   readonly data: SiteData
   /** The keys of the servers, by the name of their history. */

@@ -17,7 +17,7 @@ const transactionMs = { min: 1, max: 20 }
 export class SiteData {
   /** True while the database answers nothing. */
   isHung = false
-  /** True once it has hung or was closed. */
+  /** True once it has hung, or was closed or erased. */
   hasFailed = false
   /** How often an answer was put off. */
   delays = 0
