@@ -149,4 +149,8 @@ export const bankOf = (seed: number) => (): App => {
   }
 }
 
+/** It always has users, and every second seed has offline storage. */
+export const bankWithLoginsOf = (seed: number) => (): App =>
+  Object.assign(bankOf(seed)(), { page, serve: { ...withUsers, heartbeatMs: 1_000, offline: seed % 2 === 0 } })
+
 export const options = { disasters: true, durationMs: 20_000, pauseMs: 1_000, maxClockErrorMs: 3_600_000, eventuallyMs: 120_000 }

@@ -137,7 +137,7 @@ export class ServerConnection {
       switchMap(() => {
         this.login = 'Renewed'
         this.backoff.reset()
-        this.options.queries?.onDisconnect()
+        this.options.queries?.onDisconnect(null)
         this.renewed$.next(null)
         return this.connection$
       }),

@@ -6,7 +6,7 @@ import { faultNames, lackOf } from '../../../streams/testing/app/faults/plan.js'
 import { journalOf } from '../../../streams/testing/app/journal/app.js'
 import type { StoreFaultName } from '../../../streams/testing/app/options.js'
 import { runOnce } from '../../../streams/testing/app/run.js'
-import { bankOf, options } from '../../app/bank.js'
+import { bankOf, bankWithLoginsOf, options } from '../../app/bank.js'
 import { chatOf } from '../../app/chat.js'
 import { jobsOf } from '../../app/jobs.js'
 import { tillOf } from '../../app/till.js'
@@ -39,7 +39,7 @@ const isPageFault = (fault: StoreFaultName): boolean => fault in pageFaults && !
 /** Seeds that draw from one family of faults find its mistakes sooner than those that draw from all. */
 export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with pages', (fault) => isPageFault(fault) || fault === 'longIsolation'),
-  applicationUnder('application with logins', (fault) => loginFaults.includes(fault) || fault === 'crash'),
+  applicationUnder('application with logins', (fault) => loginFaults.includes(fault) || fault === 'crash', bankWithLoginsOf),
   applicationUnder('application with leaders', (fault) => fault in leaderFaults || ['crash', 'isolate', 'transfer'].includes(fault)),
   applicationUnder('application with clocks', (fault) => fault === 'wrongClock' || fault === 'clockRate'),
   applicationUnder('application with one wrong clock', (fault) => fault === 'wrongLeaderClock', jobsOf),

@@ -126,10 +126,10 @@ const missingToken: Act = ({ name, link, page }, { run }, random) => {
 /** Another user has logged in on this browser. Then the former one does again. */
 const otherToken: Act = async ({ name, page }, cluster, random, forMs) => {
   const others = Object.keys(cluster.app.users ?? {}).filter((user) => user !== name)
-  if (!isFollowing(page) || others.length === 0) return false
-  const other = oneOf(random, others)
-  cluster.run.story.tell('fault', `the page of ${name} gets the token of ${other}`)
-  page.wrongTokens.unshift(() => tokenOf(cluster, other))
+  if (!isFollowing(page)) return false
+  const other = others.length === 0 ? null : oneOf(random, others)
+  cluster.run.story.tell('fault', `the page of ${name} gets the token of ${other ?? 'a visitor'}`)
+  page.wrongTokens.unshift(() => other && tokenOf(cluster, other))
   page.renewToken()
   await cluster.operator.sleep(forMs)
   page.renewToken()
