@@ -1,11 +1,14 @@
 /** Starts projects from copies of examples/tracker and examples/tickets, as their READMEs say. */
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { chromium } from './inChromium.js'
+import { checkTrackerPages } from './trackerPages.js'
 
 /** A limit that only ends a hang. */
 const timeout = 300_000
@@ -57,17 +60,40 @@ const whileStarted = async (project, port, Running, visit) => {
   assert.equal(stdout.match(/has ended with 0/g)?.length, 3, stdout + stderr)
 }
 
+/** Serves the page with Vite during a visit, in front of the replica at `port`. */
+const withVite = async (project, port, visit) => {
+  const program = `
+    const server = await (await import('vite')).createServer({ server: { host: '127.0.0.1', port: 0 } })
+    process.send((await server.listen()).resolvedUrls.local[0])`
+  const options = { cwd: project, env: { ...process.env, PORT: String(port) }, stdio: ['pipe', 'ignore', 'ignore', 'ipc'] }
+  const child = spawn('node', ['--input-type=module', '--eval', program], options)
+  try {
+    const [url] = await once(child, 'message', { signal: AbortSignal.timeout(timeout) })
+    await visit(url)
+  } finally {
+    child.kill('SIGKILL')
+  }
+}
+
 /** `tests` is the number that pass, with one seed and the feature of the README. */
 const starters = {
   tracker: {
-    copy: (project, tarball) => run(project, {}, 'tar', '-xzf', tarball, '--strip-components=3', 'package/examples/tracker'),
+    copy: async (project, tarball) => {
+      await run(project, {}, 'tar', '-xzf', tarball, '--strip-components=3', 'package/examples/tracker')
+      writeFileSync(join(project, 'public/our logo.svg'), '<svg/>')
+    },
     tests: 1,
     visit: async (project, port) => {
       const html = await textAt(port, '/')
       assert.ok(html.includes(`http://127.0.0.1:${port + 2}`), html)
       const script = await textAt(port + 1, /\/assets\/[^"]+\.js/.exec(html)[0])
       for (const feature of ['New title', 'You last filed']) assert.ok(script.includes(feature), `The page lacks "${feature}".`)
-      assert.match((await run(project, { PORT: String(port + 2) }, 'npm', 'run', 'fill', '30')).stdout, /30 more issues/)
+      assert.equal(await textAt(port, '/our%20logo.svg'), '<svg/>')
+      const fill = (count) => run(project, { PORT: String(port + 2) }, 'npm', 'run', 'fill', String(count))
+      assert.match((await fill(30)).stdout, /30 more issues/)
+      const browser = chromium()
+      if (browser === undefined && process.env.CI === undefined) console.log('The pages of the tracker are left out: install Chromium.')
+      else await checkTrackerPages(browser ?? 'chromium', { project, port, fill, withVite: (visit) => withVite(project, port, visit) })
     },
   },
   tickets: {

@@ -15,11 +15,11 @@ const team = 'acme'
 
 /** Looks at the board, and files an issue or works on one. */
 const member: Visit = async ({ name, query$, query, dispatch, pick, random }) => {
-  const board = await query('board', { team, status: 'todo', assignee: null, after: null })
+  const board = await query('board', { team, status: 'todo', assignee: null, limit: 25 })
   const issue = pick(board.issues.values())
   if (issue === undefined || random() < 0.4) return dispatch(work.filed({ team, id: crypto.randomUUID(), title: 'It fails' })).outcome()
   const on = { team, id: issue.id }
-  const reading = query$('issue', { ...on, after: null }).subscribe()
+  const reading = query$('issue', { ...on, limit: 25 }).subscribe()
   try {
     await dispatch(work.commented({ on, id: crypto.randomUUID(), text: 'I take it' })).outcome()
     return await dispatch(work.edited({ ...on, status: pick(Status.options), assignee: name })).outcome()

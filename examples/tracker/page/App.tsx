@@ -1,11 +1,12 @@
-import { useEffect, useState } from 'react'
 import { useQuery, useSelect } from 'rxraft/react'
 import { Name, work } from '../app.js'
+import { Alerts } from './Alerts.js'
 import { Board } from './Board.js'
 import { Issue } from './Issue.js'
+import { user } from './login.js'
 import { Avatar, Entry } from './parts.js'
 import { linkTo, usePlace } from './place.js'
-import { logOut, page, problem$, send, user } from './session.js'
+import { logOut, page, send } from './session.js'
 
 export const App = () => {
   const teams = useSelect(page.optimistic, (state) => [...state.work.members.values()].map(({ team }) => team))
@@ -27,7 +28,7 @@ export const App = () => {
         <Footer />
       </aside>
       <main>
-        <Problem />
+        <Alerts />
         {team === undefined ? (
           <p className="note">{phase === 'Loading' ? 'Waiting for a server…' : 'Add a team, or ask an owner to add you to one.'}</p>
         ) : issue === undefined ? (
@@ -80,13 +81,4 @@ const Footer = () => {
       </div>
     </footer>
   )
-}
-
-const Problem = () => {
-  const [problem, setProblem] = useState<string | null>(null)
-  useEffect(() => {
-    const subscription = problem$.subscribe(setProblem)
-    return () => subscription.unsubscribe()
-  }, [])
-  return problem && <p role="alert">{problem}</p>
 }

@@ -1,13 +1,14 @@
-import { useQuery } from 'rxraft/react'
+import { useInfiniteQuery } from 'rxraft/react'
 import { Status, statusNames, Title, work } from '../app.js'
-import { Avatar, Byline, Entry, Pager, Result } from './parts.js'
+import { user } from './login.js'
+import { Avatar, Byline, Entry, More, Result } from './parts.js'
 import { linkTo, type Place } from './place.js'
-import { page, send, user } from './session.js'
+import { page, send } from './session.js'
 
-/** One page of the issues of a team. */
+/** The issues of a team, with the newest first. */
 export const Board = ({ place }: { place: Place & { team: string } }) => {
-  const { team, status, assignee, after } = place
-  const board = useQuery(page, 'board', { team, status, assignee, after })
+  const { team, status, assignee } = place
+  const board = useInfiniteQuery(page, 'board', { team, status, assignee }, { rows: ({ issues }) => issues })
   const file = (title: string): void => {
     void send(work.filed({ team, id: crypto.randomUUID(), title }))
     location.hash = linkTo({ team })
@@ -30,7 +31,7 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
         {({ issues }) => (
           <>
             <ul className="list">
-              {[...issues.values()].map((issue) => (
+              {board.rows.map(([, issue]) => (
                 <li key={issue.id}>
                   <a className={`dot ${issue.status}`} href={linkTo({ team, issue: issue.id })}>
                     {issue.title}
@@ -41,7 +42,7 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
               ))}
             </ul>
             {issues.size === 0 && <p className="note">There are no such issues.</p>}
-            <Pager place={place} next={issues.next} />
+            <More of={board} />
           </>
         )}
       </Result>

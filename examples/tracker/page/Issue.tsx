@@ -1,20 +1,20 @@
-import { useQuery } from 'rxraft/react'
+import { useInfiniteQuery, useQuery } from 'rxraft/react'
 import { Status, statusNames, Text, work } from '../app.js'
-import { Avatar, Byline, Entry, Pager, Result } from './parts.js'
+import { Avatar, Byline, Entry, More, Result } from './parts.js'
 import { linkTo, type Place } from './place.js'
 import { page, send } from './session.js'
 
 /** One issue, with its newest comments first. */
 export const Issue = ({ place }: { place: Place & { team: string; issue: string } }) => {
   const on = { team: place.team, id: place.issue }
-  const result = useQuery(page, 'issue', { ...on, after: place.after })
+  const result = useInfiniteQuery(page, 'issue', on, { rows: ({ comments }) => comments })
   const members = [...(useQuery(page, 'members', { team: on.team }).value?.values() ?? [])].map(({ user }) => user)
   const edit = (change: { status: Status } | { assignee: string | null }): void => void send(work.edited({ ...on, ...change }))
   return (
     <>
       <a href={linkTo({ team: on.team })}>← {on.team}</a>
       <Result of={result}>
-        {({ issue, comments }) =>
+        {({ issue }) =>
           issue === undefined ? (
             <p className="note">This issue does not exist.</p>
           ) : (
@@ -44,7 +44,7 @@ export const Issue = ({ place }: { place: Place & { team: string; issue: string 
                 onEnter={(text) => send(work.commented({ on, id: crypto.randomUUID(), text }))}
               />
               <ul className="comments">
-                {[...comments].map(([key, { author, text, at }]) => (
+                {result.rows.map(([key, { author, text, at }]) => (
                   <li key={key}>
                     <Avatar name={author} />
                     <Byline name={author} at={at} />
@@ -52,7 +52,7 @@ export const Issue = ({ place }: { place: Place & { team: string; issue: string 
                   </li>
                 ))}
               </ul>
-              <Pager place={place} next={comments.next} />
+              <More of={result} />
             </>
           )
         }

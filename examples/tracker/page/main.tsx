@@ -1,10 +1,11 @@
 import { lazy, StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { Name } from '../app.js'
+import { logIn, token } from './login.js'
 import { Entry } from './parts.js'
 
-const logIn = (name: string): void => {
-  sessionStorage.setItem('user', name)
+const enter = (name: string): void => {
+  logIn(name)
   location.reload()
 }
 
@@ -12,12 +13,12 @@ const Login = () => (
   <main className="login">
     <h1>Tracker</h1>
     <p>Any name will do. Log in with another one in a second tab.</p>
-    <Entry label="Your name" action="Log in" schema={Name} onEnter={logIn} />
+    <Entry label="Your name" action="Log in" schema={Name} onEnter={enter} />
   </main>
 )
 
 // The application connects when it is loaded, so that waits for a user.
-const Screen = sessionStorage.getItem('user') === null ? Login : lazy(async () => ({ default: (await import('./App.js')).App }))
+const Screen = token() === null ? Login : lazy(async () => ({ default: (await import('./App.js')).App }))
 
 createRoot(document.getElementById('root') as HTMLElement).render(
   <StrictMode>

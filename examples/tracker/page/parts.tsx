@@ -1,7 +1,6 @@
-import type { ReactNode } from 'react'
-import type { QueryResult } from 'rxraft/store'
+import { type ReactNode, useEffect, useRef } from 'react'
+import type { InfiniteResult, QueryResult } from 'rxraft/store'
 import type { z } from 'zod'
-import { linkTo, type Place } from './place.js'
 
 /** A result is loading, refused, or has a value. */
 export const Result = <Value,>({ of, children }: { of: QueryResult<Value>; children: (value: Value) => ReactNode }) => {
@@ -38,13 +37,21 @@ export const Entry = ({ label, action, schema, onEnter }: EntryProps) => (
   </form>
 )
 
-/** The `next` of a selection is the `after` of the following page. */
-export const Pager = ({ place, next }: { place: Place; next: string | null }) => (
-  <nav className="pager" aria-label="Pages">
-    {place.after !== null && <a href={linkTo({ ...place, after: null })}>← Newest</a>}
-    {next !== null && <a href={linkTo({ ...place, after: next })}>Older →</a>}
-  </nav>
-)
+/** The end of a list. It loads more rows when it comes near the screen. */
+export const More = ({ of }: { of: InfiniteResult<unknown, Iterable<unknown>> }) => {
+  const { rows, hasMore, isLoadingMore, refusal, loadMore } = of
+  const end = useRef<HTMLParagraphElement>(null)
+  useEffect(() => {
+    const observer = new IntersectionObserver((entries) => entries.at(-1)?.isIntersecting && loadMore(), { rootMargin: '400px' })
+    if (hasMore && !isLoadingMore && end.current !== null) observer.observe(end.current)
+    return () => observer.disconnect()
+  }, [rows.length, hasMore, isLoadingMore, loadMore])
+  return (
+    <p ref={end} className="note">
+      {isLoadingMore ? 'Loading more…' : refusal?.message}
+    </p>
+  )
+}
 
 export const Avatar = ({ name }: { name: string }) => (
   <span className="avatar" title={name} style={{ background: `oklch(50% 0.13 ${parseInt(name, 36) * 47 || 0})` }}>

@@ -8,7 +8,6 @@ const Place = z.object({
   issue: z.string().optional(),
   status: Status.catch('todo'),
   assignee: z.string().nullable().default(null),
-  after: z.string().nullable().default(null),
 })
 export type Place = z.infer<typeof Place>
 

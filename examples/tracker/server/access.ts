@@ -7,32 +7,34 @@ import { IssueRef, keyOf, Name, type State, Status, work } from '../app.js'
 
 interface User {
   id: string
+  expiresAt?: number
 }
 
 const query = queryFor<State, User>()
-const pageSize = 25
-const after = z.string().nullable()
+
+/** A list asks for more rows as it scrolls. The server refuses a result that is too large. */
+const limit = z.int().min(1)
 
 const isMember = ({ work }: State, { team }: { team: string }, { user }: { user: User }): true | string =>
   work.members.has(keyOf(team, user.id)) || `Only members of ${team} see this.`
 
 export const queries = {
-  board: query(z.object({ team: Name, status: Status, assignee: Name.nullable(), after }), {
+  board: query(z.object({ team: Name, status: Status, assignee: Name.nullable(), limit }), {
     allow: isMember,
-    select: ({ work: { issues } }, { team, status, assignee, after }) => {
+    select: ({ work: { issues } }, { team, status, assignee, limit }) => {
       const find = (status: Status, page = {}) =>
         assignee === null ? issues.by('board', [team, status], page) : issues.by('assigned', [team, assignee, status], page)
       return {
-        issues: find(status, { reverse: true, limit: pageSize, after }),
+        issues: find(status, { reverse: true, limit }),
         counts: { todo: find('todo').size, doing: find('doing').size, done: find('done').size },
       }
     },
   }),
 
-  issue: query(IssueRef.extend({ after }), {
+  issue: query(IssueRef.extend({ limit }), {
     allow: isMember,
-    select: ({ work: { issues, comments } }, { team, id, after }) => ({
-      comments: comments.by('thread', [keyOf(team, id)], { reverse: true, limit: pageSize, after }),
+    select: ({ work: { issues, comments } }, { team, id, limit }) => ({
+      comments: comments.by('thread', [keyOf(team, id)], { reverse: true, limit }),
       issue: issues.get(keyOf(team, id)),
     }),
   }),
@@ -48,8 +50,11 @@ const pageCommands = [work.founded, work.added, work.removed, work.filed, work.e
 
 /** Options of `serveStore`. */
 export const access = {
-  /** A placeholder: the token is the user's name. Verify a session or a JWT here before you serve anyone. */
-  authenticate: (token: string | null): User | null => (token !== null && Name.safeParse(token).success ? { id: token } : null),
+  /** A placeholder: the token is `NAME` or `NAME:EXPIRY`. Verify a session or a JWT here before you serve anyone. */
+  authenticate: (token: string | null): User | null => {
+    const [, id = '', expiry] = /^([^:]+)(?::(\d{13}))?$/.exec(token ?? '') ?? []
+    return Name.safeParse(id).success ? { id, ...(expiry && { expiresAt: Number(expiry) }) } : null
+  },
   /** Each page has the memberships of its user, because its reducers check them. */
   view: ({ work }: State, user: User) => ({ work: { members: where(work.members, 'user', user.id) } }),
   mayDispatch: (command: StoreCommand): true | string =>

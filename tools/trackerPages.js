@@ -1,0 +1,157 @@
+/** Uses a running copy of examples/tracker in Chromium, through the troubles that its users meet. */
+/* global sessionStorage, navigator, document, MutationObserver */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { chromium } from 'playwright-core'
+import { from, lastValueFrom, mergeMap } from 'rxjs'
+
+const enter = async (tab, label, text) => {
+  await tab.getByLabel(label, { exact: true }).fill(text)
+  await tab.getByLabel(label, { exact: true }).press('Enter')
+}
+
+const file = (tab, title) => enter(tab, 'What needs to be done?', title)
+const shows = (tab, status) => tab.getByRole('status').getByText(status, { exact: true }).waitFor()
+const rowsOf = (tab) => tab.locator('.list a')
+
+const logIn = async (profile, name, url = '/') => {
+  const tab = await profile.newPage()
+  await tab.goto(url)
+  await enter(tab, 'Your name', name)
+  await shows(tab, 'Live')
+  return tab
+}
+
+/** The tab of a user who has a team of the same name. */
+const withTeam = async (profile, name, url) => {
+  const tab = await logIn(profile, name, url)
+  await enter(tab, 'New team', name)
+  await tab.getByText('There are no such issues.').waitFor()
+  await shows(tab, 'Live')
+  return tab
+}
+
+/** The count comes from the server, and a second try of an edit would be declined with an alert. */
+const isSavedOnce = async (tab, title) => {
+  await shows(tab, 'Live')
+  await tab.getByRole('link', { name: 'To do 1', exact: true }).waitFor()
+  assert.deepEqual([await rowsOf(tab).allTextContents(), await tab.getByRole('alert').allTextContents()], [[title], []])
+}
+
+/** Scrolls to the end of the list until it has so many rows. */
+const scrollTo = (tab, count) =>
+  tab.waitForFunction((wanted) => {
+    const rows = document.querySelectorAll('.list a')
+    if (rows.length < wanted) document.documentElement.scrollIntoView(false)
+    return rows.length >= wanted
+  }, count)
+
+const stories = {
+  'a name with marks, at localhost, and a link with a query while offline': async (profile, { port }) => {
+    const tab = await withTeam(profile, 'राहुल', `http://localhost:${port}/`)
+    await tab.evaluate(() => navigator.serviceWorker.ready)
+    await profile.route('**', (route) => route.abort())
+    await profile.setOffline(true)
+    await tab.goto(`http://localhost:${port}/?from=mail`)
+    await tab.getByRole('button', { name: 'Log out' }).waitFor()
+  },
+
+  'a silent cut': async (profile) => {
+    const open = new Set()
+    await profile.routeWebSocket(/\/store$/, (socket) => {
+      open.add(socket)
+      socket.connectToServer().onMessage((message) => open.has(socket) && socket.send(message))
+    })
+    const tab = await withTeam(profile, 'cleo')
+    open.clear()
+    await file(tab, 'In a tunnel')
+    await shows(tab, 'Live · 1 to send')
+    await isSavedOnce(tab, 'In a tunnel')
+  },
+
+  'an expired session': async (profile) => {
+    const tab = await withTeam(profile, 'dan')
+    await tab.evaluate(() => sessionStorage.setItem('token', `dan:${Date.now() + 3_000}`))
+    await tab.reload()
+    await tab.getByText('Your session has expired').waitFor()
+    await file(tab, 'After hours')
+    await shows(tab, 'Offline · 1 to send')
+    await tab.getByRole('button', { name: 'Log in again' }).click()
+    await isSavedOnce(tab, 'After hours')
+  },
+
+  'a logout in one of two tabs': async (profile) => {
+    const tabs = [await withTeam(profile, 'eve'), await logIn(profile, 'eve')]
+    const otherUser = await withTeam(profile, 'fay')
+    await tabs[0].getByRole('button', { name: 'Log out' }).click()
+    for (const tab of tabs) await tab.getByLabel('Your name').waitFor()
+    assert.doesNotMatch(JSON.stringify(await otherUser.evaluate(() => globalThis.indexedDB.databases())), /eve/)
+    await file(otherUser, 'Still here')
+    await isSavedOnce(otherUser, 'Still here')
+  },
+
+  '500 scrolled rows under writes': async (profile, { fill }) => {
+    const linksOf = (tab) => rowsOf(tab).evaluateAll((links) => links.map(({ hash }) => hash))
+    await fill(800)
+    const tab = await logIn(profile, 'ben')
+    await Promise.all([scrollTo(tab, 500), fill(30)])
+    const lengths = await tab.evaluateHandle(() => {
+      const seen = []
+      new MutationObserver(() => seen.push(document.querySelectorAll('.list a').length)).observe(document, {
+        childList: true,
+        subtree: true,
+      })
+      return seen
+    })
+    const before = await linksOf(tab)
+    await fill(60)
+    const writer = await logIn(profile, 'ann')
+    await file(writer, 'The newest')
+    await rowsOf(tab).getByText('The newest').waitFor()
+    const after = await linksOf(tab)
+    await scrollTo(writer, after.length)
+    assert.deepEqual(after, (await linksOf(writer)).slice(0, after.length))
+    assert.equal(new Set(after).size, after.length)
+    assert.ok(Math.min(...(await lengths.jsonValue())) >= before.length - 30, 'The list has collapsed.')
+  },
+
+  'a save under Vite': (profile, { project, withVite }) =>
+    withVite(async (url) => {
+      await profile.addInitScript(() => {
+        globalThis.sockets = []
+        globalThis.WebSocket = class extends globalThis.WebSocket {
+          position = globalThis.sockets.push(this)
+        }
+      })
+      const tab = await withTeam(profile, 'gus', url)
+      appendFileSync(join(project, 'page/session.ts'), "problem$.next('The file was saved.')\n")
+      await tab.getByText('The file was saved.').waitFor()
+      await shows(tab, 'Live')
+      const countOpen = () =>
+        globalThis.sockets.filter((socket) => socket.url.endsWith('/store') && socket.readyState <= socket.OPEN).length
+      assert.equal(await tab.evaluate(countOpen), 1)
+    }),
+}
+
+/** `browserName` is a program. Each story has a profile of its own. */
+export const checkTrackerPages = async (browserName, site) => {
+  const browser = await chromium.launch({ executablePath: execFileSync('which', [browserName], { encoding: 'utf8' }).trim() })
+  const failures = []
+  const play = async ([name, story]) => {
+    const fail = (error) => failures.push(`${name}: ${error.message}`)
+    const profile = await browser.newContext({ baseURL: `http://127.0.0.1:${site.port}` })
+    profile.setDefaultTimeout(90_000)
+    profile.on('weberror', (event) => fail(event.error()))
+    await story(profile, site).catch(fail)
+    await profile.close()
+  }
+  try {
+    // Two at a time, because the silent cut only waits.
+    await lastValueFrom(from(Object.entries(stories)).pipe(mergeMap(play, 2)))
+    assert.deepEqual(failures, [])
+  } finally {
+    await browser.close()
+  }
+}
