@@ -44,6 +44,7 @@ const autopilot = ({ scheduler, expectObservable }: MarbleHelpers, forMs: number
       leader$: of(null),
       configuration$: NEVER,
       readIndex: () => called('read', read$.pipe(tagged)),
+      transferLeadership: () => NEVER,
       changeMembership: () => called('repair', repair$.pipe(tagged)),
     },
     port: {

@@ -4,12 +4,13 @@ import type { Status } from '../../streams/open/admin/protocol.js'
 
 /* What the answers of the replicas mean for their operator. Each function takes the answers, with the newest first. */
 
-type Answers = ReadonlyArray<Pick<Status, 'id' | 'term' | 'leader' | 'voters' | 'options'>>
+type Answers = ReadonlyArray<Pick<Status, 'id' | 'term' | 'leader' | 'voters' | 'options'> & Partial<Pick<Status, 'activation'>>>
 
 export const adviceOn = (answers: Answers): ReadonlyArray<string> => [
   ...twoClusters(answers),
   ...mayFoundAgain(answers),
   ...silentAnchors(answers),
+  ...delayingNonVoters(answers),
 ]
 
 /** A former leader of the same cluster steps down within an election timeout. */
@@ -41,6 +42,14 @@ const silentAnchors = (answers: Answers): ReadonlyArray<string> => {
     `No answer comes from ${namesText(silent)}. The first three names of \`peers\` in alphabetical order (${namesText(anchors)}) ` +
       'are never demoted: to shrink the cluster, keep these running, and stop others one at a time.',
   ]
+}
+
+/** A second service is deployed apart from the application, so its operator may not think of it. */
+const delayingNonVoters = (answers: Answers): ReadonlyArray<string> => {
+  const { _tag, members = [] } = answers[0]?.activation ?? {}
+  const ids = answers.filter(({ id, options }) => options?.mayVote === false && members.includes(id)).map(({ id }) => id)
+  if (_tag !== 'Waiting' || ids.length === 0) return []
+  return [`A service without a vote delays the next version: deploy that version at ${namesText(ids)} too, or stop that service.`]
 }
 
 /** The sentence for a cluster without a leader. A replica that has never had data has the term 0. */

@@ -66,8 +66,13 @@ const othersOf = (asked: ReadonlyArray<Asked>): ReadonlyArray<ReplicaAddress> =>
 
 const detailsOf = (one: Asked): Details => ({ endpoint: addressText(one.address), ...(one.status ?? { error: one.message }) })
 
+const roleOf = ({ id, role, learners, options }: Status): string | null => {
+  if (!learners.includes(id)) return role?.toLowerCase() ?? null
+  return options?.mayVote === false ? 'non-voter' : 'learner'
+}
+
 const cells: Readonly<Record<string, (status: Status) => string | null>> = {
-  ROLE: ({ id, role, learners }) => (learners.includes(id) ? 'learner' : (role?.toLowerCase() ?? null)),
+  ROLE: roleOf,
   TERM: ({ term }) => count(term),
   LEADER: ({ leader }) => leader,
   COMMIT: ({ commitIndex }) => count(commitIndex),

@@ -39,10 +39,11 @@ const server = createServer(async (req, res) => {
 }).listen(3000)
 
 // The requests in flight get six seconds for their answers. Then a leader hands over.
-process.once('SIGTERM', () => {
+const stop = () => {
   server.close(() => store.close())
   setTimeout(() => server.closeAllConnections(), 6_000)
-})
+}
+process.once('SIGTERM', stop).once('SIGINT', stop)
 
 // A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.
 store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))

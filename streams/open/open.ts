@@ -4,6 +4,7 @@ import { checkSpelling } from '../../src/options/misspelt.js'
 import { present } from '../base/rx/present.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
 import type { InputOf, ScanRaft, ScanRaftOptions } from '../raft/scan/scanServer.js'
+import { createHandOver } from '../raft/server/handOver.js'
 import type { ServerHooks } from '../raft/server/hooks.js'
 import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
@@ -11,10 +12,11 @@ import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
 import type { StoreOptions } from '../store/options.js'
-import { internalsOfStore } from '../store/internals.js'
+import { internalsOfStore, type StoreInternals } from '../store/internals.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
+import type { ReplicaHealth } from './health.js'
 import { oldSpaceHere } from './heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
@@ -50,14 +52,23 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
   openReplica(platform, options, (parts, events) => {
     const others = withDefaults({ onTrouble: events.notice, lingerMs: 2 }, othersIn(options))
     const heap = heapOf(oldSpaceHere())
-    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...parts })
+    const missingSlices = (): ReadonlyArray<string> => missingSlicesOf(internalsOfStore(server))
+    const isRestoring = (): boolean => internalsOfStore(server).isRestoring()
+    const hooks: ServerHooks = { handOver: createHandOver({ isRestoring, countMissingSlices: () => missingSlices().length }) }
+    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...hooks, ...parts })
     return {
       server,
       raft: server.raft,
       readIndex: internalsOfStore(server).settledReadIndex,
+      missingSlices,
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
-      condition: () => ({ version: server.getVersion(), activation: server.activation(), formerCode: server.formerCode() }),
+      condition: () => ({
+        version: server.getVersion(),
+        activation: server.activation(),
+        formerCode: server.formerCode(),
+        ...closingHealth(server),
+      }),
       families: () => [
         ...sizeFamilies(server.size()),
         hashAlarmFamily(Number(present(server.hashAlarm$) !== null)),
@@ -66,6 +77,13 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       ],
     }
   })
+
+const missingSlicesOf = ({ replica$, rootReducer }: StoreInternals): ReadonlyArray<string> =>
+  Object.keys(replica$.value.state).filter((name) => !Object.hasOwn(rootReducer.initial, name))
+
+/** A store that refuses commands is not ready. */
+const closingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>): Partial<ReplicaHealth> =>
+  internalsOfStore(store).isClosing$.value && present(store.stopped$) === null ? { isReady: false, reason: `${store.id} is closing.` } : {}
 
 /** The options that `openRaft` has beside those of its server. */
 interface OpenRaftOptions extends ReplicaOptions {
@@ -104,7 +122,8 @@ export function openRaft<C = Uint8Array, R = undefined, Input = C>(
 ): Promise<Raft<C, R, Input> & Replica>
 export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<unknown> {
   return openReplica({}, options, (parts, events) => {
-    const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice }
+    const handOver = createHandOver({ drainsFollowers: options.forwardProposals !== false })
+    const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
     return { server, raft: server, contents: raftContents(server, options.scheduler), answers: raftAnswers }
   })

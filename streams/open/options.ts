@@ -50,6 +50,11 @@ export interface ReplicaOptions extends WaitOptions {
    */
   readonly mayFound?: boolean | undefined
   /**
+   * False for a replica of a second service: it reads and dispatches, but is never promoted, and so never leads. Its
+   * name must not be in `peers`. Default true.
+   */
+  readonly mayVote?: boolean | undefined
+  /**
    * Whether the leader changes the members by itself, or the limits with which it does. Default: true for a cluster
    * that has bootstrapped itself, false for one of `rxraft init` or `bootstrap`.
    */
@@ -61,7 +66,22 @@ export interface ReplicaOptions extends WaitOptions {
   readonly scheduler?: SchedulerLike
 }
 
-const names = ['id', 'peers', 'data', 'secret', 'tls', 'cluster', 'address', 'listen', 'mayFound', 'heal', 'log', 'recorderBytes', 'signal']
+const names = [
+  'id',
+  'peers',
+  'data',
+  'secret',
+  'tls',
+  'cluster',
+  'address',
+  'listen',
+  'mayFound',
+  'mayVote',
+  'heal',
+  'log',
+  'recorderBytes',
+  'signal',
+]
 
 /** The options of the server itself. */
 export const othersIn = <O extends object>(options: O): Omit<O, Exclude<keyof ReplicaOptions, 'scheduler'>> =>
@@ -82,13 +102,22 @@ export const tunedReplica = (options: ReplicaOptions) => {
   checkSpelling(options, names)
   for (const own of ['network', 'storage'])
     if (own in options) throw new InvalidOption(own, 'is made from `peers` and `data`: leave it out, or use createStore or createRaft')
-  const { cluster = 'rxraft', mayFound = true, heal, log, recorderBytes } = options
+  const { cluster = 'rxraft', mayFound = true, mayVote = true, heal, log, recorderBytes } = options
   const { id, data } = directoryIn(options)
   check(
-    { cluster, mayFound, log, recorderBytes },
-    { cluster: name, mayFound: flag, log: optional(orNull(fn)), recorderBytes: optional(whole(recorderBytes === 0 ? 0 : 1 << 20)) },
+    { cluster, mayFound, mayVote, log, recorderBytes },
+    {
+      cluster: name,
+      mayFound: flag,
+      mayVote: flag,
+      log: optional(orNull(fn)),
+      recorderBytes: optional(whole(recorderBytes === 0 ? 0 : 1 << 20)),
+    },
   )
-  return { ...options, id, data, cluster, mayFound, ...healingIn(heal), ...placeIn(id, options) }
+  const tuned = { ...options, id, data, cluster, mayFound, mayVote, ...healingIn(heal), ...placeIn(id, options) }
+  if (!mayVote && tuned.peers.has(id))
+    throw new InvalidOption('mayVote', `must not be false for ${id}, because founders vote: give it a name that is not in \`peers\``)
+  return tuned
 }
 
 /** The name of a replica, and its directory. Throws `InvalidOption`. */

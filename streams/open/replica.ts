@@ -80,6 +80,8 @@ interface Made<S> {
   readonly answers: (replica: Administered) => Answers
   /** The read that shows its readiness, if that of `raft` is answered too early. */
   readonly readIndex?: Piloted['readIndex']
+  /** The slices in its state that its code lacks. */
+  readonly missingSlices?: Piloted['missingSlices']
   /** The part of its health that its state machine knows. */
   readonly condition?: () => Partial<ReplicaHealth>
   /** The metrics of its state machine. */
@@ -103,16 +105,9 @@ export const openReplica = async <S extends { start(): void }>(
   const disk = { notify, ...platform.disk }
   const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { network, storage, autopilot } = runtime
-  const {
-    server,
-    raft,
-    contents,
-    families,
-    answers,
-    condition,
-    readIndex = () => raft.readIndex(),
-  } = make({ id, network, storage }, events)
-  autopilot.steer({ ...raft, readIndex })
+  const made = make({ id, network, storage }, events)
+  const { server, raft, contents, families, answers, condition, missingSlices, readIndex = () => raft.readIndex() } = made
+  autopilot.steer({ ...raft, readIndex, missingSlices })
   rewordRejections(raft, autopilot)
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
@@ -157,8 +152,8 @@ export const openReplica = async <S extends { start(): void }>(
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup: backups.counted, ...probes })
 }
 
-const shownOptions = ({ listen, peers, mayFound, heals }: TunedReplica): Administered['options'] =>
-  listen === null ? null : { peers: [...peers.keys()], mayFound, heals: heals !== false }
+const shownOptions = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
+  listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
 
 /** Keeps the port open, and resolves when it serves. The replica goes on without one that cannot be opened. */
 const untilServing = (serving$: Observable<void>, events: Events): Promise<void> =>

@@ -1,5 +1,6 @@
 import type { Observable } from 'rxjs'
 import type { createRaft, Raft, StoreHooks } from '../raft/server/createRaft.js'
+import type { ServerHooks } from '../raft/server/hooks.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import type { HashChecks } from './hashCheck/hashChecks.js'
 import { withholdingSnapshots } from './hashCheck/outvoted.js'
@@ -25,7 +26,7 @@ export interface ServiceParts<Result, Checks> {
  * snapshot.
  */
 export const replicatedService = <Result, Checks extends HashChecks>(
-  options: RaftOptions<Uint8Array, Result> & StoreHooks,
+  options: RaftOptions<Uint8Array, Result> & StoreHooks & ServerHooks,
   { makeRaft, snapshot, checksOf }: ServiceParts<Result, Checks>,
 ): ReplicatedService<Result, Checks> => {
   const raft = makeRaft({ ...options, network: withholdingSnapshots(options.network, () => checks.withholds()), forwardProposals: true })

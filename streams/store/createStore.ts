@@ -5,10 +5,12 @@ import { disposing, type Disposing } from '../base/dispose.js'
 import { optional, whole } from '../../src/options/checks.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
+import { present } from '../base/rx/present.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
 import { type createRaft, createStoreRaft } from '../raft/server/createRaft.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
+import { stopped } from '../raft/sinks/stopped.js'
 import { warn } from '../base/warn.js'
 import { checkUser } from '../../src/store/format/users.js'
 import { type StateChange, stateChanges } from './read/changes.js'
@@ -18,6 +20,7 @@ import { type LinearizableReads, linearizableReads } from './read/linearizableRe
 import { type StoreQueries, storeQueries } from './read/queries.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './dispatch/outbox.js'
+import { createSettling } from './dispatch/settling.js'
 import { attachInternals } from './internals.js'
 import { hasAppliedBatch, type StoreResult } from '../../src/store/log/replica.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
@@ -59,7 +62,10 @@ export interface Store<S, Type extends string = string>
   size(): { readonly bytes: number; readonly maxBytes: number | null }
   /** Opens the storage and joins the cluster. */
   start(): void
-  /** Lets the runs of its jobs end, hands over if it leads, finishes the write in flight, and closes the storage. */
+  /**
+   * Lets the runs of its jobs end. Then it refuses new commands as `Stopped`, lets those in flight end, and hands over
+   * if it leads. After `drainMs` and three times `electionTimeoutMs.max` at most, it closes the storage.
+   */
   close(): Observable<StopReason>
   /** Ends at once, like a killed process. */
   kill(): void
@@ -129,7 +135,10 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const readIndex = machine.readIndexOf(raft)
   const versions = manageVersions({ ...tuned, raft, rootReducer, store$, execute, readIndex, trialCache, maxCommandBytes })
   const dispatch = (command: Command): Dispatched => store.dispatch(command)
-  const jobRunner = createJobs({ ...tuned, raft, rootReducer, store$, execute, clock, settled$: versions.settled$, isStopped$, dispatch })
+  const isBusy = (): boolean => background !== undefined && outbox.size > 0
+  const { isClosing$, settleCommands } = createSettling({ ...tuned, raft, isBusy })
+  const forJobs = { raft, rootReducer, store$, execute, clock, settled$: versions.settled$, isStopped$, dispatch, settleCommands }
+  const jobRunner = createJobs({ ...tuned, ...forJobs })
   const { jobs, dueReports } = jobRunner
   const close = (): Observable<StopReason> => jobRunner.raft.close()
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
@@ -159,7 +168,9 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       if (background === undefined) warning ??= warnOfStart(raft, scheduler)
       if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
       if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
-      return outbox.add(rootReducer.validate(command, maxCommandBytes), signal, user, madeFor) as Dispatched<V, E>
+      const valid = rootReducer.validate(command, maxCommandBytes)
+      if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
+      return outbox.add(valid, signal, user, madeFor) as Dispatched<V, E>
     },
     changes: (callOptions) =>
       stateChanges({ raft, code, store$, isStopped$, scheduler }, callOptions) as IterableObservable<StateChange<StateOf<Slices>>>,
@@ -170,6 +181,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...versions.api,
     ...disposing(close),
   }
-  const reads = { replica$: served$, readIndex, settledReadIndex: versions.readIndex }
-  return attachInternals(store, { ...code, ...reads, execute, clock, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
+  const reads = { replica$: served$, readIndex, settledReadIndex: versions.readIndex, isRestoring: machine.isRestoring }
+  const ends = { stopped$, isStopped$, isClosing$ }
+  return attachInternals(store, { ...code, ...reads, execute, clock, maxCommandBytes, scheduler, ...ends, dueReports })
 }

@@ -16,6 +16,8 @@ export interface StoreInternals extends CommandCode {
   readonly readIndex: ReadIndex
   /** The ReadIndex that `read` uses. After a start, it first waits for an activation that is in progress. */
   readonly settledReadIndex: ReadIndex
+  /** True while the state machine reads a snapshot. */
+  readonly isRestoring: () => boolean
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
   readonly stopped$: Observable<unknown>
@@ -23,6 +25,8 @@ export interface StoreInternals extends CommandCode {
   readonly isStopped$: BehaviorSubject<boolean>
   /** Says whether a majority of the voters confirms this server's wall clock. */
   readonly clock: Pick<ClockCheck, 'verdict'>
+  /** True once `close()` takes no new command. */
+  readonly isClosing$: BehaviorSubject<boolean>
   readonly dueReports: ReadonlySet<DueReport>
 }
 

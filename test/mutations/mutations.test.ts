@@ -19,6 +19,7 @@ describe('without a mistake', () => {
     'application with queries': 1,
     'application with leaders': 1,
     'application with an operator': 1,
+    'application with hand-overs': 1,
     shardMoves: 1,
     service: 2,
     'replicated store': 2,

@@ -178,6 +178,8 @@ describe('openStore refuses, and makes no directory', () => {
     [{ peers: undefined }, 'peers: is not set'],
     [{ peers: ' , ' }, 'peers: is not set'],
     [{ id: undefined }, 'id: is not set'],
+    [{ peers: three, mayVote: false }, 'mayVote: must not be false for n1, because founders vote'],
+    [{ mayVote: 'false' }, 'mayVote: must be'],
     [{ id: 'N1' }, 'id: must match'],
     [{ data: undefined }, 'data: is not set'],
     [{ peers: 'n1=127.0.0.1:1,n2=127.0.0.1:2' }, 'has two names'],

@@ -18,12 +18,12 @@ export interface Watched {
 }
 
 /** The time within which a member answers, and stores a committed entry. */
-const patienceMs = ({ settings }: Server): number => 2 * settings.electionTimeoutMs.max
+export const patienceMs = ({ settings }: Server): number => 2 * settings.electionTimeoutMs.max
 
 const followersOf = (server: Server): ReadonlyArray<Progress> => (leads(server) ? server.role.followers : [])
 
 /** The followers that have answered this leader, and lately. */
-const answering = (server: Server, now: number): ReadonlyArray<Progress> =>
+export const answering = (server: Server, now: number): ReadonlyArray<Progress> =>
   followersOf(server).filter(({ answered, heardAt, hasLost }) => answered.seq > 0 && !hasLost && now - heardAt < patienceMs(server))
 
 /** The followers that answer now. `before` is the result of the last call. */

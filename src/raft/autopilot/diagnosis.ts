@@ -2,13 +2,14 @@ import type { NodeId } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { type Address, addressText } from '../state/address.js'
 import { type Member, membersOf, type Simple, voterSets } from '../state/configuration.js'
+import { leaderOf } from '../state/server.js'
 import { type BootstrapDecision, decideBootstrap } from './bootstrap.js'
 import { toleranceAt } from './contacts.js'
 import { heardInCluster, heardWithin, probeOf, statusOfLeader } from './discovery.js'
-import { type Prospect, prospectOf } from './healing.js'
+import { prospectOf } from './healing.js'
 import { nextVote, notDue, type Vote, whyNotServing } from './readiness.js'
 import { addressOf, type AutopilotState, hasData, heals, statusOf } from './state.js'
-import { namesText } from './status.js'
+import { namesText, type Prospect } from './status.js'
 import { keptMs, recentMs } from './timing.js'
 
 /* What a replica can say about its own condition. Asking changes nothing. */
@@ -18,7 +19,7 @@ export const whyNotReady = (state: AutopilotState): string | null => {
   const { server, phase, pace, now } = state
   if (!hasData(state)) return whyEmpty(state, bootstrapDecisionOf(state))
   const why = whyNotServing(server, pace, now)
-  if (why !== null || phase._tag === 'Leading') return why
+  if (why !== null || phase._tag === 'Leading' || state.settings.mayVote === false) return why
   // A learner is ready only once a step has noted that. Otherwise the next learner could take it back.
   const noted = phase._tag === 'Following' ? phase.vote : notDue
   const { _tag } = voteAfter(noted, state)
@@ -55,25 +56,27 @@ export const silentVotersText = (state: AutopilotState): string => {
 
 export const voteAfter = (vote: Vote, state: AutopilotState): Vote => {
   const { server, pace, now, settings } = state
-  const isServing = whyNotServing(server, pace, now) === null
-  return nextVote(vote, { server, isServing, prospectIn: prospectIn(state), promoteAfterMs: settings.healing.promoteAfterMs }, now)
+  return nextVote(vote, { server, pace, estimateIn: estimateIn(state), promoteAfterMs: settings.healing.promoteAfterMs }, now)
 }
 
 /** Whether healing will promote this replica. It knows the leader's `peers`, and assumes that `heal` is the same. */
-const prospectIn =
+const estimateIn =
   (state: AutopilotState) =>
-  (configuration: Simple): Prospect => {
+  (configuration: Simple): Prospect | null => {
+    const ofLeader = statusOfLeader(state)
+    if (ofLeader?.prospects !== undefined) return null
     if (!heals(state)) return 'None'
     const own = statusOf(state)
-    const isSilent = (learner: Member): boolean =>
-      failureText(state, learner.id, addressOf(state, learner)) !== '' && !isHeard(state, learner, keptMs)
-    // The leader may hear a learner that this one does not. If both were ready, the only voter might be replaced.
-    const hasOneVoter = configuration.voters.length === 1
-    const silent = hasOneVoter ? [] : configuration.learners.filter(isSilent).map(({ id }) => id)
-    const unheard = hasOneVoter ? configuration.learners.filter((learner) => !isHeard(state, learner, keptMs)) : []
+    const isSilent = (member: Member): boolean =>
+      failureText(state, member.id, addressOf(state, member)) !== '' && !isHeard(state, member, keptMs)
+    const silent = configuration.learners.filter(isSilent).map(({ id }) => id)
+    const unheard = configuration.learners.filter((learner) => !isHeard(state, learner, keptMs))
     const assumed = unheard.flatMap(({ id, incarnation }) => (incarnation === null ? [] : { ...own, id, incarnation }))
-    const known = { self: statusOfLeader(state) ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs), ...assumed] }
-    return prospectOf(own.id, known, silent, state.settings.healing)
+    const known = { self: ofLeader ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs), ...assumed] }
+    const prospect = prospectOf(own.id, known, silent, state.settings.healing)
+    const leader = membersOf(configuration).find(({ id }) => id === leaderOf(state.server))
+    const mayGetWord = ofLeader === undefined && leader !== undefined && !isSilent(leader)
+    return prospect === 'None' && mayGetWord ? 'Likely' : prospect
   }
 
 const isHeard = (state: AutopilotState, member: Member, withinMs: number): boolean =>

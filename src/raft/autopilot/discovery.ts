@@ -87,7 +87,11 @@ const targetsOf = (state: AutopilotState): ReadonlyArray<Address> => {
 export const probeDueAt = (state: AutopilotState): ((last: Probe) => number) => {
   if (!isSettled(state)) return ({ askedAt }) => askedAt + (state.now - state.settledAt < eagerForMs ? probeMs.eager : probeMs.patient)
   const leader = statusOfLeader(state)?.address
-  return ({ address, askedAt }) => askedAt + (leader !== undefined && isSameAddress(address, leader) ? probeMs.leader : probeMs.atRest)
+  const awaitsWord = state.phase._tag === 'Following' && state.phase.vote._tag === 'Awaited'
+  const leaderMs = awaitsWord ? probeMs.eager : probeMs.leader
+  // Without the leader's status, its address is not known. And the leader promotes only those that it has just heard.
+  const isLeaders = (address: Address): boolean => (leader === undefined ? awaitsWord : isSameAddress(address, leader))
+  return ({ address, askedAt }) => askedAt + (isLeaders(address) ? leaderMs : probeMs.atRest)
 }
 
 export const probeOf = ({ probes }: AutopilotState, address: Address): Probe | undefined =>

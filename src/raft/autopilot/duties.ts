@@ -7,16 +7,19 @@ import { bootstrapDecisionOf, silentVotersText, voteAfter, whyEmpty, whyNotReady
 import { heardInCluster, probe, probeDueAt, route } from './discovery.js'
 import { type AutopilotEffect, type Decision, inOrder, report, type Rule, warn } from './events.js'
 import { nextRemedy } from './healing.js'
+import { warnOfVote, yieldLead } from './secondService.js'
 import { type AutopilotState, heals, statusOf } from './state.js'
 import type { Founding } from './status.js'
-import { graceMs, maxSleepMs, recentMs, retryMs, warnAfterMs } from './timing.js'
+import { graceMs, lookSoonMs, maxSleepMs, recentMs, retryMs, warnAfterMs } from './timing.js'
 
 /** All that a replica does by itself. Then it sleeps until its next deadline. */
 export const doDuties: Rule = (state) => inOrder(state, bootstrapOrJoin, whileOpen)
 
 /** A replica whose network is closed waits only for its disk. */
 const whileOpen: Rule = (state) =>
-  state.phase._tag === 'Switching' ? [state, []] : inOrder(state, route, probe, tryRead, awaitVote, warnIfNotReady, heal, sleep)
+  state.phase._tag === 'Switching'
+    ? [state, []]
+    : inOrder(state, route, probe, tryRead, awaitVote, warnIfNotReady, warnOfVote, yieldLead, heal, sleep)
 
 /** Lets the timer fire at that time, unless it fires earlier anyway. */
 export const wakeBy = (state: AutopilotState, wakeAt: number): Decision =>
@@ -90,6 +93,8 @@ const sleep: Rule = (state) => {
     ...probes.map(probeDueAt(state)),
     ...(read._tag === 'Idle' ? [read.until] : []),
     ...(phase._tag === 'Empty' ? [startedAt + graceMs] : []),
+    // A new leader learns within moments who answers it, and commands are refused until it hands over.
+    ...(phase._tag === 'Leading' && now < phase.since + maxSleepMs && state.missingSlices?.[0] !== undefined ? [now + lookSoonMs] : []),
     ...healingDeadlines(state),
   ]
   return wakeBy(state, Math.min(now + maxSleepMs, ...deadlines.filter((at) => at > now)))

@@ -1,4 +1,5 @@
 import type { Transition } from '../../transition.js'
+import type { NodeId } from '../ids.js'
 import type { Address } from '../state/address.js'
 import type { ClusterRecord } from './clusterRecord.js'
 import type { Remedy, Repair } from './healing.js'
@@ -28,6 +29,8 @@ export type AutopilotEffect =
   | { readonly _tag: 'Read' }
   /** A change of the members. Answered by `RepairEnded`. */
   | { readonly _tag: 'Repair'; readonly repair: Repair }
+  /** A transfer of the leadership. It is repeated while its reason holds, and dropped while one is in progress. */
+  | { readonly _tag: 'HandOver'; readonly to: NodeId }
   | { readonly _tag: 'Report'; readonly event: ReplicaEvent }
   /** It is repeated while a condition holds, and reported once that has lasted for `afterMs`. */
   | { readonly _tag: 'Warn'; readonly event: ReplicaEvent; readonly afterMs: number }
@@ -68,7 +71,7 @@ export const report = (_tag: ReplicaEvent['_tag'], level: ReplicaEvent['level'],
   event: { _tag, level, message },
 })
 
-export const warn = (_tag: 'Waiting' | 'Rejected', message: string, afterMs: number): AutopilotEffect => ({
+export const warn = (_tag: 'Waiting' | 'Rejected' | 'Notice', message: string, afterMs: number): AutopilotEffect => ({
   _tag: 'Warn',
   event: { _tag, level: 'warn', message },
   afterMs,

@@ -3,7 +3,8 @@ import { isQuorum } from '../quorum.js'
 import { type Address, isSameAddress } from '../state/address.js'
 import { type Member, memberOf, type Simple } from '../state/configuration.js'
 import type { MembershipChange } from '../state/membershipChange.js'
-import { maxMembers, namesText, type Status } from './status.js'
+import { allows } from '../state/version.js'
+import { maxMembers, namesText, type Prospect, type Status } from './status.js'
 
 /* The leader's policy: from the members, who answers since when, and who asks, to the next change (§6) or none. */
 
@@ -63,7 +64,7 @@ type Policy = (situation: Situation, healing: Healing) => Remedy | null
 
 /** One change at a time, the most urgent first. Null: all is well. */
 export const nextRemedy = (situation: Situation, healing: Healing): Remedy | null => {
-  const remedies = [readmit, add, promote, demote, remove, move].flatMap((policy) => policy(situation, healing) ?? [])
+  const remedies = [readmit, add, promote, demoteNonVoter, demote, remove, move].flatMap((policy) => policy(situation, healing) ?? [])
   return remedies.find((remedy) => 'change' in remedy && keepsMajority(situation, remedy.change)) ?? remedies.find(isWaiting) ?? null
 }
 
@@ -115,7 +116,9 @@ const promote: Policy = (situation, { maxVoters, promoteAfterMs, demoteAfterMs }
   // One founder alone cannot tell a lost volume from a first day: it would bootstrap again, beside the other voters.
   const bootstrapsWithOthers = ({ incarnation }: Member): boolean =>
     heard.some((other) => other.incarnation === incarnation && other.peers.length >= 3)
-  const stable = learners.filter(isStable)
+  // Only its own status tells a learner from a replica that follows without a vote.
+  const wantsVote = (learner: Member): boolean => heard.some((other) => speaksFor(other, learner) && other.mayVote !== false)
+  const stable = learners.filter(isStable).filter(wantsVote)
   const fit = voters.length > 1 ? stable : self.peers.length >= 3 ? stable.filter(bootstrapsWithOthers) : []
   const founders = fit.filter(({ id }) => isAnchor(situation, id))
   // A founder keeps its place among the voters. While it catches up, it counts for the odd number too.
@@ -134,13 +137,7 @@ const promote: Policy = (situation, { maxVoters, promoteAfterMs, demoteAfterMs }
   return { _tag: 'Waiting', message: `${self.id} stays the only voter until three replicas run, each with three names in \`peers\`.` }
 }
 
-/**
- * Whether healing will promote a learner. `Certain` does not depend on any other learner. `Likely` holds if the other
- * learners catch up too.
- */
-export type Prospect = 'Certain' | 'Likely' | 'None'
-
-/** A learner's own estimate. It has no contacts, so it asks the policy as if all but the `silent` had caught up. */
+/** Asks the policy as if all learners but the `silent` had caught up. */
 export const prospectOf = (id: NodeId, known: Omit<Situation, 'contacts'>, silent: ReadonlyArray<NodeId>, healing: Healing): Prospect => {
   const { voters, learners } = known.configuration
   const contacts = learners.map(({ id }): Contact =>
@@ -155,6 +152,17 @@ export const prospectOf = (id: NodeId, known: Omit<Situation, 'contacts'>, silen
 }
 
 const odd = (count: number): number => (count % 2 === 1 ? count : count - 1)
+
+/** A member that was added by its name alone has no data directory in the configuration yet. */
+export const speaksFor = (status: Status, { id, incarnation }: Member): boolean =>
+  status.id === id && status.incarnation === (incarnation ?? status.incarnation)
+
+/** It has voted before it got `mayVote: false`, or an operator has promoted it. */
+const demoteNonVoter: Policy = ({ self, configuration: { voters, version }, heard }) => {
+  const id = voters.find((voter) => [self, ...heard].some((status) => speaksFor(status, voter) && status.mayVote === false))?.id
+  if (id === undefined || voters.length <= 3 || !allows(version, 'nonVoters')) return null
+  return { _tag: 'Demoted', change: { demote: [id] }, message: `${id} has \`mayVote: false\`: ${voters.length - 1} replicas vote.` }
+}
 
 /** Silence demotes, it does not remove. */
 const demote: Policy = (situation, { demoteAfterMs }) => {

@@ -2,12 +2,12 @@ import type { Term } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
 import { leaderOf, type Server } from '../state/server.js'
-import type { Prospect } from './healing.js'
+import type { Prospect } from './status.js'
 
 /*
- * A replica is ready when it serves a read promptly, and does not wait for its vote. It finds out both by itself, so
- * that works under a leader of any release. It tries the read, because its own commitIndex does not show how far behind
- * its log is, and a number of entries does not show how long they take.
+ * A replica is ready when it serves a read promptly, and does not wait for its vote. It tries the read, because its own
+ * commitIndex does not show how far behind its log is, and a number of entries does not show how long they take. The
+ * leader tells it whether a vote will come (prospects.ts). Under a leader of a former release it estimates that.
  */
 
 /** A replica becomes ready by a read that takes so long at most. It stays ready until one takes twice as long. */
@@ -25,7 +25,7 @@ export type Pace =
 export const slow: Pace = { _tag: 'Slow' }
 
 /** True until the next read has waited too long. Refused attempts count as waiting. */
-const isPrompt = (pace: Pace, now: number): boolean =>
+export const isPrompt = (pace: Pace, now: number): boolean =>
   pace._tag === 'Prompt' && now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) <= 2 * promptMs
 
 /** The pace after a read was served. */
@@ -48,33 +48,53 @@ export type Vote =
   /** It has served as a learner since then, under the leader of that term. */
   | { readonly _tag: 'Awaited'; readonly term: Term; readonly since: number }
   /** It was ready as a learner. That lasts if a later learner lets both vote: that one waits for both. */
-  | { readonly _tag: 'NotExpected' }
+  | { readonly _tag: 'NotExpected'; readonly by: 'Leader' | 'Estimate' }
 
 export const notDue: Vote = { _tag: 'NotDue' }
 
 /** The facts that decide on a wait for the vote. */
 export interface Outlook {
   readonly server: Server
-  readonly isServing: boolean
-  /** The prospect of this replica as a learner in that configuration. */
-  readonly prospectIn: (configuration: Simple) => Prospect
+  readonly pace: Pace
+  /** This replica's estimate of its prospect as a learner in that configuration. Null under a leader that tells it. */
+  readonly estimateIn: (configuration: Simple) => Prospect | null
   readonly promoteAfterMs: number
 }
 
+/** A promotion counts when all of it is committed. */
+export const committedMembers = ({ log, commitIndex }: Server): Simple => {
+  const committed = log.configurationAt(commitIndex)
+  return committed._tag === 'Joint' ? committed.old : committed
+}
+
 /**
- * The wait as it is now. A promotion that is only likely may never come, because another learner never catches up, or
- * because the leader has other options. So that wait ends by itself.
+ * The wait as it is now. A promotion that is only estimated may never come, because another learner never catches up,
+ * or because the leader has other options. So that wait ends by itself.
  */
-export const nextVote = (before: Vote, { server, isServing, prospectIn, promoteAfterMs }: Outlook, now: number): Vote => {
-  const committed = server.log.configurationAt(server.commitIndex)
-  const configuration = committed._tag === 'Joint' ? committed.old : committed
+export const nextVote = (before: Vote, { server, pace, estimateIn, promoteAfterMs }: Outlook, now: number): Vote => {
+  const configuration = committedMembers(server)
   if (isVoter(configuration, server)) return notDue
-  if (!isServing) return before._tag === 'NotExpected' ? before : notDue
+  if (whyNotServing(server, pace, now) !== null) return outlastsPause(before, pace, now) ? before : notDue
   const term = server.currentTerm
   const since = before._tag === 'Awaited' && before.term === term ? before.since : now
+  const awaited: Vote = { _tag: 'Awaited', term, since }
   // Until the entry that adds it is committed, the learner cannot be promoted.
-  const prospect = incarnationOf(configuration, server.id) === server.incarnation ? prospectIn(configuration) : 'Certain'
-  const waits =
-    prospect === 'Certain' || (prospect === 'Likely' && before._tag !== 'NotExpected' && now - since < promoteAfterMs + overdueMs)
-  return waits ? { _tag: 'Awaited', term, since } : { _tag: 'NotExpected' }
+  const prospect = incarnationOf(configuration, server.id) === server.incarnation ? estimateIn(configuration) : 'Certain'
+  if (prospect === null) return before._tag === 'NotExpected' ? before : awaited
+  const isOverdue = prospect === 'Likely' && now - since >= promoteAfterMs + overdueMs
+  if (mustWait(before, prospect) && !isOverdue) return awaited
+  return before._tag === 'NotExpected' ? before : { _tag: 'NotExpected', by: 'Estimate' }
 }
+
+/** The wait after the leader's word. A word that came before the learner served may be out of date by then. */
+export const toldVote = (before: Vote, prospect: Prospect, term: Term, now: number): Vote => {
+  if (before._tag === 'NotDue') return before
+  return mustWait(before, prospect) ? { _tag: 'Awaited', term, since: now } : { _tag: 'NotExpected', by: 'Leader' }
+}
+
+const mustWait = (before: Vote, prospect: Prospect): boolean =>
+  prospect === 'Certain' || (prospect === 'Likely' && before._tag !== 'NotExpected')
+
+/** The leader's word outlasts an election. In a longer pause it may have told another learner not to wait. */
+const outlastsPause = (vote: Vote, pace: Pace, now: number): boolean =>
+  vote._tag === 'NotExpected' && (vote.by === 'Estimate' || isPrompt(pace, now))

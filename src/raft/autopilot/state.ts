@@ -1,7 +1,7 @@
 import { byCodeUnit, type NodeId } from '../ids.js'
 import type { Message } from '../messages.js'
 import type { Address } from '../state/address.js'
-import { incarnationOf, type Member, membersOf } from '../state/configuration.js'
+import { incarnationOf, type Member, membersOf, versionOf } from '../state/configuration.js'
 import type { Run } from '../state/runs.js'
 import type { Server } from '../state/server.js'
 import { isFounder } from './bootstrap.js'
@@ -9,7 +9,7 @@ import type { ClusterRecord } from './clusterRecord.js'
 import { toleranceAt, type Watched } from './contacts.js'
 import { expelledAt } from './expulsion.js'
 import type { Healing, Repair } from './healing.js'
-import type { Pace, Vote } from './readiness.js'
+import { isPrompt, type Pace, type Vote } from './readiness.js'
 import type { Directory, Status } from './status.js'
 
 export interface AutopilotSettings {
@@ -20,6 +20,8 @@ export interface AutopilotSettings {
   /** Clients reach the replica there, on the host at which the other replicas do. */
   readonly clientPort?: number | undefined
   readonly mayFound: boolean
+  /** Default true. */
+  readonly mayVote?: boolean | undefined
   /** Null: a cluster heals if it has bootstrapped itself. */
   readonly heals: boolean | null
   readonly healing: Healing
@@ -32,6 +34,8 @@ export interface Sample {
   /** The others reach it there. */
   readonly address: Address
   readonly run: Run | undefined
+  /** The slices in the state of a store that its code lacks. */
+  readonly missingSlices?: ReadonlyArray<string> | undefined
 }
 
 /**
@@ -46,7 +50,12 @@ export type Phase =
   | { readonly _tag: 'Switching' }
   /** It has data, and does not lead. */
   | { readonly _tag: 'Following'; readonly vote: Vote }
-  | { readonly _tag: 'Leading'; readonly watched: ReadonlyArray<Watched>; readonly repair: Attempt<{ readonly of: Repair }> }
+  | {
+      readonly _tag: 'Leading'
+      readonly since: number
+      readonly watched: ReadonlyArray<Watched>
+      readonly repair: Attempt<{ readonly of: Repair }>
+    }
   /** An operator has removed it. That is the end. */
   | { readonly _tag: 'Expelled' }
 
@@ -108,7 +117,7 @@ export const openClusterId = ({ phase, record, server }: AutopilotState): string
  * Every replica in `peers` is ready for a first election while it is empty. One that has only joined must not take
  * part: with other empty ones it would begin a second history under the identity of the first.
  */
-export const mayVote = (state: AutopilotState): boolean => {
+export const joinsElections = (state: AutopilotState): boolean => {
   const { founding } = state.record
   return hasData(state) || (founding !== null && isFounder(selfOf(state), founding))
 }
@@ -116,7 +125,7 @@ export const mayVote = (state: AutopilotState): boolean => {
 export const isOfElection = ({ _tag }: Message): boolean =>
   _tag === 'PreVote' || _tag === 'PreVoteReply' || _tag === 'RequestVote' || _tag === 'RequestVoteReply'
 
-/** The status that this replica states. */
+/** What this replica states about itself. `statedBy` adds the word of a leader. */
 export const statusOf = (state: AutopilotState): Status => {
   const { settings, server, record, address, run, now } = state
   return {
@@ -131,5 +140,9 @@ export const statusOf = (state: AutopilotState): Status => {
     referrals: membersOf(server.log.configuration).flatMap((member) => addressOf(state, member) ?? []),
     expelled: expelledAt(server, record.expelled),
     failureTolerance: toleranceAt(server, now),
+    clusterVersion: server.commitIndex === 0 ? 1 : versionOf(server.log.configurationAt(server.commitIndex)),
+    mayVote: settings.mayVote ?? true,
+    isPrompt: isPrompt(state.pace, now),
+    missingSlices: state.missingSlices?.length ?? 0,
   }
 }

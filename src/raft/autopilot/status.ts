@@ -24,8 +24,14 @@ export const Founding = t.type({
 })
 export type Founding = t.TypeOf<typeof Founding>
 
-/** The facts that a replica states about itself, to each replica that it asks or answers. */
-export const Status = t.type({
+/**
+ * Whether healing will promote a learner. `Certain` does not depend on any other learner. `Likely` holds if the other
+ * learners keep up too.
+ */
+export const Prospect = t.keyof({ Certain: null, Likely: null, None: null })
+export type Prospect = t.TypeOf<typeof Prospect>
+
+const OfEveryRelease = t.type({
   ...Directory.props,
   /** Tells the process from a copy of its data directory. Former releases leave it out. */
   run: t.union([Run, t.undefined]),
@@ -45,6 +51,22 @@ export const Status = t.type({
   /** Only from a leader that hears a majority: the number of further voters that may fail. */
   failureTolerance: t.union([t.number, t.null]),
 })
+
+const SinceVersion5 = t.partial({
+  /** The version of its committed configuration; 1 until it knows one. */
+  clusterVersion: t.number,
+  /** False if it follows without a vote. */
+  mayVote: t.boolean,
+  /** True while its reads are prompt. */
+  isPrompt: t.boolean,
+  /** The number of slices in its state that its code lacks. */
+  missingSlices: t.number,
+  /** The leader's word to each learner that keeps up. Empty from any other replica. */
+  prospects: t.readonlyArray(t.type({ id: NodeId, prospect: Prospect })),
+})
+
+/** The facts that a replica states about itself, to each replica that it asks or answers. */
+export const Status = t.intersection([OfEveryRelease, SinceVersion5])
 export type Status = t.TypeOf<typeof Status>
 
 /** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */

@@ -3,12 +3,12 @@ import type { Incarnation } from '../ids.js'
 import { type Address, addressText } from '../state/address.js'
 import { leaderOf, leads, type Server } from '../state/server.js'
 import { type ClusterRecord, withExpelled } from './clusterRecord.js'
-import { afterProbe, hurried, isRoutine, probeDueAt, probeOf, withStatus } from './discovery.js'
+import { afterProbe, hurried, isRoutine, probeDueAt, probeOf, statusOfLeader, withStatus } from './discovery.js'
 import { awaitVote, doDuties, wakeBy } from './duties.js'
 import { type AutopilotEvent, type Decision, inOrder, report, type Rule, warn } from './events.js'
 import { expelledText, recordsRemovals, removedBetween, unrecorded, unrecordedText } from './expulsion.js'
 import type { Repair } from './healing.js'
-import { notDue, readEveryMs, served } from './readiness.js'
+import { notDue, readEveryMs, served, toldVote } from './readiness.js'
 import { type AutopilotState, hasData, heals, type Phase, type Sample } from './state.js'
 import { isOfCopy, type Status } from './status.js'
 import { gatherMs, retryMs } from './timing.js'
@@ -61,7 +61,7 @@ const enterPhase: Rule = (state) => {
 const phaseOf = (state: AutopilotState): Phase => {
   if (!hasData(state)) return { _tag: 'Empty' }
   if (!leads(state.server)) return { _tag: 'Following', vote: notDue }
-  return { _tag: 'Leading', watched: [], repair: { _tag: 'Idle', until: state.now } }
+  return { _tag: 'Leading', since: state.now, watched: [], repair: { _tag: 'Idle', until: state.now } }
 }
 
 const noteLeader =
@@ -109,10 +109,18 @@ const hear = (before: AutopilotState, other: Status): Decision => {
   const state = withStatus(before, other)
   const [ours, theirs] = [record.founding?.clusterId, other.founding?.clusterId]
   if (ours === undefined || theirs === undefined) return reconsider(state)
-  if (ours === theirs) return hearInCluster(state, other)
+  if (ours === theirs) return hearInCluster(withWordOf(other, state), other)
   if (!hasData(state) || !other.hasData) return reconsider(state)
   const message = `${who} has data of ${theirs}, and ${id} of ${ours}. They never mix: stop the one that is wrong, and move its directory away.`
   return [state, [warn('Rejected', message, 0)]]
+}
+
+/** Takes the leader's word on this learner's vote. */
+const withWordOf = (other: Status, state: AutopilotState): AutopilotState => {
+  const { phase, server, now } = state
+  const word = other.prospects?.find(({ id }) => id === server.id)
+  if (word === undefined || phase._tag !== 'Following' || other !== statusOfLeader(state)) return state
+  return { ...state, phase: { ...phase, vote: toldVote(phase.vote, word.prospect, server.currentTerm, now) } }
 }
 
 /** Only a leader that hears a majority knows that no operator has added this replica again. */

@@ -14,8 +14,13 @@ export const graceMs = 1.5 * probeMs.patient
 
 /** The pause after a repair or a refused read, and between two looks at a learner that is new or behind. */
 export const retryMs = 100
+/** The time between two looks of a new leader that may have to hand over. */
+export const lookSoonMs = 10
 /** Silence is not an event. So the autopilot looks at its server after this time at the latest. */
 export const maxSleepMs = 500
 
 /** A wait is reported after this time. */
 export const warnAfterMs = { empty: 2_000, healing: 2_000, notReady: 5_000 }
+
+/** The longest time for which a learner stays ready after the leader has last heard its status. */
+export const staysReadyMs = 5_000

@@ -26,6 +26,7 @@ export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
 /**
  * A feature that came with a cluster version. `stateMachineVersion` and `expelled` are fields of configurations.
  * `storeFormat3` to `storeFormat5` are formats of a store's log, and `images` are snapshots of the key/value store.
+ * `notices` are messages of a hand-over, which a member reads or drops. Older leaders would promote `nonVoters`.
  */
 const cameWith = {
   command: 1,
@@ -36,7 +37,9 @@ const cameWith = {
   storeFormat3: 3,
   images: 3,
   storeFormat4: 4,
+  notices: 4,
   storeFormat5: 5,
+  nonVoters: 5,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith

@@ -21,6 +21,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import { commandVersion } from '../../../src/kv/versions.js'
 import { createRaft, type Raft, type StopReason } from '../../raft/server/createRaft.js'
+import { createHandOver } from '../../raft/server/handOver.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
@@ -153,6 +154,8 @@ export const kvServerOver = (
   const { scheduler, maxBatchReplyBytes } = tuned
   const { parts, snapshots, layout, keepReplayShort }: ServerState = serverState(tuned, () => raft)
   const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler) } = parts
+  // The network of a host came after `Ask`.
+  const carriesAsk = tuned.network.carriesAsk ?? tuned.group !== undefined
   const {
     raft,
     checks,
@@ -162,6 +165,7 @@ export const kvServerOver = (
       ...tuned,
       // Other servers ask for their clients (gateway/peers.ts).
       answer: (question) => answerPeers(question),
+      ...(carriesAsk && { handOver: createHandOver({ isRestoring }) }),
       stateMachineVersion: commandVersion,
       stateMachine,
       snapshots,
@@ -179,8 +183,7 @@ export const kvServerOver = (
     id: raft.id,
     group: tuned.group ?? rootGroup,
     raft,
-    // The network of a host came after `Ask`.
-    carriesAsk: tuned.network.carriesAsk ?? tuned.group !== undefined,
+    carriesAsk,
     start: () => {
       raft.start()
       const work = { ...tuned, role$: raft.role$, store, propose: (command: Uint8Array) => raft.propose(command) }

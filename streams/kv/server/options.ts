@@ -117,6 +117,7 @@ const compactionPolicy: Check = (name, policy) => {
 }
 
 const checks = {
+  network: fn,
   state: fn,
   imagesFromBytes: whole(0),
   limits: kvLimits,

@@ -100,7 +100,7 @@ export const Status = t.intersection([
     lastApplied: t.number,
     addresses: t.readonlyArray(t.type({ id: NodeId, address: Address })),
     version: orNull(t.number),
-    activation: orNull(t.type({ message: t.string })),
+    activation: orNull(t.intersection([t.type({ message: t.string }), t.partial({ _tag: t.string, members: t.readonlyArray(t.string) })])),
     /** Null for a replica of `openRaft`. */
     store: orNull(t.type({ bytes: t.number, maxBytes: orNull(t.number), hashAlarm: orNull(t.string) })),
   }),
@@ -109,7 +109,12 @@ export const Status = t.intersection([
     formerCode: orNull(t.type({ message: t.string })),
     voters: t.readonlyArray(NodeId),
     /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
-    options: orNull(t.type({ peers: t.readonlyArray(NodeId), mayFound: t.boolean, heals: t.boolean })),
+    options: orNull(
+      t.intersection([
+        t.type({ peers: t.readonlyArray(NodeId), mayFound: t.boolean, heals: t.boolean }),
+        t.partial({ mayVote: t.boolean }),
+      ]),
+    ),
   }),
 ])
 export type Status = t.TypeOf<typeof Status>

@@ -78,6 +78,7 @@ const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dis
     if (error instanceof InvalidCommand) return refused(error.name, error.message)
     if (!(error instanceof DispatchError)) throw error
     if (error.reason._tag === 'Overloaded' && error.reason.limit === 'maxCommandBytes') return tooLarge(payload ?? '', maxCommandBytes)
+    if (error.reason._tag === 'Stopped' && internalsOfStore(store).isClosing$.value) return elsewhere('Stopped', error.message)
     return error.mayBeApplied ? unknown(error.message) : refused(error.reason._tag, error.message)
   }
 }

@@ -34,7 +34,10 @@ export interface AutopilotOptions extends AutopilotSettings {
 }
 
 /** The server that the autopilot steers. */
-export type Piloted = Drivers['raft'] & { readonly state$: Observable<Server> }
+export type Piloted = Drivers['raft'] & {
+  readonly state$: Observable<Server>
+  readonly missingSlices?: (() => ReadonlyArray<string>) | undefined
+}
 
 /**
  * Lets a Raft server bootstrap its cluster, join it and heal it (docs/replicas.md). It stands between the server and
@@ -68,6 +71,7 @@ export class Autopilot {
           server: present(raft.state$) ?? state$.value.server, // A server that has stopped has no state.
           address: port.address(),
           run: user?.run?.(),
+          missingSlices: raft.missingSlices?.(),
         })
         const state$: BehaviorSubject<AutopilotState> = new BehaviorSubject(initialState(start, sample()))
         this.current = () => ({ ...state$.value, ...sample() })

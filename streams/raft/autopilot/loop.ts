@@ -5,6 +5,7 @@ import {
   defer,
   distinctUntilChanged,
   endWith,
+  exhaustMap,
   filter,
   first,
   ignoreElements,
@@ -24,7 +25,8 @@ import {
 import type { ClusterRecord } from '../../../src/raft/autopilot/clusterRecord.js'
 import type { AutopilotEffect, AutopilotEvent } from '../../../src/raft/autopilot/events.js'
 import type { Repair } from '../../../src/raft/autopilot/healing.js'
-import { type AutopilotState, isOfElection, mayVote, openClusterId, type Sample, statusOf } from '../../../src/raft/autopilot/state.js'
+import { statedBy } from '../../../src/raft/autopilot/prospects.js'
+import { type AutopilotState, isOfElection, joinsElections, openClusterId, type Sample } from '../../../src/raft/autopilot/state.js'
 import type { Status } from '../../../src/raft/autopilot/status.js'
 import { step } from '../../../src/raft/autopilot/step.js'
 import type { Message } from '../../../src/raft/messages.js'
@@ -47,6 +49,7 @@ export interface Drivers {
     readonly configuration$: Observable<unknown>
     readonly readIndex: () => Observable<Tagged>
     readonly changeMembership: (change: Parameters<Raft['changeMembership']>[0]) => Observable<Tagged>
+    readonly transferLeadership: (to: string) => Observable<unknown>
   }
   readonly port: PeerPort
   readonly record: Pick<ClusterRecordStorage, 'write'>
@@ -72,7 +75,7 @@ export const autopilotLoop = (
 ): Observable<NetworkEvent> => {
   const { raft, port, events, scheduler, sample } = drivers
   const current = (): AutopilotState => ({ ...state$.value, ...sample() })
-  const status = (): Status => statusOf(current())
+  const status = (): Status => statedBy(current())
   const probed$ = new Subject<AutopilotEvent>()
   const effect$ = new Subject<AutopilotEffect>()
   const on = <Tag extends AutopilotEffect['_tag']>(tag: Tag) => effect$.pipe(ofTag<AutopilotEffect, Tag>(tag))
@@ -91,6 +94,7 @@ export const autopilotLoop = (
     on('Report').pipe(tap(({ event }) => events.report(event))),
     on('Warn').pipe(tap(({ event, afterMs }) => events.holds(event, afterMs))),
   )
+  const handOver$ = on('HandOver').pipe(exhaustMap(({ to }) => raft.transferLeadership(to)))
   const step$ = event$.pipe(
     map((event) => [event, sample()] as const),
     transitions(step, () => state$.value),
@@ -105,13 +109,13 @@ export const autopilotLoop = (
     return status()
   }
   const addresses$ = state$.pipe(changesOf(({ addresses }) => addresses))
-  const sent$ = message$.pipe(filter((message) => !isOfElection(message) || mayVote(current())))
+  const sent$ = message$.pipe(filter((message) => !isOfElection(message) || joinsElections(current())))
   const received$ = state$.pipe(
     map(openClusterId),
     distinctUntilChanged(),
     switchMap((clusterId) => (clusterId === null ? NEVER : port.network(clusterId, addresses$, answer)(sent$, user))),
   )
-  return merge(merge(report$, step$).pipe(ignoreElements()), received$)
+  return merge(merge(report$, handOver$, step$).pipe(ignoreElements()), received$)
 }
 
 const timerFired: AutopilotEvent = { _tag: 'TimerFired' }

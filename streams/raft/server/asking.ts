@@ -20,6 +20,8 @@ import type { Raft } from './raftServer.js'
 export interface AskingOptions<R, Input> {
   readonly encode: (command: Input) => Uint8Array
   readonly lifecycle: Pick<Lifecycle, 'isEnding' | 'failure'>
+  /** True while `close()` waits for the calls in flight. */
+  readonly isSettling: () => boolean
   readonly clients: Pick<ProposalsSink<R>, 'propose'>
   readonly readers: Pick<ReadsSink, 'read'>
   readonly members: Pick<MembershipSink, 'changeMembership'>
@@ -32,7 +34,7 @@ export interface AskingOptions<R, Input> {
  */
 export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Input> => {
   const { lifecycle, encode, clients, readers, members, operators } = options
-  const hasStopped = (): boolean => lifecycle.isEnding
+  const hasStopped = (): boolean => lifecycle.isEnding || options.isSettling()
   const call = <Failure>(
     signal: Signal | undefined,
     kind: CallKind<Failure | Aborted>,

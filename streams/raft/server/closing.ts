@@ -1,5 +1,5 @@
-import { type SchedulerLike, takeUntil, timer } from 'rxjs'
-import type { Server } from '../../../src/raft/state/server.js'
+import { concat, defer, EMPTY, interval, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
+import { leads, type Server } from '../../../src/raft/state/server.js'
 import type { TransfersSink } from '../sinks/transfer.js'
 import type { Lifecycle } from './lifecycle.js'
 
@@ -7,25 +7,43 @@ export interface ClosingOptions {
   readonly lifecycle: Pick<Lifecycle, 'close'>
   readonly operators: Pick<TransfersSink, 'transfer'>
   readonly state$: { readonly value: Server | null }
+  /** True while a proposal or a read is in flight. */
+  readonly isBusy: () => boolean
   readonly scheduler: SchedulerLike
-  /** The time limit for handing over. Then the leader closes anyway. */
-  readonly handOverWithinMs: number
+  /** The time limit for settling, and that for handing over. Then the server closes anyway. */
+  readonly limitMs: number
 }
 
+export interface Closing {
+  /** A second call does nothing. */
+  readonly close: () => void
+  /** True while new calls must be refused, so that those in flight come to an end. */
+  readonly isSettling: () => boolean
+}
+
+const pollMs = 2
+
+/** Completes as soon as `isBusy` is false, perhaps at once. Polling costs the path of a command nothing. */
+export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> =>
+  defer(() => (isBusy() ? interval(pollMs, scheduler).pipe(takeWhile(isBusy)) : EMPTY))
+
 /**
- * Closes a server in good order. A leader first hands over (thesis §3.10), so that the others need not wait for an
- * election timeout. If no other voter answers, the transfer is refused, and the leader closes at once. A second call
- * does nothing.
+ * Closes a server in good order. First the calls in flight end. Then a leader hands over (thesis §3.10), so that the
+ * others need not wait for an election timeout. If no other voter answers, the transfer is refused at once.
  */
-export const closing = ({ lifecycle, operators, state$, scheduler, handOverWithinMs }: ClosingOptions): (() => void) => {
-  let isClosing = false
-  return () => {
-    if (isClosing) return
-    isClosing = true
-    if (state$.value?.role._tag !== 'Leader') return lifecycle.close()
-    operators
-      .transfer(null)
-      .pipe(takeUntil(timer(handOverWithinMs, scheduler)))
-      .subscribe({ complete: () => lifecycle.close() })
+export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, limitMs }: ClosingOptions): Closing => {
+  let phase: 'serving' | 'settling' | 'handingOver' = 'serving'
+  const inTime = takeUntil(timer(limitMs, scheduler))
+  const handOver$ = defer(() => {
+    phase = 'handingOver'
+    return state$.value !== null && leads(state$.value) ? operators.transfer(null) : EMPTY
+  })
+  return {
+    isSettling: () => phase === 'settling',
+    close: () => {
+      if (phase !== 'serving') return
+      phase = 'settling'
+      concat(inTime(settle(isBusy, scheduler)), inTime(handOver$)).subscribe({ complete: () => lifecycle.close() })
+    },
   }
 }

@@ -115,15 +115,17 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
 
   const warn = warnOf(options)
   const observed = new Observed(scheduler, options.group)
-  const location = locate(options, { state$: observed.state$, scheduler, warn, opened: () => lifecycle.storage!.snapshots })
+  const { state$ } = observed
+  const location = locate(options, { state$, scheduler, warn, opened: () => lifecycle.storage!.snapshots })
   const decode = (command: Uint8Array): C => codec.decode(command)
   const machine: AppliedSink<C, R> = applied({ ...location, decode, scheduler, maxAppliesPerTurn, maxApplyMsPerTurn })
-  const forwards = forwardsOf(tuning)
-  const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards, leaderWaitMs })
+  const handOver = options.handOver?.(state$, tuning, scheduler)
+  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: handOver?.isLeaderClosing }
+  const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, ...forwarding })
   const leases = leasing(tuning, scheduler)
   const readers = reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers })
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
-  const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max })
+  const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max, successor: handOver?.successor })
   const policy = snapshotPolicy({ ...location.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
   const asks = options.answer && asksOf(options, observed, { id, answer: options.answer, maxAsked: maxReads })
   const timers = [
@@ -137,7 +139,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
     const settings = { ...settingsOf(tuning), ...(options.holdsVersion === true && { holdsVersion: true }) }
     const restarted = restart(id, settings, recovered, { firstMessage: drawnFrom(random), lost: options.lost })
     const initial = step === checkedStep ? restarted : frozen(restarted)
-    observed.state$.next(initial)
+    state$.next(initial)
     return raft(givenAway(initial), {
       scheduler,
       maxEffectsPerTurn,
@@ -147,16 +149,17 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
       stateMachine,
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
-      beside: bothBeside(bothBeside(removalOf(options, observed), asks), options.beside),
+      beside: [handOver, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
       storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       rejected: observed.onRejected,
     })
   }
-  const completes = [observed.state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
+  const completes = [state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
   const lifecycle: Lifecycle = new Lifecycle({ storage: location.storage, loop, onStep: observed.onStep, completes })
   const encode = (command: C): Uint8Array => commandBytes(codec, command)
-  const calls = asking({ encode, lifecycle, clients, readers, members, operators })
-  const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
+  const isBusy = (): boolean => handOver?.drainFollowers() === true || clients.counts().pending + readers.counts().pending > 0
+  const { close, isSettling } = closing({ lifecycle, operators, state$, isBusy, scheduler, limitMs: tuning.electionTimeoutMs.max })
+  const calls = asking({ encode, lifecycle, isSettling, clients, readers, members, operators })
   const states = shown(observed)
   const sources = { observed, states, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }
 

@@ -1,5 +1,25 @@
+import type { NodeId } from '../../../src/raft/ids.js'
+import type { Server } from '../../../src/raft/state/server.js'
 import { warn } from '../../base/warn.js'
+import type { Beside } from '../loop/sources.js'
 import type { Warn } from './warnings.js'
+
+/** What members tell each other, so that a hand-over goes well. Pages do without it: see `createHandOver`. */
+export interface HandOver extends Beside {
+  /** The voter that should lead next. Null leaves the choice to Raft. */
+  readonly successor: () => NodeId | null
+  /** A closing leader asks its followers to forward nothing more. True until all that they have forwarded has ended. */
+  readonly drainFollowers: () => boolean
+  /** True if the leader of this term has asked for that. */
+  readonly isLeaderClosing: (term: number) => boolean
+}
+
+/** Makes the `HandOver` of a server. */
+export type HandOverOf = (
+  state$: { readonly value: Server | null },
+  tuning: { readonly heartbeatMs: number; readonly electionPriority: number },
+  clock: { now(): number },
+) => HandOver
 
 /** What a `scanMachine` or `openRaft` adds to the options of its server. */
 export interface ServerHooks {
@@ -7,6 +27,8 @@ export interface ServerHooks {
   readonly leaderWaitMs?: number
   /** The state machine gets no more commands in a turn that has taken this long. Default: no limit. */
   readonly maxApplyMsPerTurn?: number
+  /** Default: the members tell each other nothing. */
+  readonly handOver?: HandOverOf
   /** Default: the console. */
   readonly logWarning?: Warn
 }

@@ -41,9 +41,9 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
   /** Opens the storage and joins the cluster. A second call does nothing. */
   start(): void
   /**
-   * Stops in good order. A leader first hands over to another voter, for at most `electionTimeoutMs.max` (thesis
-   * §3.10). Then the write in flight finishes, and the files are closed. Proposals that have not ended are
-   * `Indeterminate`. Returns `stopped$`, which emits when all is closed.
+   * Stops in good order. It refuses new calls, and waits for the proposals and reads in flight. Then a leader hands
+   * over (thesis §3.10). After twice `electionTimeoutMs.max` at most, the write in flight finishes, and the files are
+   * closed. Proposals that have not ended are `Indeterminate`. Returns `stopped$`, which emits when all is closed.
    */
   close(): Observable<StopReason>
   /** Stops at once, as a crash would. */
@@ -89,7 +89,8 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
   /**
    * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
    * once and only once; `TransferEvent` reports the progress. Meanwhile proposals are refused as `Transferring`. Throws
-   * `InvalidOption` if `to` is not a valid name.
+   * `InvalidOption` if `to` is not a valid name. Replicas and key/value servers prefer a voter that has applied the
+   * log, and then the highest `electionPriority`.
    */
   transferLeadership(to?: string): LeadershipTransfer
   /**

@@ -37,6 +37,8 @@ export interface ProposalsOptions<R = unknown> {
   readonly forwards?: { readonly maxCommands: number; readonly maxBytes: number } | undefined
   /** The longest time that a proposal waits while no leader is known. Then it is `NotLeader`. Default 0. */
   readonly leaderWaitMs?: number | undefined
+  /** @internal True if proposals should wait for the leader after that of this term. */
+  readonly isLeaderClosing?: ((term: number) => boolean) | undefined
 }
 
 /**
@@ -149,13 +151,17 @@ class Clients<R> {
 
   private readonly offerGathered = (): void => {
     this.turn = undefined
-    if (this.leaderless.isEnabled && this.server !== null && leaderOf(this.server) === null) {
+    if (this.leaderless.isEnabled && this.server !== null && this.lacksLeader(this.server)) {
       for (const proposal of this.gathered.splice(0)) this.leaderless.add(proposal)
       return
     }
     const batch = this.gathered.splice(0, this.batchLength())
     this.asked.set(++this.requests, batch)
     this.out?.next({ _tag: 'Proposed', request: this.requests, commands: batch.map(({ command }) => command) })
+  }
+
+  private lacksLeader(server: Server): boolean {
+    return leaderOf(server) === null || this.options.isLeaderClosing?.(server.currentTerm) === true
   }
 
   /** The number of gathered commands that go into one batch. */
@@ -174,7 +180,7 @@ class Clients<R> {
     if (now.commitIndex !== before.commitIndex) this.appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
     if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.refuseGathered(now)
-    if (this.leaderless.isEmpty || leaderOf(now) === null) return
+    if (this.leaderless.isEmpty || this.lacksLeader(now)) return
     this.gathered = [...this.leaderless.release(), ...this.gathered]
     this.offerInTurn()
   }

@@ -2,6 +2,7 @@ import { defer, EMPTY, Observable, type ObservableInput, type SchedulerLike, typ
 import { after, type LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef, type NodeId } from '../../../src/raft/ids.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
+import { isCaughtUp } from '../../../src/raft/rules/membership.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { type Snapshot, stateMachineFailed } from '../stateMachine/stateMachine.js'
 import { byteArray, isWhole, whole } from '../../../src/options/checks.js'
@@ -125,6 +126,12 @@ const bulkyBytes = 16 << 20
 /** A snapshot is stored later, so it is copied. A copy of a longer one would delay heartbeats. */
 const copiedBytes = 16 << 20
 
+/** A follower may block while it loads a snapshot. After so many heartbeats without an answer it counts as down. */
+const maxLoadingHeartbeats = 100
+
+/** The most entries beyond `everyEntries` that the log keeps for such a follower. */
+const maxKeptEntries = 500_000
+
 /** Trailing snapshots are cheap, and a start reads the whole log. So by default they come four times as often. */
 const trailingPart = 1 / 4
 
@@ -151,6 +158,8 @@ class Policy {
   private beyond = logIndex(0)
   /** The last snapshot with such a state: it came from a leader, or was copied for a follower. */
   private bulky: SnapshotRef | null = null
+  /** The followers that have taken a chunk of a snapshot, and have not caught up since. */
+  private readonly catchingUp = new Set<NodeId>()
 
   constructor(
     private readonly options: SnapshotPolicyOptions,
@@ -191,8 +200,31 @@ class Policy {
 
   private onState(now: Server): void {
     if (this.options.isTrailing === true) this.noteBulky(now)
+    else this.noteCatchingUp(now)
     const isFree = this.taking?.closed !== false
     if (isFree && this.isDue(now)) this.taking = this.options.scheduler.schedule(this.begin)
+  }
+
+  private noteCatchingUp({ role, log, lastApplied, settings }: Server): void {
+    const { catchingUp } = this
+    if (role._tag === 'Leader') for (const { to, offset } of role.sendings) if (offset > 0) catchingUp.add(to)
+    for (const id of catchingUp) {
+      const follower = role._tag === 'Leader' ? role.follower(id) : undefined
+      const isGone = follower === undefined || follower.silentHeartbeats > maxLoadingHeartbeats
+      if (isGone || (follower.nextIndex > lastApplied && isCaughtUp(follower, log, settings))) catchingUp.delete(id)
+    }
+  }
+
+  /**
+   * A follower needs the entries after the snapshot that it gets. Without them it would get one snapshot after another.
+   * A log that is much longer than a snapshot is not worth keeping.
+   */
+  private isLogNeeded({ log, lastApplied, snapshots }: Server): boolean {
+    return (
+      this.catchingUp.size > 0 &&
+      lastApplied - log.base.index < this.everyEntries + maxKeptEntries &&
+      log.bytes < Math.min(this.options.maxEveryBytes, 2 * this.everyBytes + (snapshots.current?.size ?? 0))
+    )
   }
 
   private noteBulky({ snapshots: { current }, role }: Server): void {
@@ -219,7 +251,7 @@ class Policy {
       (this.isBulkySpare(server) ||
         (this.options.isTrailing === true
           ? this.isLong(log, lastApplied) && this.isLong(log, this.trailing(server), this.isSet ? 1 : trailingPart)
-          : this.isWorthIt(server)))
+          : this.isWorthIt(server) && !this.isLogNeeded(server)))
     )
   }
 

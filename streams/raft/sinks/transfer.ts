@@ -12,6 +12,8 @@ export interface TransfersOptions {
   readonly scheduler: SchedulerLike
   /** After this time the outcome is `Indeterminate`. */
   readonly newLeaderWithinMs: number
+  /** @internal Chooses the next leader, if the caller names none. */
+  readonly successor?: (() => NodeId | null) | undefined
 }
 
 /** Operators, as a sink, and the function with which they ask for a transfer. */
@@ -38,7 +40,7 @@ export interface TransfersSink {
  */
 export const transfers = (options: TransfersOptions): TransfersSink => {
   const operators = new Operators(options)
-  return { sink: operators.sink, transfer: (to) => operators.transfer(to) }
+  return { sink: operators.sink, transfer: (to) => operators.transfer(to ?? options.successor?.() ?? null) }
 }
 
 /** A transfer that the core has not refused. */

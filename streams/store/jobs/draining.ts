@@ -1,18 +1,28 @@
+import { concat, defer, type Observable, type SchedulerLike } from 'rxjs'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
 import { disposing } from '../../base/dispose.js'
 import { Abortable } from '../../raft/server/abortable.js'
 import { checkedId } from '../../raft/server/options.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { LeadershipTransfer, transferKind } from '../../raft/sinks/leadershipTransfer.js'
+import type { Settling } from '../dispatch/settling.js'
 import type { Runs } from './runs.js'
 
-/** The same server, which lets runs end before it closes or hands over. `resign` stops all jobs for good. */
-export const withDrain = <C, R>(raft: Raft<C, R>, runs: Runs, resign: () => void): Raft<C, R> => {
-  const closeNow: Raft['close'] = () => {
-    resign()
-    return raft.close()
-  }
+export interface DrainOptions extends Pick<Settling, 'settleCommands'> {
+  /** Stops all jobs for good. */
+  readonly resign: () => void
+  readonly scheduler: SchedulerLike
+}
+
+/** The same server, which lets runs end before it closes or hands over. Before it closes, commands end too. */
+export const withDrain = <C, R>(raft: Raft<C, R>, runs: Runs, { resign, settleCommands, scheduler }: DrainOptions): Raft<C, R> => {
+  const closed$ = defer(() => raft.close())
   const close: Raft['close'] = () => {
+    const since = scheduler.now()
+    const closeNow = (): Observable<unknown> => {
+      resign()
+      return concat(settleCommands(since), closed$)
+    }
     runs.drain(closeNow).subscribe()
     return raft.stopped$
   }

@@ -34,7 +34,7 @@ import type { ClockCheck } from '../lead/clockCheck.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
-import { withDrain } from './draining.js'
+import { type DrainOptions, withDrain } from './draining.js'
 import { type DueContext, dueRuns, indexIn } from './due/due.js'
 import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
 import { DueReport } from './due/report.js'
@@ -86,6 +86,7 @@ interface JobsContext {
   readonly version: number
   readonly maxPending: number
   readonly drainMs: number
+  readonly settleCommands: DrainOptions['settleCommands']
   readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
   readonly random?: (() => number) | undefined
@@ -166,7 +167,7 @@ export const createJobs = (context: JobsContext): Jobs => {
     },
     claimTick: createClaimTick(context, propose),
   }
-  return { jobs, dueReports, raft: withDrain(raft, runs, () => singletons.resign()) }
+  return { jobs, dueReports, raft: withDrain(raft, runs, { ...context, resign: () => singletons.resign() }) }
 }
 
 /** Says what the error of a singleton leads to. The process may end before a log is written. */

@@ -83,6 +83,7 @@ const listen = (
     const rejection = rejectionOf(req, options, { urls: () => [] })
     if (rejection !== null) return refuse(socket, closeCodes.pageRefused, reportRejection(rejection, req.headers))
     if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
+    if (store.isClosing$.value) return sendElsewhere(socket)
     if (pages >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
     pages++
     servePage(socket, req.socket, context).subscribe({ complete: () => pages-- })
@@ -94,6 +95,7 @@ const listen = (
     subscriber.next({ host, port: bound })
   }
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
+  lifetime.add(store.isClosing$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendElsewhere)))
   lifetime.add(give$.subscribe({ error: context.reportBug }))
   lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
   lifetime.add(() => {
@@ -131,6 +133,9 @@ const sendAway = (socket: WebSocket): void => {
   socket.send(outvotedText, () => undefined)
   refuse(socket, closeCodes.outvoted, outvoted)
 }
+
+/** Pages of every release take this code as a reason to send their pending commands to the next server. */
+const sendElsewhere = (socket: WebSocket): void => refuse(socket, closeCodes.noMajority, 'This server is closing: ask another one.')
 
 /** Handshakes and admissions. Each takes about a millisecond. */
 const enterAtOnce = 16

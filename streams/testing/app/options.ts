@@ -10,6 +10,7 @@ export type StoreFaultName =
   | ('offline' | 'flakyPage' | 'reload' | 'slowPage' | 'hungDatabase' | 'closedDatabase')
   | ('silentSocket' | 'sleep' | 'missingToken' | 'otherToken' | 'secondTab' | 'logout')
   | ('transfer' | 'rollingRestart' | 'replaceMachines' | 'scale' | 'removeServer' | 'clone' | 'deploy' | 'restore' | 'recover')
+  | ('cleanStop' | 'slowSuccessor')
 
 /** A fault of a run, with the time of its beginning, its length, and the seed of its details. */
 export type PlannedStoreFault = readonly [name: StoreFaultName, atMs: number, forMs: number, seed: number]

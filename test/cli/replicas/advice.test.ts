@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it } from '@jest/globals'
+import { lastValueFrom } from 'rxjs'
 import { adviceOn } from '../../../cli/replicas/advice.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import { freePorts } from '../../e2e/processes.js'
@@ -6,7 +7,7 @@ import { peersAt, Site, start, until } from './site.js'
 
 const site = new Site()
 afterAll(() => site.close())
-const ports = await freePorts(4)
+const ports = await freePorts(6)
 const statusOf = (peers: string) => start({ RXRAFT_REPLICAS: peers }, 'status').ended
 
 describe('rxraft status', () => {
@@ -18,8 +19,22 @@ describe('rxraft status', () => {
     expect(await statusOf(peers)).toMatchObject({ code: 0, out: advice, advice: [advice] })
   }, 30_000)
 
+  it('names a service without a vote that delays a version', async () => {
+    const peers = `app=127.0.0.1:${ports[4]}`
+    const { data } = site.optionsOf('app')
+    const first = await site.open('app', { peers, data })
+    const billing = await site.open('billing', { peers, address: `127.0.0.1:${ports[5]}`, mayVote: false })
+    await until(() => billing.health().isReady)
+    await lastValueFrom(first.close())
+    const next = { peers, data, mayFound: false, version: 2 }
+    await site.open('app', next)
+    await until(() => billing.activation()?._tag === 'Waiting')
+    const advice = [expect.stringMatching(/without a vote delays .* at billing too/)]
+    expect(await statusOf(peers)).toMatchObject({ out: expect.stringMatching(/billing +non-voter/), advice })
+  }, 30_000)
+
   it('blames no network if all founders are empty, and may not bootstrap', async () => {
-    const peers = peersAt(ports.slice(1))
+    const peers = peersAt(ports.slice(1, 4))
     for (const id of ['n1', 'n2']) await site.open(id, { peers, mayFound: false })
     expect(await statusOf(peers)).toMatchObject({ reason: 'NoLeader', message: expect.stringContaining('a majority') })
     await site.open('n3', { peers })

@@ -1,4 +1,5 @@
 import { tunedOptions } from '../../../streams/testing/app/checkOptions.js'
+import { handOvers } from '../../../streams/testing/app/faults/handOvers.js'
 import { leaderFaults } from '../../../streams/testing/app/faults/leaders.js'
 import { operatorActs } from '../../../streams/testing/app/faults/operator.js'
 import { pageFaults } from '../../../streams/testing/app/faults/pages.js'
@@ -45,6 +46,7 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with one wrong clock', (fault) => fault === 'wrongLeaderClock', jobsOf),
   applicationUnder('application with a slow job', (fault) => fault === 'slowJob', jobsOf),
   applicationUnder('application with an operator', (fault) => fault in operatorActs),
+  applicationUnder('application with hand-overs', (fault) => fault in handOvers),
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),
   applicationUnder('application with jobs', (fault) => jobFaults.includes(fault), jobsOf),
   applicationUnder('application with queries', (fault) => isPageFault(fault) || fault === 'crash', chatOf),

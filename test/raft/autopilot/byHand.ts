@@ -1,6 +1,7 @@
 import * as t from 'io-ts'
 import { lastValueFrom, map, filter, type Observable } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
+import type { Status } from '../../../src/raft/autopilot/status.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'
@@ -130,12 +131,16 @@ export class ClusterByHand extends Cluster {
   private filtered(packet$: Observable<Packet>): Observable<Packet> {
     return packet$.pipe(
       filter((packet) => this.passes(this.at(packet.from)!, this.at(packet.to), packet._tag === 'Raft' ? packet.event.message : undefined)),
+      map((packet) => ('status' in packet && this.version < 5 ? { ...packet, status: withoutWord(packet.status) } : packet)),
       map((packet) =>
         packet._tag === 'Raft' ? { ...packet, event: { ...packet.event, run: { ...packet.event.run!, version: this.version } } } : packet,
       ),
     )
   }
 }
+
+/** The leader of a former release tells its learners nothing. */
+const withoutWord = ({ prospects: _, ...status }: Status): Status => status
 
 export const isReady = (machine: AppMachine): boolean => machine.whyNotReady() === null
 

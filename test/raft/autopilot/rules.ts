@@ -4,6 +4,7 @@ import { memberOf, members, versionOf, votersOnly } from '../../../src/raft/stat
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { present } from '../../../streams/base/rx/present.js'
 import type { ReplicaOptions } from '../../../streams/open/options.js'
+import { slice } from '../../../streams/store.js'
 import type { AppMachine as Machine } from '../../../streams/testing/app/cluster/machine.js'
 import { copyOf } from '../../../streams/testing/app/cluster/volume.js'
 import { type ClusterByHand, isReady, writes } from './byHand.js'
@@ -519,5 +520,113 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     const learners = startAll(cluster, ['n2', 'n3'])
     await expectAlways(cluster, 10_000, () => !learners.every((one) => isReady(one)) || cluster.voters().length === 3)
     await expectVoters(cluster, founders)
+  },
+
+  'a ready learner that stood still asks again, so not all are ready beside the only voter': async (cluster) => {
+    const [n1] = await running(cluster, ['n1'], { peers: ['n1'] })
+    kill(n1)
+    configure(n1, { peers: founders })
+    start(n1)
+    const n2 = start(cluster.machine('n2'))
+    ok(await cluster.until(() => isReady(n2)))
+    n2.stop(30_000)
+    const n3 = start(cluster.machine('n3'))
+    ok(await cluster.until(() => isReady(n3), 10_000))
+    n2.goOn()
+    await expectAlways(cluster, 6_000, () => !isReady(n2) || cluster.voters().length === 3)
+    await expectVoters(cluster, founders)
+  },
+
+  'the word of a leader outlasts an election': async (cluster) => {
+    await running(cluster, founders, { heal: { promoteAfterMs: 15_000 } })
+    const n4 = start(cluster.machine('n4'))
+    ok(await cluster.until(() => isReady(n4)))
+    const n5 = start(cluster.machine('n5'))
+    await cluster.wait(2_000)
+    kill(cluster.leader()!)
+    await expectAlways(cluster, 2_000, () => !isReady(n5))
+    await expectAlways(cluster, 8_000, () => isReady(n4) && !isReady(n5))
+  },
+
+  'under a leader of a former release, a learner waits for a likely vote only for a while': async (cluster) => {
+    cluster.version = 4
+    await running(cluster, founders, { heal: { maxVoters: 3 } })
+    const n4 = start(cluster.machine('n4'))
+    ok(await cluster.until(() => isReady(n4), 1_500))
+    const n5 = start(cluster.machine('n5'))
+    await expectAlways(cluster, 4_000, () => isReady(n4) && !isReady(n5))
+    ok(await cluster.until(() => isReady(n5), 3_000))
+  },
+
+  'replicas without a vote dispatch, are never promoted, and hold up no learner': async (cluster) => {
+    await running(cluster)
+    const further = [...startAll(cluster, ['b1', 'b2'], { mayVote: false }), ...startAll(cluster, ['n4'])]
+    ok(await cluster.until(() => further.every((one) => isReady(one)), 2_000))
+    await expectWrite(cluster, further[0]!, 'b')
+    equal(stateOf(further[0]!), ' a b')
+    await cluster.wait(3_000)
+    // A leader that has never heard their statuses must not take them for ordinary learners.
+    cluster.passes = (from, _, message) => !further.includes(from) || message !== undefined
+    await cluster.wait(8_000)
+    equal(said(cluster, 'Promoted'), [])
+  },
+
+  'a replica without a vote joins only when no leader would promote it': async (cluster) => {
+    const machines = await madeByHand(cluster, 4, { heal: true })
+    const b1 = start(cluster.machine('b1', { mayVote: false }))
+    await expectAlways(cluster, 5_000, () => !cluster.isMember(b1))
+    match(b1.whyNotReady()!, /`mayVote: false` needs .* upgrade them first/)
+    cluster.version = newestVersion
+    for (const machine of machines) kill(machine)
+    for (const machine of machines) start(machine)
+    ok(await cluster.until(() => isReady(b1)))
+  },
+
+  'a voter that returns with mayVote: false loses its vote': async (cluster) => {
+    const [, , , n4, n5] = await running(cluster, five)
+    for (const machine of [n4, n5]) {
+      kill(machine)
+      configure(machine, { mayVote: false })
+      start(machine)
+    }
+    await expectVoters(cluster, founders, 4_000)
+  },
+
+  'a voter that lacks a slice is no successor, and gives the lead back with a warning': async (cluster) => {
+    const [n1] = await running(cluster)
+    cluster.turnChecksOff()
+    const slices = { billing: slice({ name: 'billing', initial: 0, reducers: {} }) }
+    for (const id of ['b1', 'b2']) start(Object.assign(cluster.machine(id), { release: { slices } }))
+    await expectVoters(cluster, ['b1', 'b2', ...founders])
+    await cluster.wait(1_000)
+    storeOf(cluster.leader()!).raft.transferLeadership()
+    await cluster.wait(1_000)
+    ok(said(cluster, 'Leader').every((message) => message.startsWith('n')))
+    storeOf(cluster.leader()!).raft.transferLeadership('b1')
+    await cluster.wait(300)
+    match(said(cluster, 'Notice').join(), /b1 leads, and its code lacks slices of the state \(writes\)/)
+    await expectWrite(cluster, n1, 'b')
+    const leader = cluster.leader()
+    await expectAlways(cluster, 5_000, () => cluster.leader() === leader)
+  },
+
+  'a follower catches up after one snapshot, though the next ones are due': async (cluster) => {
+    const machines = founders.map((id) => cluster.machine(id))
+    for (const machine of machines) start(Object.assign(machine, { release: { ...machine.release, maxSnapshotChunkBytes: 16 } }))
+    await expectVoters(cluster, founders)
+    const leader = cluster.leader()!
+    const late = machines.find((machine) => machine !== leader)!
+    const write = async (count: number): Promise<void> => {
+      for (let i = 0; i < count; i++) await storeOf(leader).dispatch(writes.made('a long token')).result()
+    }
+    kill(late)
+    await write(50)
+    const sent = new Set<number>()
+    cluster.passes = (_from, _to, message) => (message?._tag === 'InstallSnapshot' && sent.add(message.lastIncludedIndex), true)
+    start(late)
+    await write(300)
+    // The first one may be that which the leader began to send while the follower was down.
+    ok(sent.size > 0 && sent.size <= 2, `${sent.size} snapshots were sent`)
+    ok(leader.server!.commitIndex - leader.server!.log.base.index < 40, 'the leader compacts no more')
   },
 }

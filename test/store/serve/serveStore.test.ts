@@ -48,6 +48,17 @@ it('a server that is given goes on when the store is served no more', async () =
   expect(await answer.text()).toBe('page')
 })
 
+it('a store that closes sends its pages to another server, also those that come meanwhile', async () => {
+  const { store, listening$ } = serve({ port: 0 })
+  const url = `ws://127.0.0.1:${(await firstValueFrom(listening$)).port}`
+  store.start()
+  const early = await stranger(url)
+  store.dispatch(counter.added(1)) // It holds the store open, because no virtual time passes.
+  store.close()
+  const late = await stranger(url)
+  for (const { closed } of [early, late]) expect(await closed).toEqual({ code: 4503, reason: 'This server is closing: ask another one.' })
+})
+
 it('serves the store of `openStore`, with a user whose view begins as -0', async () => {
   const data = mkdtempSync(join(tmpdir(), 'rxraft-pages-'))
   lifetime.add(() => rmSync(data, { recursive: true }))

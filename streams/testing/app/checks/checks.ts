@@ -1,9 +1,9 @@
-import { pairwise } from 'rxjs'
+import { pairwise, Subject } from 'rxjs'
 import { isBuiltInProblem } from '../../../../src/store/format/problems.js'
 import { declinedProblem, RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Store } from '../../../store/createStore.js'
-import type { DispatchOptions } from '../../../store/dispatch/dispatch.js'
+import type { Dispatched, DispatchOptions } from '../../../store/dispatch/dispatch.js'
 import { internalsOfStore } from '../../../store/internals.js'
 import type { AnyApp } from '../application.js'
 import type { Process, Run } from '../runtime/process.js'
@@ -30,6 +30,8 @@ export class StoreChecks {
   readonly histories: History[] = []
   readonly rootReducer: RootReducer
   readonly commands: CommandCheck
+  /** Emits each call of `dispatch` at a replica. */
+  readonly dispatched$ = new Subject<{ readonly id: string; readonly dispatched: Dispatched }>()
   /** The number of commands that were neither declined nor threw. */
   reducedCount = 0
   /** The positions of the commands that the story has. A recovered replica applies them again. */
@@ -77,6 +79,7 @@ export class StoreChecks {
     store.dispatch = (...[command, options]: [Parameters<typeof dispatch>[0], DispatchOptions?]) => {
       const dispatched = dispatch(command, options)
       dispatched.subscribe(this.commands.dispatched(command, options?.user ?? null, options?.version))
+      this.dispatched$.next({ id: store.id, dispatched })
       return dispatched as never
     }
   }

@@ -1,4 +1,4 @@
-import { type Subject, type SchedulerLike, Subscription } from 'rxjs'
+import { BehaviorSubject, type Subject, type SchedulerLike, Subscription } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
@@ -61,6 +61,8 @@ export class AppMachine implements TargetMachine {
   readonly gate: Gate
   readonly disk: SimulatedDisk
   readonly clock = { moved: 0, setRate: (rate: number): void => this.setRate(rate) }
+  /** While it is false, the state machine gets no entry. */
+  readonly isApplying$ = new BehaviorSubject(true)
   volume = emptyVolume()
   running: Running | null = null
   /** The last state of its Raft server; null unless it is open. */
@@ -100,7 +102,7 @@ export class AppMachine implements TargetMachine {
 
   start(): void {
     if (this.isUp) return
-    const { id: host, name: id, release, options, volume, disk, random, around } = this
+    const { id: host, name: id, release, options, volume, disk, random, around, isApplying$ } = this
     const process = new Process(host, around.run, { start: ++this.starts, clockErrorMs: () => this.clockErrorMs })
     const gate = new ProcessGate(around.run.time.protocol, process.enter)
     const scheduler = new MonotonicClock(gate)
@@ -113,7 +115,7 @@ export class AppMachine implements TargetMachine {
       const fileSystem = disk.mount(volume.directory, process)
       const watch = (store: Store<State>): void => this.supervise(process, store)
       const beforeProposal = (command: Uint8Array): void => around.proposing$.next({ machine: this, command })
-      openSimulated({ id, release, options, process, scheduler, port, fileSystem, random, watch, beforeProposal }).then(
+      openSimulated({ id, release, options, process, scheduler, port, fileSystem, random, watch, beforeProposal, isApplying$ }).then(
         (store) => process.enter(() => this.opened({ host, process, store }, scheduler)),
         (error: unknown) => error instanceof OpenError || process.threw(error), // The supervisor has its reason.
       )

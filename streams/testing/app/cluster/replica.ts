@@ -1,10 +1,11 @@
-import { NEVER, type SchedulerLike } from 'rxjs'
+import { delayWhen, first, NEVER, type Observable, type SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { openStoreOn } from '../../../open/open.js'
 import type { ReplicaOptions } from '../../../open/options.js'
 import type { Replica } from '../../../open/replica.js'
 import type { PeerPort } from '../../../raft/autopilot/peerPort.js'
 import { createRaft } from '../../../raft/server/createRaft.js'
+import type { StateMachine } from '../../../raft/stateMachine/stateMachine.js'
 import type { FileSystem } from '../../../raft/storage/disk/fileSystem.js'
 import { simulatedPath } from '../../../raft/storage/simulated/simulatedFiles.js'
 import { type Store, storeOver } from '../../../store/createStore.js'
@@ -33,6 +34,8 @@ interface Parts {
   readonly watch: (store: Store<State>) => void
   /** Gets each entry before Raft does. */
   readonly beforeProposal: (command: Uint8Array) => void
+  /** Replays the last. */
+  readonly isApplying$: Observable<boolean>
 }
 
 export const founders: ReadonlyArray<NodeId> = [1, 2, 3].map(nameOf)
@@ -47,11 +50,24 @@ const ofMachines = {
   recorderBytes: 0,
 }
 
+/** The same state machine, whose entries wait while `isApplying$` is false. */
+const heldUp =
+  <C, R>(stateMachine: StateMachine<C, R>, isApplying$: Observable<boolean>): StateMachine<C, R> =>
+  (apply$, snapshot) => {
+    const allowed$ = isApplying$.pipe(first(Boolean))
+    return stateMachine(apply$.pipe(delayWhen(() => allowed$)), snapshot)
+  }
+
 /** `openStore` on a simulated disk and port. */
 export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
-  const { id, release, process, scheduler, port, fileSystem, random, watch, beforeProposal } = parts
+  const { id, release, process, scheduler, port, fileSystem, random, watch, beforeProposal, isApplying$ } = parts
   const makeRaft: typeof createRaft<Uint8Array, StoreResult> = (options) => {
-    const raft = createRaft({ ...options, scheduler })
+    const { stateMachine } = options
+    const raft = createRaft({
+      ...options,
+      scheduler,
+      ...(typeof stateMachine === 'function' && { stateMachine: heldUp(stateMachine, isApplying$) }),
+    })
     raft.propose = new Proxy(raft.propose.bind(raft), {
       apply: (propose, _, args: [Uint8Array]) => (beforeProposal(args[0]), propose(...args)),
     })

@@ -9,6 +9,7 @@ import { founders } from '../cluster/replica.js'
 import { copyOf, emptyVolume, type FirstVolume, recoveredVolume, restoredVolume } from '../cluster/volume.js'
 import { deploy } from './deployment.js'
 import type { StoreFault } from './fault.js'
+import { handOvers } from './handOvers.js'
 import { ask, close, downMs, oneByOne, tell } from './handling.js'
 
 /* An operator who does what docs/replicas.md allows, and who trusts `/readyz`. */
@@ -119,6 +120,9 @@ const beginHistory = async (cluster: Cluster, founder: AppMachine, { volume, inh
   for (const machine of cluster.machines) machine.wipe()
   founder.volume = volume
   cluster.checks.beginHistory(inheritedIndex)
+  await cluster.allReady()
+  if (founder.running?.store.health().voters.length === 1)
+    cluster.run.story.fail('members', `All replicas are ready, and only ${founder.id} votes.`)
   await cluster.allEqual()
   return true
 }
@@ -160,4 +164,5 @@ export const operatorActs = {
   clone: { weight: 2, forMs, turn: 'alone', act: clone },
   restore: { weight: 4, forMs, turn: 'operator', act: restore },
   recover: { weight: 4, forMs, turn: 'operator', act: recover },
+  ...handOvers,
 } satisfies Readonly<Record<string, StoreFault>>

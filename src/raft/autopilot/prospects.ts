@@ -1,0 +1,40 @@
+import type { Member } from '../state/configuration.js'
+import { leads } from '../state/server.js'
+import { contactsOf, patienceMs } from './contacts.js'
+import { heardInCluster } from './discovery.js'
+import { prospectOf, speaksFor } from './healing.js'
+import { committedMembers } from './readiness.js'
+import { type AutopilotState, heals, statusOf } from './state.js'
+import type { Status } from './status.js'
+import { keptMs, staysReadyMs } from './timing.js'
+
+/*
+ * The leader tells each learner whether it will get a vote, since only the leader hears them all. It counts on each
+ * learner that may be ready. So of two learners that are promoted together, at least the later one waits.
+ */
+
+/** The status that this replica sends. */
+export const statedBy = (state: AutopilotState): Status => {
+  const self = statusOf(state)
+  return { ...self, prospects: prospectsAt(state, self) }
+}
+
+const prospectsAt = (state: AutopilotState, self: Status): NonNullable<Status['prospects']> => {
+  const { server, phase, settings, now } = state
+  if (phase._tag !== 'Leading' || !leads(server) || server.log.termAt(server.commitIndex) !== server.currentTerm) return []
+  const configuration = committedMembers(server)
+  const contacts = contactsOf(phase.watched, server, now)
+  const lately = heardInCluster(state, staysReadyMs)
+  const keepsUp = (learner: Member): boolean =>
+    contacts.some(({ id, isCaughtUp }) => id === learner.id && isCaughtUp) ||
+    lately.some((status) => speaksFor(status, learner) && status.isPrompt === true)
+  const isHeard = (learner: Member): boolean => lately.some((status) => speaksFor(status, learner))
+  // The word of the last leader holds until this one has had the time to hear all learners.
+  const isInformed = now - phase.since >= patienceMs(server) || configuration.learners.every(isHeard)
+  if (!isInformed) return []
+  const behind = configuration.learners.filter((learner) => !keepsUp(learner)).map(({ id }) => id)
+  const known = { self, configuration, heard: heardInCluster(state, keptMs) }
+  return configuration.learners
+    .filter((learner) => keepsUp(learner) && isHeard(learner))
+    .map(({ id }) => ({ id, prospect: heals(state) ? prospectOf(id, known, behind, settings.healing) : 'None' }))
+}

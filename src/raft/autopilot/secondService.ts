@@ -1,0 +1,48 @@
+import { isVoter, versionOf } from '../state/configuration.js'
+import { allows } from '../state/version.js'
+import { answering } from './contacts.js'
+import { heardInCluster } from './discovery.js'
+import { type Rule, warn } from './events.js'
+import { statusOf } from './state.js'
+import { namesText, type Status } from './status.js'
+import { keptMs, warnAfterMs } from './timing.js'
+
+/* The duties of a replica that has only a part of the application's code. Only the leader runs reducers. */
+
+/**
+ * A leader that lacks slices hands over to a voter that lacks fewer. A founder wins a tie, so the lead never goes in a
+ * circle. A slice that all voters lack was deleted from the application.
+ */
+export const yieldLead: Rule = (state) => {
+  const { phase, server, missingSlices = [], now } = state
+  if (phase._tag !== 'Leading' || missingSlices.length === 0) return [state, []]
+  const self = statusOf(state)
+  const better = heardInCluster(state, keptMs)
+    .filter(({ id, incarnation }) => isVoter(server.log.configuration, { id, incarnation }))
+    .filter((other) => other.isPrompt === true && byClaim(other, self) < 0)
+  if (better.length === 0) return [state, []]
+  const message =
+    `${self.id} leads, and its code lacks slices of the state (${namesText(missingSlices)}), so their commands are refused. ` +
+    'It hands over as soon as it can. If it belongs to a second service, give it `mayVote: false`.'
+  const able = answering(server, now).filter(({ id }) => better.some((other) => other.id === id))
+  // Not always the same one, which may have a reason of its own to hand back.
+  const to = able[Math.floor(now) % able.length]?.id
+  const warning = warn('Notice', message, 0)
+  return [state, to === undefined ? [warning] : [warning, { _tag: 'HandOver', to }]]
+}
+
+const isInPeers = ({ id, peers }: Status): boolean => peers.includes(id)
+
+/** Negative if `a` has the better claim to lead. */
+const byClaim = (a: Status, b: Status): number =>
+  (a.missingSlices ?? 0) - (b.missingSlices ?? 0) || Number(isInPeers(b)) - Number(isInPeers(a))
+
+/** A replica that was a member before it got `mayVote: false` may still vote. */
+export const warnOfVote: Rule = (state) => {
+  const { settings, server, phase } = state
+  const { configuration } = server.log
+  const isInForce = allows(versionOf(configuration), 'nonVoters') && !isVoter(configuration, server)
+  if (settings.mayVote !== false || phase._tag === 'Empty' || isInForce) return [state, []]
+  const message = `\`mayVote: false\` has no effect at ${server.id} yet. It needs healing, three other voters, and this release of rxraft at all members.`
+  return [state, [warn('Waiting', message, warnAfterMs.notReady)]]
+}

@@ -1,0 +1,79 @@
+import { describe, expect, it } from '@jest/globals'
+import { interval, last, mergeMap, NEVER, take } from 'rxjs'
+import { createHandOver } from '../../../streams/raft/server/handOver.js'
+import type { ServerHooks } from '../../../streams/raft/server/hooks.js'
+import { cluster, leading, now, type Options, seen, story } from './cluster.js'
+
+type Hooked = Partial<Options> & ServerHooks
+
+const handOver = createHandOver({})
+const tagOf = ({ _tag }: { readonly _tag: string }): string => _tag
+
+describe('close()', () => {
+  it.each(['leader', 'follower'])('of a %s ends the proposals and reads in flight, and refuses new ones', (role) => {
+    const { elect, run } = cluster({ server: { forwardProposals: true } })
+    const { leader, followers } = elect()
+    const server = role === 'leader' ? leader : followers[0]!
+    const taken = story(server.propose('a'))
+    const read = seen(server.readIndex(), tagOf)
+    server.close()
+    expect(story(server.propose('b'))).toEqual(['Stopped', '|'])
+    run(100)
+    expect([taken.at(-2), read[0], now(server.stopped$)?._tag]).toEqual(['Applied 2 A', 'Read', 'Closed'])
+  })
+
+  it('still hands over if a proposal never ends', () => {
+    const { elect, run } = cluster({ server: { stateMachine: () => NEVER } })
+    const { leader, followers } = elect()
+    const taken = story(leader.propose('a'))
+    leader.close()
+    run(650)
+    expect(taken.at(-2)).toBe('Indeterminate 2')
+    expect(followers.map(({ role$ }) => now(role$))).toContain('Leader')
+  })
+
+  it.each([1, 2, 3, 4, 5])('of a leader fails no proposal that its followers forward, with seed %i', (seed) => {
+    const server: Hooked = { forwardProposals: true, leaderWaitMs: 10_000, handOver: createHandOver({ drainsFollowers: true }) }
+    const { elect, run, scheduler } = cluster({ seed, server, network: { delayMs: { min: seed, max: seed } } })
+    const { leader, followers } = elect()
+    const end$ = interval(1, scheduler).pipe(
+      take(300),
+      mergeMap((n) => followers[n % 2]!.propose('a').pipe(last())),
+    )
+    const ends = seen(end$, tagOf)
+    run(50)
+    leader.close()
+    run(400)
+    expect(new Set(ends)).toEqual(new Set(['Applied', '|']))
+    expect(now(leader.stopped$)).toEqual({ _tag: 'Closed' })
+  })
+})
+
+describe('the successor of n1', () => {
+  const stuck: Hooked = { handOver, stateMachine: () => NEVER }
+  const lacking: Hooked = { handOver: createHandOver({ countMissingSlices: () => 1 }) }
+  const cases: ReadonlyArray<readonly [string, Hooked, Hooked, string]> = [
+    ['is the first by name among equals', { handOver }, { handOver }, 'n2'],
+    ['has applied the log', stuck, { handOver }, 'n3'],
+    ['reads no snapshot', { handOver: createHandOver({ isRestoring: () => true }) }, { handOver }, 'n3'],
+    ['has the higher priority', { handOver, electionPriority: 10 }, { handOver, electionPriority: 20 }, 'n3'],
+    ['has applied the log, whatever its priority', stuck, { handOver, electionPriority: 0 }, 'n3'],
+    ['has all slices, even if it is behind', lacking, stuck, 'n3'],
+    ['may be one that reports nothing', stuck, {}, 'n3'],
+    ['is behind if all are', stuck, stuck, 'n2'],
+  ]
+
+  it.each(cases)('%s', (_, ofN2, ofN3, successor) => {
+    const { create, run } = cluster()
+    const ofN1: Hooked = { handOver, random: () => 0 }
+    const n1 = create('n1', ofN1)
+    const others = [create('n2', { ...ofN2, random: () => 0.9 }), create('n3', { ...ofN3, random: () => 0.9 })]
+    for (const server of [n1, ...others]) server.start()
+    run(1_000)
+    n1.propose('a')
+    run(1_000)
+    n1.close()
+    run(100)
+    expect(leading(others).id).toBe(successor)
+  })
+})

@@ -1,0 +1,50 @@
+import { describe, expect, it } from '@jest/globals'
+import { present } from '../../../streams/base/rx/present.js'
+import { counter, storeCluster } from '../cluster.js'
+
+const running = (drainMs = 5_000) => {
+  const cluster = storeCluster({ counter }, { drainMs })
+  cluster.startAll()
+  cluster.run(2_000)
+  return cluster
+}
+
+describe('a store that closes', () => {
+  it.each(['leader', 'follower'])('as a %s, ends the commands that it has taken, and refuses new ones', (role) => {
+    const { leader, followers, run } = running()
+    const other = followers()[1]!
+    const store = role === 'leader' ? leader() : followers()[0]!
+    const taken = store.dispatch(counter.added(1))
+    store.close()
+    const late = store.dispatch(counter.added(10))
+    store.close()
+    run(200)
+    expect([present(taken)?._tag, present(late)?._tag, present(store.stopped$)?._tag]).toEqual(['Reduced', 'Stopped', 'Closed'])
+    expect(other.getState().counter).toBe(1)
+  })
+
+  it('waits through an election', () => {
+    const { leader, followers, crash, run } = running()
+    const store = followers()[0]!
+    crash(leader().id)
+    const taken = store.dispatch(counter.added(1))
+    store.close()
+    run(2_000)
+    expect(present(taken)?._tag).toBe('Reduced')
+  })
+
+  it.each([
+    { drainMs: 0, withinMs: 1_800 },
+    { drainMs: 60_000, withinMs: 3_000 },
+  ])('without a majority, ends within $withinMs ms at a drainMs of $drainMs', ({ drainMs, withinMs }) => {
+    const { leader, network, run } = running(drainMs)
+    const store = leader()
+    store.dispatch(counter.added(1))
+    run(100)
+    network.isolate(store.id)
+    const taken = store.dispatch(counter.added(1))
+    store.close()
+    run(withinMs)
+    expect([present(taken)?._tag, present(store.stopped$)?._tag]).toEqual(['Indeterminate', 'Closed'])
+  })
+})
