@@ -1,4 +1,5 @@
 import type { ReduceResult } from '../reduce/rootReducer.js'
+import type { FormatRules } from '../format/formats.js'
 import { partAt, type PlacedTable, type State, tablesOfSlice, withPartAt } from '../values/state.js'
 import { type Contents, jsonOfLine } from '../rows/contents.js'
 import { difference } from '../rows/difference.js'
@@ -41,14 +42,19 @@ export interface TableEdit {
 export type RowEdit = readonly [head: string, next: string | Delta | null]
 
 /** The edit of a reducer's run on the slice `name`. Null if it has changed nothing. */
-export const computeEdit = (before: State, { state: after, usedRows }: ReduceResult, name: string): readonly [Edit | null, LazyPatches] => {
+export const computeEdit = (
+  before: State,
+  { state: after, usedRows }: ReduceResult,
+  name: string,
+  rules: FormatRules = {},
+): readonly [Edit | null, LazyPatches] => {
   if (after === before) return [null, noPatches]
   const places = tablesOfSlice(name, before[name])
   const hasTableFields = places[0]?.path.length === 2
-  const [delta, patches] = deltaOf(withoutTables(before, places)[name], withoutTables(after, places)[name], hasTableFields)
+  const [delta, patches] = deltaOf(withoutTables(before, places)[name], withoutTables(after, places)[name], rules, hasTableFields)
   const computed = places.flatMap((place) => {
     const table = partAt(after, place.path) as AnyTable
-    return table === place.table ? [] : [computeTableEdit(place, table, usedRows?.get(place.path[1]))]
+    return table === place.table ? [] : [computeTableEdit(place, table, usedRows?.get(place.path[1]), rules)]
   })
   const tables = computed.map(([edit]) => edit).filter(({ isCleared, rows }) => isCleared || rows.length > 0)
   if (isEmpty(delta) && tables.length === 0) return [null, noPatches]
@@ -65,6 +71,7 @@ const computeTableEdit = (
   { path, table }: PlacedTable,
   next: AnyTable,
   used: ReadonlyArray<string> | undefined,
+  rules: FormatRules,
 ): readonly [TableEdit, LazyPatches] => {
   const before = table[internals].contents
   const after = next[internals].contents
@@ -80,7 +87,7 @@ const computeTableEdit = (
     const former = jsonAt(before, head)
     const json = jsonAt(after, head)
     if (former === json) continue
-    const [delta, patches] = computeRowDelta(former, json) ?? []
+    const [delta, patches] = computeRowDelta(former, json, rules) ?? []
     rows.push([head, delta ?? json ?? null])
     forReaders.push(patches === undefined ? makeRowDiff(head, former, json) : { head, patches })
   }
@@ -94,9 +101,9 @@ const differingHeads = (before: Contents, after: Contents): ReadonlyArray<string
 }
 
 /** The delta of a large row. Null if it is cheaper to log the whole row. */
-const computeRowDelta = (former: string | undefined, json: string | undefined): ReturnType<typeof deltaOf> | null => {
+const computeRowDelta = (former: string | undefined, json: string | undefined, rules: FormatRules): ReturnType<typeof deltaOf> | null => {
   if (former === undefined || json === undefined || json.length <= maxSmallRow) return null
-  const computed = deltaOf(fromJson(former), fromJson(json))
+  const computed = deltaOf(fromJson(former), fromJson(json), rules)
   return stateToJson(computed[0]).length < json.length ? computed : null
 }
 

@@ -43,6 +43,10 @@ const introducedIn = {
   lastingPaths: 5,
   /** A session that ends leaves a receipt of its last batch. */
   receipts: 5,
+  /** The leader hands back a batch whose changes would take too much memory, and gets it again in parts. */
+  splitBatches: 5,
+  /** The splice of a long text may copy stretches of the former one. */
+  spliceCopies: 5,
 } as const
 
 /** A rule or a kind of entry that came with a format. */
@@ -50,6 +54,10 @@ export type LogFeature = keyof typeof introducedIn
 
 export const formatOf = (feature: LogFeature): number => introducedIn[feature]
 
-/** True if the format of a replica, an entry or a page has this feature. Older releases name no format. */
-export const supports = ({ logFormat = firstLogFormat }: { readonly logFormat?: number | undefined }, feature: LogFeature): boolean =>
-  logFormat >= introducedIn[feature]
+/** A replica, an entry or a page. Older releases name no format. */
+export interface FormatRules {
+  readonly logFormat?: number | undefined
+}
+
+/** True if their format has this feature. */
+export const supports = ({ logFormat = firstLogFormat }: FormatRules, feature: LogFeature): boolean => logFormat >= introducedIn[feature]

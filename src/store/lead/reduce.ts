@@ -166,7 +166,7 @@ const runReducer = (
     now,
   )
   try {
-    const [edit, patches] = computeEdit(speculative.state, reduced, name)
+    const [edit, patches] = computeEdit(speculative.state, reduced, name, speculative)
     const result: LoggedResult = {
       converted,
       problem: reduced.problem,

@@ -178,6 +178,8 @@ describe('an entry grows with the change', () => {
   it.each<[string, (draft: Shop) => unknown]>([
     ['an insert at the front of a long list', (draft) => void draft.list.unshift({})],
     ['a letter in a long text', (draft) => void (draft.text += '!')],
+    ['both ends of a long text', (draft) => void (draft.text = `<${draft.text}>`)],
+    ['both ends of a text in a row', (draft) => void (draft.rows.get('0')!.text = `<${text}>`)],
     ['both in a large row', (draft) => void (draft.rows.get('0')!.list.unshift({}), (draft.rows.get('0')!.text += '!'))],
     ['clear()', (draft) => draft.rows.clear()],
   ])('and not with the collection: %s', (_, edited) => {

@@ -1,15 +1,18 @@
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
-import { applyDelta, deltaOf } from '../../../src/store/values/delta.js'
+import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
+import { fromJson, stateToJson } from '../../../src/store/values/json.js'
+import { applyDelta, type Delta, deltaOf } from '../../../src/store/values/delta.js'
 import { slice, table } from '../../../streams/store.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { pureStore } from '../../../streams/testing/store/pureStore.js'
 
 /** The length of the delta in the log. */
-const loggedLength = (before: unknown, after: unknown) => {
-  const [delta] = deltaOf(before, after)
-  expect(JSON.stringify(applyDelta(before, delta)[0])).toBe(JSON.stringify(after))
-  return JSON.stringify(delta).length
+const loggedLength = (before: unknown, after: unknown, logFormat = 5) => {
+  const logged = stateToJson(deltaOf(before, after, { logFormat })[0])
+  const delta = fromJson(decodeUtf8(encodeUtf8(logged))) as Delta
+  expect(stateToJson(applyDelta(before, delta)[0])).toBe(stateToJson(after))
+  return logged.length
 }
 
 const kinds = fc.constantFrom<(n: number, at: number) => unknown>(
@@ -58,4 +61,46 @@ it('readers do not get the tables of a slice again when its other fields change'
   })
   const { initial, reduce } = pureStore({ slices: { box } })
   expect(reduce(initial, box.filled())).toMatchObject({ patches: { length: 40 } })
+})
+
+const words = fc.constantFrom<(n: number, at: number) => string>(
+  (n) => `${n.toString(36).slice(2, 8)} `,
+  (n) => (n < 0.5 ? '😀😀' : '😁€😁'),
+  () => 'xxxxx',
+  () => 'The same sentence comes again and again. ',
+  (_, at) => `Line ${at} of a log, whose lines differ in nothing else but their numbers, although they are long.\n`,
+)
+const texts = fc.tuple(words, fc.nat()).map(([wordOf, seed]) => {
+  const random = seeded(seed)
+  return Array.from({ length: 1_000 }, (_, at) => wordOf(random(), at)).join('')
+})
+const leaves = fc.constantFrom<(text: string) => unknown>(String, encodeUtf8, (text) => Buffer.from(text))
+
+it('few edits of a long text or of bytes make a small delta, however far apart they are', () => {
+  const edits = fc.array(fc.tuple(fc.nat(), fc.nat(400), fc.string()), { minLength: 2, maxLength: 8 })
+  fc.assert(
+    fc.property(leaves, texts, edits, (leafOf, before, splices) => {
+      const after = splices.reduce(
+        (text, [at, removed, added]) => text.slice(0, at % text.length) + added + text.slice((at % text.length) + removed),
+        before,
+      )
+      expect(loggedLength(leafOf(before), leafOf(after))).toBeLessThan(200 * splices.length)
+    }),
+  )
+})
+
+it('any other text makes a delta of about its own size at most', () => {
+  fc.assert(
+    fc.property(leaves, texts, texts, (leafOf, before, after) => {
+      expect(loggedLength(leafOf(before), leafOf(after))).toBeLessThan(stateToJson(leafOf(after)).length + 100)
+    }),
+  )
+})
+
+it('two bits of a sparse bitmap make a small delta, but only in a format that has copies', () => {
+  const random = seeded(1)
+  const before = Uint8Array.from({ length: 50_000 }, () => Number(random() < 0.01))
+  const after = before.with(9, 2).with(49_000, 2)
+  expect(loggedLength(before, after)).toBeLessThan(200)
+  expect(loggedLength(before, after, 4)).toBeGreaterThan(49_000)
 })

@@ -1,0 +1,70 @@
+import { isBuffer } from '../../platform.js'
+import { type FormatRules, supports } from '../format/formats.js'
+import { concatBytes } from '../rows/byteLines.js'
+import { copyOfBytes } from './json.js'
+import { findMatches, type Leaf } from './matches.js'
+import { isBytes } from './plain.js'
+
+/** The change of a long text or of long bytes: `value` takes the place of `removed` units from `at` on. */
+export interface Splice {
+  readonly at: number
+  readonly removed: number
+  readonly value: Leaf
+  /** The unchanged stretches between the first edit and the last, which `value` leaves out. */
+  readonly copies?: ReadonlyArray<Copy>
+}
+
+/** After `fresh` more units of `value` come `length` units of the former leaf. */
+type Copy = readonly [fresh: number, from: number, length: number]
+
+export const spliceOf = (former: unknown, after: Leaf, rules: FormatRules): Splice => {
+  const before = leafLike(after, former)
+  const shorter = Math.min(before.length, after.length)
+  let head = 0
+  let tail = 0
+  while (head < shorter && before[head] === after[head]) head++
+  while (head + tail < shorter && before[before.length - 1 - tail] === after[after.length - 1 - tail]) tail++
+  const splice = { at: head, removed: before.length - head - tail, value: cut(after, head, after.length - tail) }
+  return supports(rules, 'spliceCopies') ? withCopies(before, splice) : splice
+}
+
+const withCopies = (before: Leaf, splice: Splice): Splice => {
+  const { at, removed, value } = splice
+  const pieces: Leaf[] = []
+  const copies: Copy[] = []
+  let done = 0
+  for (const { from, to, length } of findMatches(cut(before, at, at + removed), value)) {
+    pieces.push(cut(value, done, to))
+    copies.push([to - done, at + from, length])
+    done = to + length
+  }
+  return copies.length === 0 ? splice : { at, removed, value: joinLike(value, [...pieces, cut(value, done)]), copies }
+}
+
+/** Throws if the splice does not fit. */
+export const applySplice = (former: unknown, { at, removed, value, copies = [] }: Splice): Leaf => {
+  const before = leafLike(value, former)
+  if (at + removed > before.length) throw new Error('A splice does not fit the state.')
+  const pieces = [cut(before, 0, at)]
+  let done = 0
+  for (const [fresh, from, length] of copies) {
+    pieces.push(cut(value, done, done + fresh), cut(before, from, from + length))
+    done += fresh
+  }
+  return joinLike(value, [...pieces, cut(value, done), cut(before, at + removed)])
+}
+
+/** What a splice begins with. A value of another kind than the new one counts as empty. */
+const leafLike = (kind: Leaf, former: unknown): Leaf => {
+  if (typeof kind === 'string') return typeof former === 'string' ? former : ''
+  return isBytes(former) ? former : new Uint8Array(0)
+}
+
+const cut = (leaf: Leaf, start: number, end?: number): Leaf =>
+  typeof leaf === 'string' ? leaf.slice(start, end) : leaf.subarray(start, end)
+
+const joinLike = (kind: Leaf, pieces: ReadonlyArray<Leaf>): Leaf => {
+  if (typeof kind === 'string') return pieces.join('')
+  const bytes = concatBytes(pieces.filter(isBytes))
+  return isBuffer(kind) ? copyOfBytes(bytes, true) : bytes
+}
