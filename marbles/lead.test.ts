@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { map, of, Subject, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import type { InflightEntry, ReceivedBatch, SpeculativeState } from '../src/store/lead/inflight.js'
+import { maxBudget } from '../src/store/changes/footprint.js'
 import { maxQueuedBytes } from '../src/store/lead/step.js'
 import { lead } from '../streams/store/lead/lead.js'
 
@@ -28,12 +29,13 @@ interface Rows {
 
 /**
  * An entry has one byte. That of `L` has two parts. A digit is a batch of another server, and `H` is half of a queue.
+ * `M` takes much memory.
  */
 const expectRows = (rows: Rows, maxInflightBytes = 100): void =>
   new TestScheduler((actual, expected) => expect(actual).toEqual(expected)).run(({ hot, expectObservable }) => {
     const [reduce$, on$, propose$] = [new Subject<string>(), new Subject<string>(), new Subject<string>()]
     const tipOf = (stateId: string) => ({ stateId }) as SpeculativeState
-    const half = 'x'.repeat(maxQueuedBytes / 2)
+    const half = 'x'.repeat(maxQueuedBytes({ applied: null }) / 2)
     const requestOf = (name: string): ReceivedBatch => ({
       from: /\d/.test(name) ? 'n3' : 'n2',
       text: name === 'H' || name === 'I' ? half : '',
@@ -42,7 +44,14 @@ const expectRows = (rows: Rows, maxInflightBytes = 100): void =>
     const nameOf = ({ batch }: ReceivedBatch): string => String.fromCharCode(batch.session)
     const linkOf = (request: ReceivedBatch): InflightEntry => {
       const id = nameOf(request)
-      return { request, id, chunks: Array.from({ length: id === 'L' ? 2 : 1 }, () => Uint8Array.of(0)), reduced: null, after: tipOf(id) }
+      return {
+        request,
+        id,
+        chunks: Array.from({ length: id === 'L' ? 2 : 1 }, () => Uint8Array.of(0)),
+        reduced: null,
+        after: tipOf(id),
+        footprint: id === 'M' ? maxBudget : 0,
+      }
     }
     // Entries end in the order in which they were proposed.
     const inFlight: Array<readonly [string, Subject<boolean>]> = []
@@ -163,3 +172,6 @@ describe('what a leader holds is bounded', () => {
       reduces: ' --------H-a-1-----',
     }))
 })
+
+it('nothing is reduced while the entries in flight take much memory, however short they are', () =>
+  expectRows({ applied: '0', requests: '-M--a', reduces: '-M-----a', passes: '-------M' }))

@@ -22,6 +22,7 @@ const harnesses = {
   kubernetes: { file: 'test/kubernetes/main.ts', needsBuild, does: 'runs a real kube-apiserver on three servers, and kills leaders' },
   manifests: { file: 'test/kubernetes/manifests.ts', needsBuild, does: 'checks the manifests of the examples' },
   marbles: { file: 'marbles/main.ts', does: 'plays and draws the scenarios in marbles/' },
+  memory: { file: 'test/memory/main.ts', needsBuild, does: 'runs a replica with the advised heap through refills, bursts and imports' },
   'mutation-score': { file: 'test/mutationScore/main.ts', does: 'counts the small changes of the source that tests detect' },
   mutations: { file: 'test/mutations/main.ts', does: 'puts known mistakes back, and reports which check sees each' },
   package: { file: 'tools/checkPackage.js', needsBuild, does: 'uses the packed package in every supported way' },

@@ -19,8 +19,8 @@ import { createJobs, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
 import { type StoreQueries, storeQueries } from './read/queries.js'
 import { type StoreOptions, tunedStore } from './options.js'
-import { Outbox } from './dispatch/outbox.js'
 import { createSettling } from './dispatch/settling.js'
+import { ServerOutbox, tooManyBytes } from './dispatch/serverOutbox.js'
 import { attachInternals } from './internals.js'
 import { hasAppliedBatch, type StoreResult } from '../../src/store/log/replica.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
@@ -29,7 +29,7 @@ import type { ActivationApi } from './versions/activation.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
 import { manageVersions } from './versions/versions.js'
 import { createStoreReader, type StoreReader } from './read/storeReader.js'
-import { codeSkewWarnings, sizeWarnings } from './log/warnings.js'
+import { codeSkewWarnings, defaultStateLimit, sizeWarnings } from './log/warnings.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { outdatedProblem } from '../../src/store/format/problems.js'
 import { createReplicatedStore } from './replicated.js'
@@ -142,7 +142,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { jobs, dueReports } = jobRunner
   const close = (): Observable<StopReason> => jobRunner.raft.close()
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
-  const outbox = new Outbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
+  const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const served = { store$: served$, stopped$ }
   const reader = createStoreReader({ ...served, outbox, rootReducer, version, scheduler, maxHistory }) as StoreReader<StateOf<Slices>>
@@ -170,6 +170,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
       const valid = rootReducer.validate(command, maxCommandBytes)
       if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
+      if (outbox.isFull(tuned.maxStateBytes ?? defaultStateLimit(heap))) return new Dispatched<V, E>().end(tooManyBytes)
       return outbox.add(valid, signal, user, madeFor) as Dispatched<V, E>
     },
     changes: (callOptions) =>

@@ -59,7 +59,7 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly maxPending?: number
   /** How long `close()` and a hand-over wait for the runs of `due` and of schedules. Default 5,000. */
   readonly drainMs?: number
-  /** The changes that `history$` keeps. Default 100. */
+  /** The most changes that `history$` keeps. It keeps fewer if they are large. Default 100. */
   readonly maxHistory?: number
   /** How long a session may be unused. Then it ends. Default 600,000: ten minutes. */
   readonly sessionTtlMs?: number

@@ -4,6 +4,7 @@ import { keyOfHead } from '../rows/order.js'
 import type { PlacedTable } from '../values/state.js'
 import { diff } from '../values/diff.js'
 import { fromJson } from '../values/json.js'
+import { addFootprint, footprintOfPatches, footprintOfValue, itemBytes } from './footprint.js'
 
 /*
  * Turns an edit into immer patches for readers. The leader and its followers make the same ones. They do not refer to
@@ -11,9 +12,15 @@ import { fromJson } from '../values/json.js'
  */
 
 /** Most servers have no reader for patches, so those of rows are made when they are asked for. */
-export type LazyPatches = () => ReadonlyArray<Patch>
+export interface LazyPatches {
+  (): ReadonlyArray<Patch>
+  /** See footprint.ts. */
+  readonly footprint: number
+}
 
-export const noPatches: LazyPatches = () => []
+const withFootprint = (footprint: number, patches: () => ReadonlyArray<Patch>): LazyPatches => Object.assign(patches, { footprint })
+
+export const noPatches: LazyPatches = /* @__PURE__ */ withFootprint(0, () => [])
 
 /** A row with a longer JSON is logged as a delta. */
 export const maxSmallRow = 1_024
@@ -33,24 +40,35 @@ export const makeRowDiff = (head: string, before: string | undefined, after: str
   return { head, before: isLarge ? placeholder : before, after }
 }
 
-export const patchesOfRows =
-  (path: PlacedTable['path'], rows: ReadonlyArray<RowDiff>): LazyPatches =>
-  () =>
+export const patchesOfRows = (path: PlacedTable['path'], rows: ReadonlyArray<RowDiff>): LazyPatches =>
+  withFootprint(rows.reduce(addRow, 0), () =>
     rows.flatMap((row) => {
       const place = [...(path as ReadonlyArray<string>), keyOfHead(row.head)]
       if (!('patches' in row)) return diff(rowOf(row.before), rowOf(row.after), place)
       return row.patches.map((patch) => ({ ...patch, path: [...place, ...patch.path] }))
-    })
+    }),
+  )
+
+const addRow = (sum: number, row: RowDiff): number =>
+  sum +
+  itemBytes +
+  footprintOfValue(row.head) +
+  ('patches' in row ? footprintOfPatches(row.patches) : footprintOfValue(row.before) + footprintOfValue(row.after))
 
 const rowOf = (json: string | undefined): unknown => (json === undefined ? undefined : freeze(fromJson(json), true))
 
-export const replacePatch =
-  (path: PlacedTable['path'], value: unknown): LazyPatches =>
-  () => [{ op: 'replace', path: [...(path as ReadonlyArray<string>)], value }]
+export const replacePatch = (path: PlacedTable['path'] | readonly [], value: unknown): LazyPatches =>
+  withFootprint(footprintOfValue(value), () => [{ op: 'replace', path: [...(path as ReadonlyArray<string>)], value }])
 
 /** True if a patch overwrites a table. A delta has null in place of tables, so readers then need the whole slice. */
 export const touchesTable = (deltaPatches: ReadonlyArray<Patch>, places: ReadonlyArray<PlacedTable>): boolean =>
   deltaPatches.some(({ path: [field] }) => places.some(({ path }) => field === undefined || field === path[1]))
 
 export const patchesOfSlice = (name: string, deltaPatches: ReadonlyArray<Patch>, tablePatches: ReadonlyArray<LazyPatches>): LazyPatches =>
-  lazy(() => [...deltaPatches.map((patch) => ({ ...patch, path: [name, ...patch.path] })), ...tablePatches.flatMap((patches) => patches())])
+  withFootprint(
+    tablePatches.reduce(addFootprint, footprintOfPatches(deltaPatches)),
+    lazy(() => [
+      ...deltaPatches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
+      ...tablePatches.flatMap((patches) => patches()),
+    ]),
+  )

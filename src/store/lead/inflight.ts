@@ -26,8 +26,10 @@ export interface InflightEntry {
   readonly id: string
   /** The bytes to propose: one chunk, or for a large change several `Part` entries and then a `Changes` entry. */
   readonly chunks: ReadonlyArray<Uint8Array>
-  /** Null for a retry, which runs no reducer. */
+  /** Null for a retry or a split, which change nothing. */
   readonly reduced: ReducedBatch | null
   /** The state on which the next batch is reduced. */
   readonly after: SpeculativeState
+  /** That of its batch, its results and its state (changes/footprint.ts). */
+  readonly footprint: number
 }

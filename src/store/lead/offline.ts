@@ -38,6 +38,7 @@ export const reduceOffline = (
     now: () => 0,
     maxCommandBytes: Infinity,
     maxInflightBytes: Infinity,
+    maySplit: false,
   }
   const batch = { ...entry, hash: hashOfBatch(entry) }
   const reduced = atOnce(reduceBatches(leader, [{ from: leader.id, batch, text: encodeRequest(batch) }], replica))

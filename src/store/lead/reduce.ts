@@ -1,6 +1,10 @@
 import { encodeUtf8 } from '../../platform.js'
 import { changesTooLarge, missingReducerProblem, outdatedProblem } from '../format/problems.js'
-import { isDecided } from '../log/batches.js'
+import { supports } from '../format/formats.js'
+import { budgetOf, footprintOfJson } from '../changes/footprint.js'
+import { guardForeignFields } from './foreignFields.js'
+import { countCopiedBytes, type SliceEdit } from './copiedBytes.js'
+import { isDecided, lastSplitOf } from '../log/batches.js'
 import { encodeResult, type LoggedResult } from '../changes/body.js'
 import { computeEdit } from '../changes/edits.js'
 import { decodeRequest, encodeChanges, encodeEntry } from '../log/entry.js'
@@ -32,6 +36,8 @@ export interface LeaderContext extends CommandCode {
   readonly nextNumber: () => number
   readonly maxCommandBytes: number
   readonly maxInflightBytes: number
+  /** False if no dispatcher would send the commands of a split batch again. */
+  readonly maySplit: boolean
 }
 
 /**
@@ -51,16 +57,19 @@ export function* reduceBatches(
   yield* makeMarkerEntries(term, batches, leader.maxCommandBytes)
   const inflight: InflightEntry[] = []
   let bytes = 0
+  let footprint = 0
   for (const request of requests) {
     const now = leader.now()
     if (now === null) break
     const base = inflight.at(-1)?.after ?? speculative
     const isSuspect = mustMarkEachCommand(findMarker(replica().attemptMarkers, request.batch), term)
     const entry = isDecided(replica(), request.batch)
-      ? makeRetryEntry(leader, request, base)
+      ? skipBatch(leader, request, base, { _tag: 'Retry' })
       : yield* reduceBatch(leader, request, base, now)
     inflight.push(entry)
     bytes += entry.chunks[0]!.length
+    footprint += entry.footprint
+    if (footprint >= budgetOf(base)) break
     // Propose a suspect's entry before the next marker, or it would be blamed for a crash in the next batch.
     if (isSuspect || entry.chunks.length > 1 || bytes >= leader.maxInflightBytes) break
     // Slow work is saved at once, and the next batch gets a grace period of its own.
@@ -78,15 +87,22 @@ const needsMarker = ({ replica, term, isSlow }: LeaderContext, { batch }: Receiv
 
 const nextEntryId = ({ term, nextNumber }: LeaderContext): string => `${term}.${nextNumber()}`
 
-/** The entry for a duplicate, or for a batch of an expired session. No reducer runs, and the session answers. */
-const makeRetryEntry = (leader: LeaderContext, request: ReceivedBatch, speculative: SpeculativeState): InflightEntry => {
+type SkipReason =
+  /** It is a duplicate, or its session has expired. The session answers. */
+  | { readonly _tag: 'Retry' }
+  /** The commands before `at` use up the budget. A batch is atomic, so its dispatcher must make smaller ones. */
+  | { readonly _tag: 'Split'; readonly at: number }
+
+/** The entry for a batch that is not reduced. */
+const skipBatch = (leader: LeaderContext, request: ReceivedBatch, speculative: SpeculativeState, reason: SkipReason): InflightEntry => {
   const { session, serial, hash } = request.batch
   return {
     request,
     id: nextEntryId(leader),
-    chunks: [encodeEntry({ _tag: 'Retry', session, serial, hash })],
+    chunks: [encodeEntry({ ...reason, session, serial, hash })],
     reduced: null,
     after: speculative,
+    footprint: footprintOfJson(request.text.length),
   }
 }
 
@@ -97,14 +113,21 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
   const { batch, text } = request
   const { session, serial } = batch
   const { term, replica } = leader
+  // A page that has retried a split batch does not learn the position, and sends all commands again.
+  const fitting = lastSplitOf(replica(), batch) ?? Infinity
+  if (batch.commands.length > fitting) return skipBatch(leader, request, base, { _tag: 'Split', at: fitting })
   const id = nextEntryId(leader)
   const marksEachCommand = mustMarkEachCommand(findMarker(replica().attemptMarkers, batch), term)
   const marker: MarkerEntry = { _tag: 'Note', term, batches: [{ session, serial }] }
+  const budget = leader.maySplit && supports(base, 'splitBatches') ? budgetOf(base) : Infinity
   const results: AppliedResult[] = []
   const lines = [`${text}\n`]
+  const edits: SliceEdit[] = []
+  let footprint = 0
   let speculative = base
   let lengthLeft = Math.max(minChangesLimit, 2 * (base.maxStateBytes ?? 0))
   for (const [at, dispatched] of decodeRequest(text)!.commands.entries()) {
+    if (footprint >= budget) return skipBatch(leader, request, base, { _tag: 'Split', at })
     if (marksEachCommand) yield { ...marker, at }
     // A slow command has used up its grace period.
     else if (at > 0 && leader.isSlow(results[at - 1]!.command.type)) yield marker
@@ -113,9 +136,12 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
     const run = mustSkip ? failedRun(poisonProblem) : runReducer(leader, speculative, dispatched, now, lengthLeft)
     const { converted = batch.commands[at]!, problem, reply, growth, edit } = run.result
     results.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: run.patches })
+    if (edit !== null) edits.push([sliceOf(converted.type), edit])
+    footprint += run.patches.footprint
     for (const line of run.lines) {
       lines.push(line)
       lengthLeft -= line.length
+      footprint += line.length
     }
     if (run.state !== null) speculative = { ...speculative, stateId: id, state: run.state, stateBytes: speculative.stateBytes + growth }
     yield
@@ -126,7 +152,8 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
     if (body.length > 1) yield
   }
   const chunks = encodeChanges({ id, base: base.stateId }, body, leader.maxCommandBytes)
-  return { request, id, chunks, reduced: { batch, results, state: speculative.state }, after: speculative }
+  footprint += footprintOfJson(text.length) + countCopiedBytes(speculative.state, edits)
+  return { request, id, chunks, reduced: { batch, text, results, state: speculative.state }, after: speculative, footprint }
 }
 
 /** One run of a reducer. */
@@ -162,7 +189,7 @@ const runReducer = (
     speculative.state,
     converted === undefined ? command : clonePlain(converted),
     speculative.version,
-    speculative,
+    guardForeignFields(leader.rootReducer.initial, speculative, command),
     now,
   )
   try {

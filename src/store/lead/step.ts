@@ -1,4 +1,5 @@
 import type { Transition } from '../../transition.js'
+import { addFootprint, budgetOf, maxBudget } from '../changes/footprint.js'
 import { enqueue, itemsOf, type Queue, queueOf } from '../dispatch/queue.js'
 import { isSameBatch } from '../log/entry.js'
 import type { InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
@@ -61,7 +62,7 @@ const commandsPerRun = 64
 const maxInflightEntries = 1_024
 
 /** Load shedding: beyond this, the largest waiting batch of a server is dropped. Its dispatcher sends it again. */
-export const maxQueuedBytes = 64 << 20
+export const maxQueuedBytes = ({ applied }: Pick<LeadState, 'applied'>): number => 2 * (applied === null ? maxBudget : budgetOf(applied))
 
 /** An estimate of the memory that a waiting batch takes. */
 const bytesOf = ({ text }: ReceivedBatch): number => 512 + text.length
@@ -103,7 +104,7 @@ export const stepLead = (state: LeadState, event: LeadEvent): Next => {
 const startNextRun = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Next => {
   const { phase, applied, inflight, waiting } = state
   const isFree = phase._tag === 'Idle' || (phase._tag === 'Draining' && inflight.length === 0)
-  if (!isFree || applied === null || waiting.size === 0 || !hasRoom(state)) return [state, effects]
+  if (!isFree || applied === null || waiting.size === 0 || !hasRoom(state, applied)) return [state, effects]
   const all = itemsOf(waiting)
   const requests: ReceivedBatch[] = []
   const isInFlight = ({ batch }: ReceivedBatch): boolean =>
@@ -130,8 +131,9 @@ const startNextRun = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Nex
 }
 
 /** The parts of a large change must follow each other, so nothing is proposed behind them. */
-const hasRoom = ({ inflight, maxInflightBytes }: LeadState): boolean =>
+const hasRoom = ({ inflight, maxInflightBytes }: LeadState, applied: SpeculativeState): boolean =>
   inflight.length < maxInflightEntries &&
+  inflight.reduce(addFootprint, 0) < budgetOf(applied) &&
   inflight.reduce((bytes, { chunks }) => bytes + (chunks.length > 1 ? Infinity : chunks[0]!.length), 0) < maxInflightBytes
 
 const requeue = (state: LeadState, requests: ReadonlyArray<ReceivedBatch>): LeadState =>
@@ -147,7 +149,8 @@ const requeue = (state: LeadState, requests: ReadonlyArray<ReceivedBatch>): Lead
 const enqueueBounded = (state: LeadState, request: ReceivedBatch): LeadState => {
   const waiting = enqueue(state.waiting, request)
   const queuedBytes = adjustQueuedBytes(state.queuedBytes, [request], 1)
-  if (queuedBytes.get(request.from)! <= maxQueuedBytes || !state.queuedBytes.get(request.from)) return { ...state, waiting, queuedBytes }
+  if (queuedBytes.get(request.from)! <= maxQueuedBytes(state) || !state.queuedBytes.get(request.from))
+    return { ...state, waiting, queuedBytes }
   const all = itemsOf(waiting)
   const largest = all.reduceRight((found, other) => (other.from === found.from && bytesOf(other) > bytesOf(found) ? other : found))
   return {

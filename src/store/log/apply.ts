@@ -15,12 +15,12 @@ import { withCountedIndexes } from '../table/counted.js'
 import { fromJson, toJsonChunks, withoutBareMarks } from '../values/json.js'
 import type { State } from '../values/state.js'
 import { firstLogFormat, supports } from '../format/formats.js'
-import { applyChanges, applyRetry } from './applyChanges.js'
 import { keepReceipt } from './batches.js'
 import { noReceipts } from './receipts.js'
+import { applyChanges, applyRetry, applySplit } from './applyChanges.js'
 import { reduceFormerBatch } from './former/batches.js'
 import { applyMarker, type AttemptMarker } from './attempts.js'
-import { hasPath, initializedPaths, withInitialAt } from '../values/initialPaths.js'
+import { hasPath, initializedPaths, pathsAfterMigration, withInitialAt } from '../values/initialPaths.js'
 import {
   type CommittedEntry,
   type MachineConfig,
@@ -48,23 +48,32 @@ export interface AppliedEntries {
 export const applyEntries = (config: MachineConfig, replica: ReplicaState, msgs: ReadonlyArray<CommittedEntry>): AppliedEntries =>
   atOnce(applyEntriesSliced(config, replica, msgs))
 
-/** The same in time slices, which may end after each command: a batch of heavy reducers must let heartbeats pass. */
+/**
+ * The same in time slices, which may end after each command: a batch of heavy reducers must let heartbeats pass. Once
+ * the footprint of the changes and results reaches `budget`, it leaves out the remaining entries.
+ */
 export function* applyEntriesSliced(
   config: MachineConfig,
   replica: ReplicaState,
   msgs: ReadonlyArray<CommittedEntry>,
+  budget = Infinity,
 ): TimeSliced<AppliedEntries> {
   const draft: ReplicaDraft = { ...replica, clients: forkClients(replica.clients), changes: [] }
   const results: StoreResult[] = []
+  let footprint = 0
+  let counted = 0
   for (const msg of msgs) {
     const entry = decodeEntry(msg.command)
     if (entry === null) throw unknownEntry(msg.index)
     // A new leader never completes the large change of its predecessor.
     if (draft.pendingParts?.term !== msg.term) draft.pendingParts = null
     results.push(yield* applyEntry(config, draft, msg, entry))
+    footprint += msg.command.length
+    while (counted < draft.changes.length) footprint += draft.changes[counted++]!.footprint
+    if (footprint >= budget) break
   }
   sealClients(draft.clients)
-  return { store: { ...draft, appliedIndex: msgs.at(-1)?.index ?? replica.appliedIndex }, results }
+  return { store: { ...draft, appliedIndex: msgs[results.length - 1]?.index ?? replica.appliedIndex }, results }
 }
 
 const done: StoreResult = { _tag: 'Done' }
@@ -82,6 +91,8 @@ function* applyEntry(
       return yield* applyChanges(config, draft, msg, entry)
     case 'Retry':
       return applyRetry(draft, index, entry)
+    case 'Split':
+      return applySplit(draft, index, entry)
     case 'Note':
       if (entry.term === msg.term) draft.attemptMarkers = dropOrphanMarkers(applyMarker(draft.attemptMarkers, entry), draft)
       return done
@@ -193,8 +204,8 @@ function* enterVersion(config: MachineConfig, draft: ReplicaDraft, msg: EntryPos
   draft.rollout = noRollout
   draft.logFormat = Math.max(draft.logFormat, to.logFormat ?? firstLogFormat)
   if (supports(draft, 'commandVersions')) draft.conversions = to.conversions ?? []
-  // Only a migration removes a slice. It can come again, so the log forgets it.
-  if (supports(draft, 'changes'))
+  if (supports(draft, 'lastingPaths')) draft.paths = pathsAfterMigration(draft.paths, decodeInitial(to), draft.state, state)
+  else if (supports(draft, 'changes'))
     draft.paths = new Set([...[...draft.paths].filter((path) => hasPath(state, path)), ...initializedPaths(decodeInitial(to), state)])
   yield* replaceState(config, draft, msg, state)
 }

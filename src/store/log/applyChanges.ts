@@ -1,7 +1,7 @@
 import { crc32 } from '../../crc32.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { sliceOf } from '../reduce/rootReducer.js'
-import { deduplicateBatch, recordCommand, rememberBatch } from './batches.js'
+import { deduplicateBatch, recordCommand, rememberBatch, splitBatch } from './batches.js'
 import { decodeResult, type LoggedResult } from '../changes/body.js'
 import { linesOfBytes } from '../rows/byteLines.js'
 import { unknownEntry } from '../format/cannotApply.js'
@@ -39,12 +39,13 @@ export function* applyChanges(
   }
   const ownWork = config.reducedHere?.(entry.id)
   const nextLine = lineReader(bodies, msg.index)
-  const batch = ownWork?.batch ?? decodeRequest(nextLine())
+  const text = ownWork?.text ?? nextLine()
+  const batch = ownWork?.batch ?? decodeRequest(text)
   if (batch === null) throw unknownEntry(msg.index)
   const decided = deduplicateBatch(draft, msg.index, batch)
   if (decided !== null) return finishBatch(draft, batch, decided)
 
-  const position = { index: msg.index, term: msg.term, checksum: crc32(msg.command) }
+  const source = { index: msg.index, term: msg.term, checksum: crc32(msg.command), batchLength: text.length }
   const results: AppliedResult[] = []
   const buffer = new EditBuffer(draft.state)
   for (const [at, command] of batch.commands.entries()) {
@@ -53,7 +54,7 @@ export function* applyChanges(
     const isLast = at === batch.commands.length - 1
     if (ownWork === undefined && (isLast || buffer.isFull))
       draft.state = yield* applyOrRecordMismatch(draft, buffer.flush(), msg.index, command, draft.state)
-    recordCommand(config, draft, position, batch, at, result)
+    recordCommand(config, draft, source, batch, at, result)
     results.push(result)
     yield
   }
@@ -104,6 +105,10 @@ export const applyRetry = (draft: ReplicaDraft, index: number, batch: BatchKey):
   const decided = deduplicateBatch(draft, index, batch)
   return decided === null ? stale : finishBatch(draft, batch, decided)
 }
+
+/** The leader hands a batch back. That changes no state, so the entry needs no guard. */
+export const applySplit = (draft: ReplicaDraft, index: number, entry: BatchKey & { readonly at: number }): StoreResult =>
+  finishBatch(draft, entry, deduplicateBatch(draft, index, entry) ?? splitBatch(draft, index, entry, entry.at))
 
 /** Drops the attempt marker of the batch, and labels the result so that its dispatcher finds it. */
 const finishBatch = (draft: ReplicaDraft, { session, serial, hash }: BatchKey, result: BatchResult): StoreResult => {

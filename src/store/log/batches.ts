@@ -1,11 +1,21 @@
 import { serial, sessionId } from '../../service/ids.js'
 import { defaultClientLimits } from '../../service/limits.js'
 import { admit, type OnSessionEnd, remember } from '../../service/sessions.js'
+import { footprintOfJson, itemBytes } from '../changes/footprint.js'
 import { toJson } from '../values/json.js'
 import type { BatchKey, LoggedReduce } from './entry.js'
 import { addReceipt, findReceipt, type LastBatch } from './receipts.js'
 import { supports } from '../format/formats.js'
-import type { AppliedResult, BatchAnswer, BatchResult, MachineConfig, ReplicaChange, ReplicaDraft, ReplicaState } from './replica.js'
+import type {
+  AppliedResult,
+  BatchAnswer,
+  BatchResult,
+  MachineConfig,
+  ReplicaChange,
+  ReplicaDraft,
+  ReplicaState,
+  SplitBatch,
+} from './replica.js'
 
 /* Exactly-once execution (§8): a session remembers the result of its last batch, and gives it to each duplicate. */
 
@@ -13,8 +23,31 @@ const callerOf = (batch: BatchKey) =>
   ({ _tag: 'Session', session: sessionId(batch.session), serial: serial(batch.serial), firstUnanswered: serial(batch.serial) }) as const
 
 /** The remembered result of a duplicate, or the refusal of its session. Null: the batch is new, and must be applied. */
-export const deduplicateBatch = ({ clients }: ReplicaDraft, index: number, batch: BatchKey): BatchResult | null =>
-  admit(clients, defaultClientLimits, index, callerOf(batch), batch.hash)
+export const deduplicateBatch = ({ clients }: ReplicaDraft, index: number, batch: BatchKey): BatchResult | null => {
+  const result = admit(clients, defaultClientLimits, index, callerOf(batch), batch.hash)
+  return result?._tag === 'Reduced' && result.splitAt !== undefined ? refuseFrom(result.splitAt) : result
+}
+
+const refuseFrom = (at: number): SplitBatch => ({
+  _tag: 'Refused',
+  at,
+  isFull: true,
+  message: 'Its batch changes too much at once: dispatch it again.',
+})
+
+/** Uses up the serial of a batch without reducing it, so that its commands can safely get new ones. */
+export const splitBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, splitAt: number): SplitBatch => {
+  const result: BatchAnswer = { _tag: 'Reduced', index, problems: [], splitAt }
+  remember(draft.clients, defaultClientLimits, index, callerOf(batch), { hash: batch.hash, result }, keepReceipt(draft))
+  return refuseFrom(splitAt)
+}
+
+/** The position at which the last batch of this batch's session was split, if it was. */
+export const lastSplitOf = ({ clients }: ReplicaState, batch: BatchKey): number | undefined => {
+  const session = sessionId(batch.session)
+  const last = clients.sessions.get(session)
+  return last && clients.answers.get({ session, serial: last.value })?.result.splitAt
+}
 
 /** True if `deduplicateBatch` will have a result, whatever comes before it in the log. */
 export const isDecided = ({ clients, appliedIndex }: ReplicaState, batch: BatchKey): boolean => {
@@ -47,21 +80,26 @@ export const keepReceipt =
     if (supports(draft, 'receipts')) draft.receipts = addReceipt(draft.receipts, session, findLastBatch(draft, session)!)
   }
 
+interface BatchEntry extends Pick<ReplicaChange, 'index' | 'term' | 'checksum'> {
+  /** The length of the batch as JSON. Each command counts with an equal share of it. */
+  readonly batchLength: number
+}
+
 /** Updates the size of the state after the command at position `at`, and records its change for readers. */
 export const recordCommand = (
   { heap, rootReducer }: MachineConfig,
   draft: ReplicaDraft,
-  position: Pick<ReplicaChange, 'index' | 'term' | 'checksum'>,
+  { index, term, checksum, batchLength }: BatchEntry,
   { session, serial: first, commands }: LoggedReduce,
   at: number,
   { command, problem, patches, growth, isEdit }: AppliedResult,
 ): void => {
-  const { index, term, checksum } = position
   const part = at === commands.length - 1 ? Infinity : at
   draft.isChecked &&= !isEdit
   draft.stateBytes += growth
   heap?.checkRoom(rootReducer.tables, draft)
-  draft.changes.push({ index, part, term, checksum, command, session, serial: first + at, patches, problem })
+  const footprint = itemBytes + footprintOfJson(Math.ceil(batchLength / commands.length)) + patches.footprint
+  draft.changes.push({ index, part, term, checksum, command, session, serial: first + at, patches, problem, footprint })
 }
 
 /** Stores the answer to a batch in its session, and returns it. */

@@ -117,6 +117,8 @@ export const StoreEntry = t.union([
   t.intersection([t.type({ _tag: t.literal('Extend'), paths: Paths }), VersionSpec]),
   /** A batch that its session has decided already. */
   t.type({ _tag: t.literal('Retry'), ...BatchKey.props }),
+  /** A batch whose changes would take too much memory. The commands before `at` would fit. */
+  t.type({ _tag: t.literal('Split'), ...BatchKey.props, at: t.number }),
   MarkerEntry,
   /** Sets the limit of size. */
   t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),

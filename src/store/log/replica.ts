@@ -16,7 +16,8 @@ import type { Heap } from './heap.js'
 import { firstLogFormat } from '../format/formats.js'
 import type { AttemptMarker } from './attempts.js'
 import { noPaths, type Paths } from '../values/initialPaths.js'
-import type { LazyPatches } from '../changes/patches.js'
+import { footprintOfValue } from '../changes/footprint.js'
+import { type LazyPatches, replacePatch } from '../changes/patches.js'
 
 /** A committed entry. */
 export interface CommittedEntry {
@@ -36,6 +37,8 @@ export interface ReplicaChange extends Pick<AppliedResult, 'patches' | 'problem'
   readonly command: LoggedCommand | null
   readonly session: number | null
   readonly serial: number | null
+  /** That of its command and its patches (changes/footprint.ts). */
+  readonly footprint: number
 }
 
 /** The answer to a batch: the problem of each command, or null. */
@@ -47,9 +50,22 @@ export interface BatchAnswer {
   readonly replies?: ReadonlyArray<Reply | null>
   /** The size of the replies, as far as it counts for the limit of the sessions. */
   readonly replyBytes?: number
+  /** Set if the leader has split the batch. No command was reduced then, and `problems` is empty. */
+  readonly splitAt?: number
 }
 
-export type BatchResult = BatchAnswer | ClientRefusal
+/** No try of the batch is ever reduced. Its dispatcher sends the commands again, and first only those before `at`. */
+export interface SplitBatch {
+  readonly _tag: 'Refused'
+  /** The position of the first command that did not fit. */
+  readonly at: number
+  /** The commands are valid, and only too many. */
+  readonly isFull: true
+  /** For pages of 0.1.0, which give up the command at that position. */
+  readonly message: string
+}
+
+export type BatchResult = BatchAnswer | SplitBatch | ClientRefusal
 
 /** The answers of the state machine. */
 export type StoreResult =
@@ -68,7 +84,7 @@ export type StoreResult =
  * The state machine's state after the entry at `appliedIndex`. It is the same on every server, except for the fields
  * that speak of this server.
  */
-export interface ReplicaState extends Omit<LogRules, 'paths'> {
+export interface ReplicaState extends Omit<LogRules, 'wrapRecipe'> {
   readonly appliedIndex: number
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
@@ -81,6 +97,7 @@ export interface ReplicaState extends Omit<LogRules, 'paths'> {
   /** The parts of a large change that have come so far. No reader sees them. */
   readonly pendingParts: { readonly id: string; readonly term: number; readonly bodies: ReadonlyArray<Uint8Array> } | null
   readonly attemptMarkers: ReadonlyArray<AttemptMarker>
+  /** The slices and fields of `initial` that the log knows. */
   readonly paths: Paths
   readonly clients: Clients<BatchAnswer>
   /** The last batches of the sessions that have ended. */
@@ -173,6 +190,8 @@ export interface AppliedResult {
 /** A batch as the leader has reduced it, and the state after it. */
 export interface ReducedBatch {
   readonly batch: BatchRequest
+  /** The JSON of the batch. */
+  readonly text: string
   readonly results: ReadonlyArray<AppliedResult>
   readonly state: State
 }
@@ -191,10 +210,13 @@ export const wholeStateChange = (index: number, term: number | null, state: Stat
   command: null,
   session: null,
   serial: null,
-  patches: () => [{ op: 'replace', path: [], value: state }],
+  patches: replacePatch([], state),
+  footprint: footprintOfValue(state),
   problem: null,
 })
 
 /** True if the batch that begins with the serial `first` is applied, and its session still remembers it. */
-export const hasAppliedBatch = ({ clients }: ReplicaState, session: SessionId, first: number): boolean =>
-  clients.answers.get({ session, serial: serial(first) }) !== undefined
+export const hasAppliedBatch = ({ clients }: ReplicaState, session: SessionId, first: number): boolean => {
+  const answer = clients.answers.get({ session, serial: serial(first) })
+  return answer !== undefined && answer.result.splitAt === undefined
+}

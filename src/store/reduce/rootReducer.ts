@@ -20,9 +20,7 @@ import type { AnyReducer } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
 import { newestLogFormat, supports } from '../format/formats.js'
-import { keepForeignFields } from './foreignFields.js'
 import { withOwnBytes } from './ownBytes.js'
-import { foreignFieldsOf, noPaths, type Paths } from '../values/initialPaths.js'
 
 /** The result of one command. A reducer that throws leaves the state as it was; then `problem` says why. */
 export interface ReduceResult {
@@ -42,8 +40,8 @@ export interface LogRules {
   readonly stateBytes: number
   /** Null before format 3. */
   readonly maxStateBytes: number | null
-  /** The slices and fields of `initial` that the log knows. */
-  readonly paths?: Paths
+  /** Lets the leader watch the run, and amend its result. */
+  readonly wrapRecipe?: (recipe: SliceRecipe) => SliceRecipe
 }
 
 export const newestRules: LogRules = { logFormat: newestLogFormat, stateBytes: 0, maxStateBytes: null }
@@ -101,7 +99,6 @@ export class RootReducer {
   /** The tables of the initial state. A table of a later state has the indexes of the one at its place. */
   readonly tables: ReadonlyArray<PlacedTable>
   readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
-  private foreign: { readonly paths: Paths; readonly fields: ReturnType<typeof foreignFieldsOf> } | undefined
 
   constructor(slices: Readonly<Record<string, AnySlice>>) {
     enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
@@ -178,7 +175,7 @@ export class RootReducer {
         return returned.state
       }
       return {
-        ...produceSlice(state, name, keepForeignFields(this.foreignFields(rules).get(name), runRecipe), rules),
+        ...produceSlice(state, name, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules),
         problem: null,
         ...replied,
       }
@@ -186,14 +183,10 @@ export class RootReducer {
       return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
     }
   }
-
-  private foreignFields({ paths = noPaths }: LogRules): ReturnType<typeof foreignFieldsOf> {
-    if (this.foreign?.paths !== paths) this.foreign = { paths, fields: foreignFieldsOf(this.initial, paths) }
-    return this.foreign.fields
-  }
 }
 
-type SliceRecipe = (draft: unknown) => unknown
+/** Changes the draft of a slice, or returns a new slice. */
+export type SliceRecipe = (draft: unknown) => unknown
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
 const produceSlice = (state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {

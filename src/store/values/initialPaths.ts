@@ -35,6 +35,16 @@ export const initializedPaths = (initial: State, state: State): ReadonlyArray<st
     return hasPath(state, path) || (field !== undefined && hasPath(state, name) && !isTable(partAt(initial, [name, field])))
   })
 
+/**
+ * The known paths after a migration. The log forgets what the migration has removed, so that can come again. It keeps
+ * what a command has deleted. A new field that the migration leaves out stays new, so the leader adds it next.
+ */
+export const pathsAfterMigration = (known: Paths, initial: State, before: State, after: State): Paths => {
+  const isDeleted = (path: string): boolean => !hasPath(before, path) || hasPath(initial, path)
+  const stays = (path: string): boolean => hasPath(after, path) || (hasPath(after, parsePath(path)[0]) && isDeleted(path))
+  return new Set([...[...known].filter(stays), ...pathsOf(initial).filter((path) => hasPath(after, path))])
+}
+
 /** The paths of `initial` that the log does not know yet. */
 export const newPathsOf = (initial: State, known: Paths): ReadonlyArray<string> => pathsOf(initial).filter((path) => !known.has(path))
 

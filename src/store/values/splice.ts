@@ -20,13 +20,20 @@ type Copy = readonly [fresh: number, from: number, length: number]
 export const spliceOf = (former: unknown, after: Leaf, rules: FormatRules): Splice => {
   const before = leafLike(after, former)
   const shorter = Math.min(before.length, after.length)
-  let head = 0
-  let tail = 0
-  while (head < shorter && before[head] === after[head]) head++
-  while (head + tail < shorter && before[before.length - 1 - tail] === after[after.length - 1 - tail]) tail++
+  const head = countEqual(shorter, (start, end) => isEqual(cut(before, start, end), cut(after, start, end)))
+  const tail = countEqual(shorter - head, (start, end) => isEqual(cutFromEnd(before, start, end), cutFromEnd(after, start, end)))
   const splice = { at: head, removed: before.length - head - tail, value: cut(after, head, after.length - tail) }
   return supports(rules, 'spliceCopies') ? withCopies(before, splice) : splice
 }
+
+/** The number of leading units that are equal. An engine compares whole strings much faster than their characters. */
+const countEqual = (max: number, isEqualIn: (start: number, end: number) => boolean): number => {
+  let count = 0
+  for (const step of [4_096, 64, 1]) while (count + step <= max && isEqualIn(count, count + step)) count += step
+  return count
+}
+
+const isEqual = (a: Leaf, b: Leaf): boolean => (typeof a === 'string' ? a === b : a.every((byte, at) => byte === b[at]))
 
 const withCopies = (before: Leaf, splice: Splice): Splice => {
   const { at, removed, value } = splice
@@ -62,6 +69,8 @@ const leafLike = (kind: Leaf, former: unknown): Leaf => {
 
 const cut = (leaf: Leaf, start: number, end?: number): Leaf =>
   typeof leaf === 'string' ? leaf.slice(start, end) : leaf.subarray(start, end)
+
+const cutFromEnd = (leaf: Leaf, start: number, end: number): Leaf => cut(leaf, leaf.length - end, leaf.length - start)
 
 const joinLike = (kind: Leaf, pieces: ReadonlyArray<Leaf>): Leaf => {
   if (typeof kind === 'string') return pieces.join('')

@@ -7,6 +7,7 @@ import { CannotApply } from '../format/cannotApply.js'
 import { measureSliced } from '../values/measure.js'
 import { frozenCopy, type RootReducer } from '../reduce/rootReducer.js'
 import { isRecord, partAt, type PlacedTable, type State, tablesIn, withPartAt } from '../values/state.js'
+import type { Paths } from '../values/initialPaths.js'
 import { checkReplicable } from '../values/replicable.js'
 import { indexesOf, withCountedIndexes } from '../table/counted.js'
 import { tableFrom } from '../table/derived.js'
@@ -54,6 +55,8 @@ export interface MigrationSource {
   readonly version: number
   readonly logFormat: number
   readonly state: State
+  /** Undefined for a state without a log. */
+  readonly paths?: Paths
 }
 
 /** The state after migrations, without indexes. */

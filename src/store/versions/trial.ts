@@ -2,6 +2,7 @@ import type { TimeSliced } from '../../service/timeSlices.js'
 import type { LogRules } from '../reduce/rootReducer.js'
 import { isRecord, partAt, type PlacedTable, type State, tablesIn, withPartAt } from '../values/state.js'
 import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
+import { newPathsOf, noPaths, withInitialAt } from '../values/initialPaths.js'
 import { checkRows } from '../table/oversized.js'
 import { measureSliced } from '../values/measure.js'
 import { resultIsTooLarge } from '../format/size.js'
@@ -40,7 +41,7 @@ export function* runTrial({ code, before, target, maxBytes }: Trial): TimeSliced
   const migrated = yield* runMigrations(code, before, target, maxBytes)
   const { state } = migrated
   checkNoneForgotten(before.state, migrated, target)
-  checkTables(state, target)
+  checkTables(before, state, target)
   checkFields(before.state, state, target)
   if (supports(before, 'tables') && (yield* measureSliced(state)).bytes > maxBytes) throw new CannotApply(resultIsTooLarge)
   for (const { path, table } of tablesIn(state)) if (table !== partAt(before.state, path)) yield* checkRows(table[internals].contents)
@@ -56,11 +57,15 @@ export function* runFirstTrial(trial: Trial): TimeSliced<number> {
   return hash
 }
 
-/** The second run. Another hash shows that the migration is not deterministic. */
+/**
+ * The second run. Another hash shows that the migration is not deterministic. Its state also has the new fields of
+ * `initial`, which the leader adds after a migration.
+ */
 export function* runSecondTrial(trial: Trial, firstHash: number): TimeSliced<State> {
   const { state, hash } = yield* runTrial(trial)
   if (hash !== firstHash) throw new CannotApply(`It gives another state each time. ${purityAdvice}`)
-  return state
+  const initial = decodeInitial(trial.target)
+  return withInitialAt(state, initial, newPathsOf(initial, trial.before.paths ?? noPaths))
 }
 
 /** A release may have lost a migration that no member needed any more. An older store does need it. */
@@ -80,13 +85,25 @@ const checkNoneForgotten = (former: State, { returned }: MigrationResult, { init
 }
 
 /** No reducer can add a table later. */
-const checkTables = (state: State, { tables = [] }: VersionSpec): void => {
-  const missing = tables.find((path) => !isTable(partAt(state, path as PlacedTable['path'])))
+const checkTables = (before: MigrationSource, state: State, { tables = [] }: VersionSpec): void => {
+  const missing = tables.find((path) => !isTable(partAt(state, path as PlacedTable['path'])) && !mayAddTable(before, state, path))
   if (missing !== undefined)
     throw new CannotApply(
       `\`initial\` has the table ${missing.join('.')}, and the migrated state has none there: ` +
         'let the migration return one, such as `table()` or `tableFrom(record)`.',
     )
+}
+
+/**
+ * True if the leader may add this table after the migration, as one of a later release. If the migration drops a
+ * collection of that slice, it has more likely forgotten to move the rows.
+ */
+const mayAddTable = (before: MigrationSource, state: State, [name = '', field = '']: ReadonlyArray<string>): boolean => {
+  const had = before.state[name] ?? {}
+  const has = state[name]
+  if (!supports(before, 'lastingPaths') || field === '' || !isRecord(had) || !isRecord(has)) return false
+  const dropsCollection = Object.entries(had).some(([key, part]) => typeof part === 'object' && part !== null && !Object.hasOwn(has, key))
+  return !dropsCollection && !Object.hasOwn(has, field) && before.paths?.has(`${name}/${field}`) !== true
 }
 
 /** A field that a migration leaves out does not come back, although the reducers count on it. */

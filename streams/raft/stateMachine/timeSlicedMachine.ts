@@ -7,7 +7,7 @@ export interface TimeSlicedMachineOptions<S, R> {
   readonly initial: S
   /**
    * Applies these commands. Other work gets a turn where it yields: a single command may take long. The server stops
-   * with what it throws.
+   * with what it throws. It may end early, and then gets the commands without a result again.
    */
   readonly applying: (store: S, msgs: ReadonlyArray<ApplyMsg>) => Iterator<unknown, AppliedAll<S, R>>
   readonly write: (store: S) => Observable<Snapshot>
@@ -80,8 +80,9 @@ export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R
       if (did.done === true) {
         const { store, results } = did.value
         work = null
+        if (results.length < given.length) waiting.unshift(...given.slice(results.length))
         store$.next(store)
-        given.forEach(({ index }, i) => subscriber.next({ index, result: results[i]! }))
+        results.forEach((result, i) => subscriber.next({ index: given[i]!.index, result }))
         timeSlices.end()
       }
       schedule()

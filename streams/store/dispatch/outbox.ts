@@ -101,7 +101,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     ignoreElements(),
   )
 
-  constructor(private readonly options: OutboxOptions<R>) {
+  constructor(protected readonly options: OutboxOptions<R>) {
     const callBack = (): void => {
       for (const call of this.callbacks.splice(0)) call()
     }
@@ -152,7 +152,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     this.changed$.complete()
   }
 
-  private perform(effect: OutboxEffect<PendingCommand>): void {
+  protected perform(effect: OutboxEffect<PendingCommand>): void {
     const { journal } = this.options
     const later = (call: () => void): void => void this.callbacks.push(call)
     switch (effect._tag) {

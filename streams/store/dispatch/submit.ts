@@ -58,7 +58,7 @@ export const createSubmitter = ({ route$, restored$, result$, send, resendMs, sc
       )
       return merge(resultOf({ ...batch, hash }), tries$).pipe(
         take(1),
-        map((result) => ({ result, mayBeApplied })),
+        map((result) => ({ result, mayBeApplied: mayBeApplied && result._tag !== 'Refused' })),
       )
     })
 }

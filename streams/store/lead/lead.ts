@@ -127,6 +127,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
       now,
       nextNumber: () => ++count,
       maxInflightBytes,
+      maySplit: true,
     }
     const reduce: LeadSinks['reduce'] = (requests, base) =>
       clock.usable$.pipe(concatMap(() => runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler)))

@@ -11,6 +11,7 @@ import {
   mergeMap,
   type Observable,
   type SchedulerLike,
+  Subject,
   switchMap,
   take,
   timer,
@@ -31,6 +32,7 @@ import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.j
 import { afterReplay } from '../log/warnings.js'
 import { formatOf, type LogFeature, supports } from '../../../src/store/format/formats.js'
 import { type ClusterSupport, type Duty, dutyInputsOf, type LeaderConfig, nextDuty } from '../../../src/store/lead/duties.js'
+import { warningAboutPaths } from '../../../src/store/lead/pathWarnings.js'
 import { checkOf } from '../../service/hashCheck/checking.js'
 import { isTable } from '../../../src/store/values/tableInternals.js'
 import { partAt } from '../../../src/store/values/state.js'
@@ -58,12 +60,15 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
     distinctUntilChanged(Object.is, ({ log, commitIndex }) => log.configurationAt(commitIndex)),
     map((server) => clusterSupportOf(server, store$.value)),
   )
+  const warning$ = new Subject<string | null>()
   const perform = (duty: Duty): Observable<unknown> => {
     if (duty._tag === 'None') return EMPTY
     if (duty._tag === 'AwaitTables') return warnRepeatedly(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!, 'tables')}`)
     if (duty._tag === 'AwaitHashes') return warnRepeatedly(() => awaitsHashes(duty.members))
     const bytes = encodeEntry(duty.entry)
-    return bytes.length > maxCommandBytes ? warnRepeatedly(() => initialTooLarge(bytes.length), 0) : raft.propose(bytes)
+    if (bytes.length > maxCommandBytes) return warnRepeatedly(() => initialTooLarge(bytes.length), 0)
+    warning$.next(warningAboutPaths(options.rootReducer.initial, store$.value, duty.entry))
+    return raft.propose(bytes)
   }
   /** Says why the work stands still, at once or after some time, and again each minute. */
   const warnRepeatedly = (why: () => string, afterMs = warnAfterMs): Observable<unknown> =>
@@ -86,6 +91,12 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
   )
   const expired$ = expiry({ role$: raft.role$, store: () => store$.value, scheduler, ttlMs: sessionTtlMs })
   return merge(
+    // A duty may be tried several times.
+    warning$.pipe(
+      filter((warning) => warning !== null),
+      distinctUntilChanged(),
+      map((warning) => onTrouble(warning)),
+    ),
     isCurrent$.pipe(switchMap((isCurrent) => (isCurrent ? merge(duties$, missingTable$) : EMPTY))),
     expired$.pipe(mergeMap((entry) => perform({ _tag: 'Propose', entry }))),
   ).pipe(ignoreElements())

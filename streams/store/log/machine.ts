@@ -14,6 +14,7 @@ import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { emptyReplica, type MachineConfig, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 import { applyEntriesSliced } from '../../../src/store/log/apply.js'
+import { budgetOf } from '../../../src/store/changes/footprint.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 
@@ -61,7 +62,7 @@ export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLi
   const countSteps = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: countTime(() => work.next()) })
   const machine = timeSlicedMachine({
     initial: emptyReplica(config.rootReducer),
-    applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs))),
+    applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetOf(replica)))),
     write: (replica) => {
       appliedMs = 0
       return streamedSnapshotOf(replica, scheduler)

@@ -33,7 +33,7 @@ import { lineFeed } from '../../../src/store/rows/byteLines.js'
 
 const Answer = t.intersection([
   t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
-  t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])), replyBytes: t.number }),
+  t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])), replyBytes: t.number, splitAt: t.number }),
 ])
 const Session = t.type({ id: t.number, usedAt: t.number, firstUnanswered: t.number, answers: t.array(Answer) })
 const HashStatus = t.keyof({ Sound: null, Differing: null, Outvoted: null })

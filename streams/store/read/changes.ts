@@ -1,5 +1,5 @@
 import type { Patch } from 'immer'
-import { type BehaviorSubject, pairwise, type SchedulerLike } from 'rxjs'
+import { type BehaviorSubject, type SchedulerLike, skip } from 'rxjs'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { aborted, type Signal } from '../../base/abort.js'
 import { type Cursor, CursorObservable, type Step } from '../../base/rx/cursor.js'
@@ -11,6 +11,7 @@ import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import { emptyReplica, type MachineConfig, type ReplicaState } from '../../../src/store/log/replica.js'
+import { addChanges, noChangesSince } from '../../../src/store/log/recentChanges.js'
 import { restoreReplica } from '../log/snapshots.js'
 import { type AppliedEntries, applyEntriesSliced } from '../../../src/store/log/apply.js'
 import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
@@ -58,29 +59,27 @@ export const stateChanges = (context: ChangesContext, options?: ChangesOptions):
   return new CursorObservable(whileServed(replayChanges(cursor, context, after), context, signal), context.scheduler)
 }
 
-/** The server's latest replicas that are kept for a reader. Each may have a copy of a large record. */
-const maxRecent = 16
-
-/** A replica, and the index up to which the one before it had the log. Its changes lead from there to it. */
-interface Recent {
-  readonly since: number
-  readonly replica: ReplicaState
-}
+/** The server's latest changes that are kept for a reader, unless more have come at once. */
+const maxRecent = 2_048
 
 const replayChanges =
   (entries: Cursor<Change>, { code, store$ }: ChangesContext, after: Position | null): Cursor<StateChange<State>> =>
   (reader) => {
     const step = entries(reader)
     const complete = createStateCompleter(code.rootReducer.initial, code.version)
-    const recent: Recent[] = []
+    let latest = store$.value
+    let recent = noChangesSince(latest.appliedIndex)
     let replica = emptyReplica(code.rootReducer)
     let work: Iterator<StateChange<State> | undefined, void> | null = null
     let skipUpTo = after
 
     reader.lifetime.add(
-      store$.pipe(pairwise()).subscribe(([{ appliedIndex: since }, next]) => {
+      store$.pipe(skip(1)).subscribe((next) => {
         // The term is null where a snapshot has replaced the state.
-        if (next.changes[0]?.term !== null && recent.push({ since, replica: next }) > maxRecent) recent.shift()
+        const isRestored = next.changes[0]?.term === null
+        if (replica.appliedIndex >= latest.appliedIndex) recent = noChangesSince(latest.appliedIndex)
+        recent = isRestored ? noChangesSince(next.appliedIndex) : addChanges(recent, next, Math.max(maxRecent, next.changes.length))
+        latest = next
       }),
     )
     function* replay(entry: Change): Generator<StateChange<State> | undefined, void> {
@@ -91,11 +90,10 @@ const replayChanges =
         yield { _tag: 'State', position, index, state: replica.state }
         return
       }
-      while (recent.length > 0 && recent[0]!.replica.appliedIndex < index) recent.shift()
       const { state } = replica
-      const isRecent = recent.length > 0 && recent[0]!.since < index
+      const isRecent = recent.since < index && index <= latest.appliedIndex
       replica = isRecent
-        ? recent[0]!.replica
+        ? { ...latest, changes: recent.changes }
         : (yield* applyEntriesSliced(code, replica, [entry]) as Generator<undefined, AppliedEntries>).store
       yield* changesIn(replica, state, index)
     }

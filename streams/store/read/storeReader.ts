@@ -3,6 +3,7 @@ import type { IterableObservable } from '../../base/rx/iterable.js'
 import { createStateReader, type StateReader, type StateReaderOptions, untilStopped } from './stateReader.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
+import { addChanges, noChangesSince } from '../../../src/store/log/recentChanges.js'
 import type { Patch } from 'immer'
 import { positionText } from '../../raft/server/position.js'
 import type { LoggedCommand } from '../../../src/store/format/command.js'
@@ -37,7 +38,7 @@ export interface StoreChange {
 export interface StoreReader<S> extends StateReader<S> {
   /** The change that each command made, with immer's patches (hot). Applied in order they give each next state. */
   readonly patches$: IterableObservable<StoreChange>
-  /** The last changes, at most `maxHistory`; replays the last list. */
+  /** The last changes, at most `maxHistory`, and fewer if they are large; replays the last list. */
   readonly history$: IterableObservable<ReadonlyArray<StoreChange>>
 }
 
@@ -61,7 +62,8 @@ export const createStoreReader = (options: StoreReaderOptions): StoreReader<Stat
   store$
     .pipe(
       filter(({ changes }) => changes.length > 0 && maxHistory > 0),
-      scan((kept: ReadonlyArray<ReplicaChange>, { changes }) => [...kept, ...changes].slice(-maxHistory), []),
+      scan((recent, replica) => addChanges(recent, replica, maxHistory), noChangesSince(0)),
+      map(({ changes }) => changes),
     )
     .subscribe(kept$)
   const history$ = kept$.pipe(map((kept) => kept.map(toPublicChange)))

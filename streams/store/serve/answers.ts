@@ -57,6 +57,8 @@ export const answerProposal = (
   return execute(
     proposal._tag === 'Entry' ? { ...proposal.entry, isRetry } : reduceEntry({ ...batch, commands: [] }),
     ({ result, mayBeApplied }) => {
+      // The leader has split the batch. A page trusts a refusal only at its first try.
+      if (result._tag === 'Refused') return answer(isRetry ? { _tag: 'Fenced' } : result, false)
       const hasEnded = result._tag === 'UnknownSession'
       if (hasEnded && isSurelyUnapplied(replica$.value, batch))
         return isRetry ? answer({ _tag: 'Fenced' }, false) : unknownSession(batch.session, false)
@@ -64,7 +66,7 @@ export const answerProposal = (
       const first = mayHaveAnswer ? rememberedAnswer(replica$.value, batch) : result
       if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || !hasEnded)
       if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
-      if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
+      if (first !== result && (isFence(first) || !isLogged(entry, user, context))) return unknownSession(batch.session, true)
       const { index, replies } = first
       const problems = options.view === undefined ? first.problems : redactProblems(first, entry.commands, context)
       page.feed!.confirm(batch, index)

@@ -20,7 +20,7 @@ export class Ring<Change> {
 
   /** @param before the index and term of the change before the first that is kept */
   constructor(
-    private readonly maxBytes: number,
+    readonly maxBytes: number,
     private before: LogPosition | null = null,
   ) {}
 

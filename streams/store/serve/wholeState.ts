@@ -5,6 +5,7 @@ import type { ReplicaState } from '../../../src/store/log/replica.js'
 import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
 import type { CaughtUp } from '../../../src/store/page/server.js'
 import type { State } from '../../../src/store/values/state.js'
+import { addFootprint, budgetOf } from '../../../src/store/changes/footprint.js'
 import { diff } from '../../../src/store/values/diff.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { stateToJson } from '../../../src/store/values/json.js'
@@ -99,15 +100,24 @@ export class WholeStateFeeds implements Feeds {
     if (replica.changes.length > 0) for (const page of this.pages) page.pump()
   }
 
-  private advance({ changes, state }: ReplicaState): void {
+  private advance(replica: ReplicaState): void {
+    const { changes, state } = replica
+    // A larger change would hardly fit the ring, and its text could fill the heap. Pages get a snapshot instead.
+    const maxFootprint = 2 * Math.max(this.ring.maxBytes, budgetOf(replica))
     let end = 0
     while (end < changes.length) {
       const begin = end
       const { index, term, command, session, serial } = changes[begin]!
       while (changes[end]?.index === index) end++
-      const patches = changes.slice(begin, end).flatMap((change) => change.patches())
-      const next = end === changes.length ? state : applyPatches(this.state, patches)
-      if (command === null) this.ring.restart()
+      const patches = changes.slice(begin, end).map((change) => change.patches)
+      const next =
+        end === changes.length
+          ? state
+          : applyPatches(
+              this.state,
+              patches.flatMap((make) => make()),
+            )
+      if (command === null || patches.reduce(addFootprint, 0) > maxFootprint) this.ring.restart()
       else this.add(next, { index, term: term! }, { session: session!, serial: serial! })
       this.state = next
     }

@@ -4,12 +4,12 @@ import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../../../src/raft/state/version.js'
 import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
-import { nextMove } from '../../../src/store/versions/rollout.js'
+import { mayRaiseFormat, nextMove } from '../../../src/store/versions/rollout.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
 import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import type { VersionContext } from './context.js'
-import { supports } from '../../../src/store/format/formats.js'
+import { formatOf, supports } from '../../../src/store/format/formats.js'
 
 /** A member is absent after this long without an answer. A restart takes less. */
 const absentAfterMs = 10_000
@@ -74,6 +74,9 @@ const proposeNextMove = (context: VersionContext, members: ReadonlyArray<MemberS
   const knowsFormat3 = ({ version }: MemberStatus): boolean => allows(version, 'storeFormat3')
   // `Begin` and `Format` go first.
   if (active === 0 || (!hasTrials && members.every(knowsFormat3))) return null
+  const knowsFormat5 = ({ version }: MemberStatus): boolean => allows(version, 'storeFormat5')
+  if (supports(store$.value, 'changes') && mayRaiseFormat(store$.value, formatOf('lastingPaths')) && members.every(knowsFormat5))
+    return null
   const move = nextMove(rollout, {
     leader: raft.id,
     active,

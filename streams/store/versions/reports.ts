@@ -76,9 +76,7 @@ export const reportActivation = (context: VersionContext): Observable<ReplicaEve
     lateConversions(context).pipe(
       map((to) => event('warn', `commandMigrations[${to}] came after the activation, and has no effect: raise \`version\`.`)),
     ),
-    leftOut(context).pipe(
-      map((path) => event('warn', `The migration gave no ${path}, which is new in \`initial\`. It stays absent until a command sets it.`)),
-    ),
+    leftOut(context).pipe(map((message) => event('warn', message))),
     noLongerNeeded(context).pipe(map((message) => event('info', message))),
     afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
   )
@@ -94,7 +92,7 @@ const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionContext):
     ? EMPTY
     : caughtUp$.pipe(mergeMap(() => (store$.value.version > 0 && store$.value.version < version ? [version] : [])))
 
-/** Emits the first fields that are new in this code's version, if its migration has not made them. */
+/** Warns of the first fields that are new in this code's version, if its migration has not made them. */
 const leftOut = ({ store$, rootReducer, version }: VersionContext): Observable<string> =>
   store$.pipe(
     pairwise(),
@@ -102,12 +100,16 @@ const leftOut = ({ store$, rootReducer, version }: VersionContext): Observable<s
     take(1),
     // A snapshot may hide that a command has deleted them.
     filter(([, after]) => after.codeIndex > 0),
-    mergeMap(([before, { state }]) =>
+    mergeMap(([before, { state, paths }]) =>
       newPathsOf(rootReducer.initial, before.paths)
         .filter((path) => !hasPath(state, path))
-        .slice(0, 5),
+        .slice(0, 5)
+        .map(
+          (path) =>
+            `The migration gave no ${parsePath(path).join('.')}, which is new in \`initial\`. ` +
+            (paths.has(path) ? 'It stays absent until a command sets it.' : 'It gets its initial value.'),
+        ),
     ),
-    map((path) => parsePath(path).join('.')),
   )
 
 /** Emits the keys of `commandMigrations` that no activation has brought into force. Only format 3 needs that. */

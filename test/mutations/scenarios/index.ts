@@ -15,6 +15,8 @@ import { ended } from './ended.js'
 import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
 import { halfSnapshot } from './halfSnapshot.js'
+import { heavyChanges } from './heavyChanges.js'
+import { initialFields } from './initialFields.js'
 import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
 import { leases } from './leases.js'
@@ -84,6 +86,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   replicatedScan,
   differingReplica,
   killedLeaders,
+  initialFields,
+  heavyChanges,
   pageSteps,
   pageConnections,
   pageDatabases,

@@ -153,19 +153,56 @@ describe('what is new in `initial`', () => {
     expect(states()).toEqual(thrice({ shop: { sum: 0, tax: 19, rows: { a: { by: 'ann' } } }, likes: 7 }))
   })
 
-  it('must come from the migration of a new version, and the replicas say so if it does not', () => {
-    const { crash, start, run, said } = running(first)
+  it('is also added after a migration that lacks it, and the replicas say so', () => {
+    const { crash, start, run, said, endOf, states } = running(first)
+    endOf('dropped', 'seed')
     ids.forEach(crash)
-    const slices = { shop: shopOf({ sum: 1, seed: 1, tax: 19 }) } as never
-    for (const id of ids) start(id, { slices, version: 2, migrations: { 2: (state) => state } })
+    for (const id of ids) start(id, { slices: second as never, version: 2, migrations: { 2: (state) => state } })
     run(5_000)
-    expect(said).toEqual(Array(3).fill(expect.stringContaining('The migration gave no shop.tax')))
+    endOf('put', 'a')
+    expect(states()).toEqual(thrice({ shop: { sum: 1, tax: 19, rows: { a: { by: 'ann' } } }, likes: 7 }))
+    expect(said.filter((text) => /The migration gave no shop.tax.* gets its initial value/.test(text))).toHaveLength(3)
+  })
+
+  it('causes a warning if it replaces another key, as a computed one does at each start', () => {
+    const { deploy, said } = running({ shop: shopOf({ a1: 'Welcome' }) })
+    deploy({ shop: shopOf({ a1: 'Welcome', sum: 0 }) })
+    deploy({ shop: shopOf({ b2: 'Welcome', sum: 0 }) })
+    expect(said).toEqual([expect.stringMatching(/adds shop.b2.* shop.a1 .* computed/)])
   })
 
   it('needs a migration if it is a table in the place of another value, and the leader says so', () => {
     const { deploy, said } = running(first)
     deploy({ shop: shopOf({ sum: table() }) })
     expect(said).toEqual([expect.stringContaining('a table at shop.sum')])
+  })
+})
+
+describe('a field that came from the `initial` of another release', () => {
+  const without = (all: Fields, key: string) => Object.fromEntries(Object.entries(all).filter(([other]) => other !== key))
+  const both = { root: 1, demo: 2 }
+
+  it.each<[string, (draft: Fields, key: string) => unknown, string, string, Fields]>([
+    ['is deleted from the draft', (draft) => void delete draft['demo'], '', 'Reduced', { root: 1 }],
+    ['is deleted by its name', without, 'demo', 'Reduced', { root: 1 }],
+    ['is deleted with all others', () => ({}), '', 'Reduced', {}],
+    ['stays if another is deleted', without, 'root', 'Reduced', { demo: 2 }],
+    ['stays if the reducer knows nothing of it', ({ root }) => ({ root: Number(root) + 4 }), '', 'Reduced', { root: 5, demo: 2 }],
+    ['stays in a draft that is returned', (draft) => Object.assign(draft, { root: 5 }), '', 'Reduced', { root: 5, demo: 2 }],
+    ['fails a reducer that has only read it', (draft) => without(draft, 'demo'), '', 'Threw', both],
+    ['fails a command that only names it', (draft, key) => without(current(draft), key), 'demo', 'Threw', both],
+  ])('%s', (_, ran, payload, _tag, shop) => {
+    const { endOf, deploy, states } = running({ shop: shopOf(both) })
+    deploy({ shop: shopOf({ root: 1 }, { ran }) })
+    expect(endOf('ran', payload)).toMatchObject({ _tag, ...(_tag === 'Threw' && { message: expect.stringContaining('lacks shop.demo') }) })
+    expect(states()).toEqual(thrice({ shop }))
+  })
+
+  it('is a key like any other in a slice that begins empty', () => {
+    const { endOf, deploy, states } = running({ shop: shopOf(both) })
+    deploy({ shop: shopOf({}, { replaced: (_, next) => next }) })
+    endOf('replaced', { ann: 3 })
+    expect(states()).toEqual(thrice({ shop: { ann: 3 } }))
   })
 })
 

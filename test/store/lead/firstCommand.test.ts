@@ -22,7 +22,7 @@ it('a leader measures the rest in time slices, before its first reducer', () => 
   const rootReducer = new RootReducer({ todos })
   const state = { todos: Array.from({ length: 5_000 }, (_, id) => ({ id: `${id}`, text: '', done: false })) }
   const replica = { ...emptyReplica(rootReducer), state, version: 1, logFormat: newestLogFormat }
-  const limits = { maxCommandBytes: 1 << 20, maxInflightBytes: 1 << 20 }
+  const limits = { maxCommandBytes: 1 << 20, maxInflightBytes: 1 << 20, maySplit: true }
   const sources = { isSlow: () => false, replica: () => replica, now: () => 0, nextNumber: () => 1 }
   const leader: LeaderContext = { id: 'n1', term: 1, rootReducer, reduce: rootReducer.reduce, ...limits, ...sources }
   const batch: BatchRequest = { _tag: 'Reduce', session: 1, serial: 0, hash: 0, commands: [{ type: 'todos/toggled', payload: '1' }] }

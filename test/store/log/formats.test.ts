@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { nextDuty } from '../../../src/store/lead/duties.js'
+import { warningAboutPaths } from '../../../src/store/lead/pathWarnings.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
 import { encodeEntry, rolloutEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
@@ -55,4 +56,28 @@ describe('the step from format 4 to 5', () => {
     expect(apply(paused, { _tag: 'Format', logFormat: 5, maxStateBytes: 1e6 }).logFormat).toBe(4)
     expect(ledBy({ ...former, version: 2 }, 5, paused)).toMatchObject({ version: 2, logFormat: 5 })
   })
+})
+
+describe('a migration', () => {
+  const deleted = (logFormat: number) => ({ ...ledBy(former, logFormat), state: { shop: { sum: 0 } } })
+
+  it.each([
+    [4, { sum: 0 }],
+    [5, { sum: 0, tax: 19, tip: 5 }],
+  ])('is followed by the fields that it lacks only from format 5 on: %d', (logFormat, shop) => {
+    expect(ledBy({ ...later, version: 2 }, logFormat, deleted(logFormat)).state).toEqual({ shop })
+  })
+
+  it.each([
+    [4, { sum: 0, seed: 1 }],
+    [5, { sum: 0 }],
+  ])('remembers a deleted field that its release lacks only from format 5 on: %d', (logFormat, shop) => {
+    const migrated = ledBy({ ...codeOf({ sum: 0 }), version: 2 }, logFormat, deleted(logFormat))
+    expect(ledBy({ ...former, version: 2 }, logFormat, migrated).state).toEqual({ shop })
+  })
+})
+
+it('the step from format 3 names the fields that it takes as deleted', () => {
+  const entry = { _tag: 'Format', logFormat: 5, maxStateBytes: 1e6, paths: ['shop', 'shop/sum', 'shop/tax'] } as const
+  expect(warningAboutPaths(later.rootReducer.initial, ledBy(former, 3), entry)).toContain('lacks shop.tax of')
 })

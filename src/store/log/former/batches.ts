@@ -11,7 +11,7 @@ import { supports } from '../../format/formats.js'
 import type { AppliedResult, CommittedEntry, MachineConfig, ReplicaDraft, StoreResult } from '../replica.js'
 import { isPaused } from '../../versions/rollout.js'
 import { detectCodeSkew, type Replay, withDeletedPaths } from './codeSkew.js'
-import type { LazyPatches } from '../../changes/patches.js'
+import { type LazyPatches, replacePatch } from '../../changes/patches.js'
 
 /** Up to format 3 the log held only commands, and every replica reduced them with the code that it had. */
 export function* reduceFormerBatch(
@@ -50,7 +50,7 @@ export function* reduceFormerBatch(
     const problemOn: Replay['problemOn'] = (other) => config.rootReducer.reduce(other, command, draft.version, draft, now).problem
     watchCodeSkew(config, draft, { index, command, before: draft.state, after: state, problem, problemOn })
     draft.state = state
-    recordCommand(config, draft, { index, term: msg.term, checksum }, batch, at, result)
+    recordCommand(config, draft, { index, term: msg.term, checksum, batchLength: msg.command.length }, batch, at, result)
     results.push(result)
     yield
   }
@@ -73,7 +73,6 @@ const patchesOf = ({ state }: ReplicaDraft, reduced: ReduceResult, name: string)
   try {
     return computeEdit(state, reduced, name)[1]
   } catch {
-    const value = reduced.state[name]
-    return () => [{ op: 'replace', path: [name], value }]
+    return replacePatch([name], reduced.state[name])
   }
 }

@@ -1,0 +1,86 @@
+import type { LoggedCommand } from '../format/command.js'
+import { type LogRules, sliceOf, type SliceRecipe } from '../reduce/rootReducer.js'
+import { foreignFieldsOf, type Paths } from '../values/initialPaths.js'
+import { copyOf, isRecord, partAt, type State } from '../values/state.js'
+import { isTable } from '../values/tableInternals.js'
+import type { SpeculativeState } from './inflight.js'
+
+/*
+ * A foreign field came from the `initial` of another release, and this code's `initial` lacks it. A field of a later
+ * release must survive a rollback. A seed of an earlier one, such as a demo account, must be deletable. The log cannot
+ * tell the two apart. So if a reducer returns a new slice without such a field, its run decides:
+ *
+ *   it has read the field, and its command names it     the field is deleted
+ *   the new slice is empty, or `initial` is             the field is deleted, because the keys are data
+ *   it has not read the field, and nothing names it     the field stays, and so does every table
+ *   otherwise                                           the command fails
+ */
+
+/** The rules for the run of a command, with the guard of its slice's foreign fields. */
+export const guardForeignFields = (initial: State, base: SpeculativeState, command: LoggedCommand): LogRules => {
+  const name = sliceOf(command.type)
+  const fields = cachedForeignFields(initial, base.paths)
+    .get(name)
+    ?.filter((field) => partAt(base.state, [name, field]) !== undefined)
+  if (fields === undefined || fields.length === 0) return base
+  const survives: Survives = (field, isRead, returned) => {
+    if (isTable(partAt(base.state, [name, field]))) return true
+    if (isEmpty(returned) || isEmpty(initial[name])) return false
+    if (isRead === mentions([command.payload, command.user], field)) return !isRead
+    throw new Error(
+      `The new slice lacks ${name}.${field}, which came from the \`initial\` of another release. ` +
+        'To remove it, use `delete` on the draft. To keep it, spread the draft into the new slice.',
+    )
+  }
+  return { ...base, wrapRecipe: (recipe) => keepFields(fields, survives, recipe) }
+}
+
+type Survives = (field: string, isRead: boolean, returned: State) => boolean
+
+const keepFields =
+  (fields: ReadonlyArray<string>, survives: Survives, recipe: SliceRecipe): SliceRecipe =>
+  (draft) => {
+    if (!isRecord(draft)) return recipe(draft)
+    const read = new Set<PropertyKey>()
+    const watched = watchReads(draft, read)
+    const returned = recipe(watched)
+    if (returned === watched) return draft
+    if (!isRecord(returned)) return returned
+    const lost = fields.filter((field) => Object.hasOwn(draft, field) && !Object.hasOwn(returned, field))
+    const kept = lost.filter((field) => survives(field, read.has(field), returned))
+    return kept.length === 0 ? returned : Object.assign(copyOf(returned), Object.fromEntries(kept.map((field) => [field, draft[field]])))
+  }
+
+/** A list of the keys counts as a read of each. */
+const watchReads = (draft: State, read: Set<PropertyKey>): State =>
+  new Proxy(draft, {
+    get: (_, key): unknown => {
+      read.add(key)
+      return Reflect.get(draft, key)
+    },
+    ownKeys: () => {
+      const keys = Reflect.ownKeys(draft)
+      for (const key of keys) read.add(key)
+      return keys
+    },
+  })
+
+const isEmpty = (slice: unknown): boolean => isRecord(slice) && Object.keys(slice).length === 0
+
+const mentions = (value: unknown, key: string): boolean => {
+  if (Array.isArray(value) || isRecord(value)) return Object.values(value).some((part) => mentions(part, key))
+  return value === key || (typeof value === 'number' && String(value) === key)
+}
+
+type ForeignFields = ReturnType<typeof foreignFieldsOf>
+
+/** By `initial`. The known paths seldom change. */
+const cache = new WeakMap<State, { readonly paths: Paths; readonly fields: ForeignFields }>()
+
+const cachedForeignFields = (initial: State, paths: Paths): ForeignFields => {
+  const cached = cache.get(initial)
+  if (cached?.paths === paths) return cached.fields
+  const fields = foreignFieldsOf(initial, paths)
+  cache.set(initial, { paths, fields })
+  return fields
+}

@@ -1,0 +1,28 @@
+import type { OutboxEffect } from '../../../src/store/dispatch/outbox.js'
+import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { Outbox, type PendingCommand } from './outbox.js'
+
+/** The JSON of the pending commands may have this size, or a quarter of `maxStateBytes` if that is more. */
+export const minPendingLimit = 8 << 20
+
+/** An outbox that also counts bytes. Without that, `maxPending` commands of `maxCommandBytes` would take gigabytes. */
+export class ServerOutbox extends Outbox<ReplicaState> {
+  private bytes = 0
+
+  /** True if it must not get another command now. `ownLimit` counts until the log has a limit of size. */
+  isFull(ownLimit: number): boolean {
+    return this.size > 0 && this.bytes >= Math.max(minPendingLimit, (this.options.replica$.value.maxStateBytes ?? ownLimit) / 4)
+  }
+
+  protected override perform(effect: OutboxEffect<PendingCommand>): void {
+    if (effect._tag === 'Keep') this.bytes += effect.command.bytes
+    if (effect._tag === 'End') for (const [{ bytes }] of effect.outcomes) this.bytes -= bytes
+    super.perform(effect)
+  }
+}
+
+export const tooManyBytes = {
+  _tag: 'Overloaded',
+  limit: 'maxPending',
+  message: 'The pending commands take too much memory: wait until some have ended, or raise maxStateBytes.',
+} as const
