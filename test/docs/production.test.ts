@@ -12,6 +12,7 @@ import { maxDepth } from '../../src/store/values/plain.js'
 import { maxBackupBytes } from '../../streams/open/backup/format.js'
 import { maxFounders } from '../../streams/open/peers.js'
 import { defaultTuning } from '../../streams/raft/server/options.js'
+import { minPendingLimit } from '../../streams/store/dispatch/serverOutbox.js'
 import { maxNameLength } from '../../streams/store/jobs/log.js'
 import { defaultStateLimit } from '../../streams/store/log/warnings.js'
 import { maxKeyLength } from '../../streams/store/serve/views/viewFeeds.js'
@@ -28,6 +29,7 @@ it('its fixed limits are those of the code', () => {
   const rows = [...page.matchAll(/^\| – \| ([^|]+) \| ([^|,]+?)(?:,| \|)/gm)]
   expect(Object.fromEntries(rows.map(([, value, what]) => [what, valueOf(value!)]))).toEqual({
     'the changes of a batch': minChangesLimit,
+    'pending commands': minPendingLimit,
     'levels of nesting': maxDepth,
     'characters of an answer': maxReplyLength,
     'rows of a table that a command drafts or writes': maxRowsPerCommand,

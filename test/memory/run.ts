@@ -22,6 +22,7 @@ const MiB = 2 ** 20
 
 /** Resolves with a summary, and rejects with the violation. */
 export const runWorkload = async (workload: string, limitMiB: number, build = '.'): Promise<string> => {
+  if (!workloads.includes(workload)) throw new Error(`Name one of these workloads: ${workloads.join(', ')}.`)
   const cwd = await mkdtemp(join(tmpdir(), 'rxraft-heap-'))
   const env = {
     BUILD: resolve(build),
