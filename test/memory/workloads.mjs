@@ -29,7 +29,7 @@ const recipes = {
   viewed: ({ rows }) => rows.forEach((row) => row.views++),
   appended: (draft, bytes) => void (draft.text += textOf(bytes, draft.count)),
   listed: (draft, length) => void (draft.list = Array(length).fill(0)),
-  marked: ({ list, count }) => void (list[0] = count),
+  marked: ({ list, count }) => void (list[0] = list[list.length - 1] = count),
   imported: ({ rows }, all) => all.forEach((row, i) => rows.set(`${i}`, row)),
   ignored: () => undefined,
   asked: ({ count }) => times(20_000, () => (count % 2 === 0 ? [] : {})),
@@ -41,7 +41,7 @@ const recipes = {
  */
 export const workloads = {
   refills: (limit) => ({ each: () => ['refilled', [limit / 8 / 8_192, 8_192]], count: 64, how: 'inTurn' }),
-  'whole-refills': (limit) => ({ each: () => ['refilled', [(limit * 0.75) / 8_192, 8_192]], count: 10, how: 'atOnce' }),
+  'whole-refills': (limit) => ({ each: () => ['refilled', [(limit * 0.75) / 8_192, 8_192]], count: 6, how: 'atOnce' }),
   burst: (limit) => ({ first: ['refilled', [limit / 64 / 1_024, 1_024]], each: () => ['viewed'], count: 400, how: 'atOnce' }),
   'long-text': (limit) => ({ first: ['appended', limit / 32], each: () => ['appended', 8], count: 300, how: 'byPage' }),
   'long-list': (limit) => ({ first: ['listed', limit / 64], each: () => ['marked'], count: 64, how: 'byPages' }),

@@ -1,5 +1,6 @@
 import type { Patch } from 'immer'
-import { measureOf } from '../values/measure.js'
+import { bytesOfBytes } from '../format/size.js'
+import { isBytes, maxDepth } from '../values/plain.js'
 
 /*
  * A footprint estimates the bytes of the heap that something keeps alive. The length of an entry does not tell that:
@@ -19,15 +20,23 @@ export const budgetOf = ({ maxStateBytes }: { readonly maxStateBytes: number | n
 /** A change, a patch or a changed row, without its values. */
 export const itemBytes = 192
 
-/** A character may take two bytes. To find out would cost a pass over the text. */
-export const footprintOfValue = (value: unknown): number => (typeof value === 'string' ? 2 * value.length : measureOf(value).bytes)
+const objectBytes = 64
+const slotBytes = 8
+
+/** For a value without tables. It allocates nothing, and so counts two bytes for every character. */
+export const footprintOfValue = (value: unknown, levels = maxDepth): number => {
+  if (typeof value === 'string') return 2 * (slotBytes + value.length)
+  if (typeof value !== 'object' || value === null || levels === 0) return 0
+  if (isBytes(value)) return bytesOfBytes(value)
+  let bytes = objectBytes
+  if (Array.isArray(value)) for (const item of value) bytes += slotBytes + footprintOfValue(item, levels - 1)
+  else for (const key in value) bytes += footprintOfValue(key) + footprintOfValue(Reflect.get(value, key), levels - 1)
+  return bytes
+}
 
 export const footprintOfPatches = (patches: ReadonlyArray<Patch>): number => patches.reduce(addPatch, 0)
 
 const addPatch = (sum: number, { value }: Patch): number => sum + itemBytes + footprintOfValue(value)
-
-/** The footprint of what is parsed from JSON of this length. */
-export const footprintOfJson = (length: number): number => 4 * length
 
 /** For `reduce`. */
 export const addFootprint = (sum: number, { footprint }: { readonly footprint: number }): number => sum + footprint

@@ -3,6 +3,7 @@ import { lazy } from '../../lazy.js'
 import { keyOfHead } from '../rows/order.js'
 import type { PlacedTable } from '../values/state.js'
 import { diff } from '../values/diff.js'
+import { measureOf } from '../values/measure.js'
 import { fromJson } from '../values/json.js'
 import { addFootprint, footprintOfPatches, footprintOfValue, itemBytes } from './footprint.js'
 
@@ -58,7 +59,7 @@ const addRow = (sum: number, row: RowDiff): number =>
 const rowOf = (json: string | undefined): unknown => (json === undefined ? undefined : freeze(fromJson(json), true))
 
 export const replacePatch = (path: PlacedTable['path'] | readonly [], value: unknown): LazyPatches =>
-  withFootprint(footprintOfValue(value), () => [{ op: 'replace', path: [...(path as ReadonlyArray<string>)], value }])
+  withFootprint(measureOf(value).bytes, () => [{ op: 'replace', path: [...(path as ReadonlyArray<string>)], value }])
 
 /** True if a patch overwrites a table. A delta has null in place of tables, so readers then need the whole slice. */
 export const touchesTable = (deltaPatches: ReadonlyArray<Patch>, places: ReadonlyArray<PlacedTable>): boolean =>

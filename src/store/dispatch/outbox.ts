@@ -68,6 +68,8 @@ export interface OutboxContext {
   readonly maxCommandBytes: number
   /** The message for a longer command, if another option sets that limit. */
   readonly tooLong?: string | undefined
+  /** A lower limit for a batch of several commands. */
+  readonly maxBatchBytes?: number
   /** Why commands with a user are refused. Null if they are accepted. */
   readonly whyNoUsers: string | null
   /** How long the next batch may wait for more commands: see `linger`. */
@@ -265,7 +267,7 @@ const sendNext = <C extends QueuedCommand>(
   if (waiting.size === 0) return [{ ...state, phase: { _tag: 'Idle' } }, effects]
   if (session === null) return [{ ...state, phase: { _tag: 'Registering' } }, [...effects, { _tag: 'Register' }]]
   const all = itemsOf(waiting)
-  const count = Math.max(1, countFitting(all.slice(0, maxCommands), context.maxCommandBytes - envelopeBytes))
+  const count = Math.max(1, countFitting(all.slice(0, maxCommands), (context.maxBatchBytes ?? context.maxCommandBytes) - envelopeBytes))
   const id = { session: session.id, proof: session.proof, first: session.nextSerial, after: context.appliedIndex }
   const batch = { id, commands: all.slice(0, count), isRestored: false }
   return send(

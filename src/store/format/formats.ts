@@ -45,6 +45,8 @@ const introducedIn = {
   receipts: 5,
   /** The leader hands back a batch whose changes would take too much memory, and gets it again in parts. */
   splitBatches: 5,
+  /** The limit of the answers that sessions keep follows that of the state. */
+  scaledAnswers: 5,
   /** The splice of a long text may copy stretches of the former one. */
   spliceCopies: 5,
 } as const

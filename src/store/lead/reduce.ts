@@ -1,7 +1,7 @@
 import { encodeUtf8 } from '../../platform.js'
 import { changesTooLarge, missingReducerProblem, outdatedProblem } from '../format/problems.js'
 import { supports } from '../format/formats.js'
-import { budgetOf, footprintOfJson } from '../changes/footprint.js'
+import { budgetOf, footprintOfValue } from '../changes/footprint.js'
 import { guardForeignFields } from './foreignFields.js'
 import { countCopiedBytes, type SliceEdit } from './copiedBytes.js'
 import { isDecided, lastSplitOf } from '../log/batches.js'
@@ -102,7 +102,7 @@ const skipBatch = (leader: LeaderContext, request: ReceivedBatch, speculative: S
     chunks: [encodeEntry({ ...reason, session, serial, hash })],
     reduced: null,
     after: speculative,
-    footprint: footprintOfJson(request.text.length),
+    footprint: footprintOfValue(request),
   }
 }
 
@@ -137,7 +137,7 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
     const { converted = batch.commands[at]!, problem, reply, growth, edit } = run.result
     results.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: run.patches })
     if (edit !== null) edits.push([sliceOf(converted.type), edit])
-    footprint += run.patches.footprint
+    footprint += run.patches.footprint + footprintOfValue(reply?.value)
     for (const line of run.lines) {
       lines.push(line)
       lengthLeft -= line.length
@@ -152,8 +152,8 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
     if (body.length > 1) yield
   }
   const chunks = encodeChanges({ id, base: base.stateId }, body, leader.maxCommandBytes)
-  footprint += footprintOfJson(text.length) + countCopiedBytes(speculative.state, edits)
-  return { request, id, chunks, reduced: { batch, text, results, state: speculative.state }, after: speculative, footprint }
+  footprint += footprintOfValue(request) + countCopiedBytes(speculative.state, edits)
+  return { request, id, chunks, reduced: { batch, results, state: speculative.state }, after: speculative, footprint }
 }
 
 /** One run of a reducer. */

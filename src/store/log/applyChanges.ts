@@ -39,13 +39,12 @@ export function* applyChanges(
   }
   const ownWork = config.reducedHere?.(entry.id)
   const nextLine = lineReader(bodies, msg.index)
-  const text = ownWork?.text ?? nextLine()
-  const batch = ownWork?.batch ?? decodeRequest(text)
+  const batch = ownWork?.batch ?? decodeRequest(nextLine())
   if (batch === null) throw unknownEntry(msg.index)
   const decided = deduplicateBatch(draft, msg.index, batch)
   if (decided !== null) return finishBatch(draft, batch, decided)
 
-  const source = { index: msg.index, term: msg.term, checksum: crc32(msg.command), batchLength: text.length }
+  const position = { index: msg.index, term: msg.term, checksum: crc32(msg.command) }
   const results: AppliedResult[] = []
   const buffer = new EditBuffer(draft.state)
   for (const [at, command] of batch.commands.entries()) {
@@ -54,7 +53,7 @@ export function* applyChanges(
     const isLast = at === batch.commands.length - 1
     if (ownWork === undefined && (isLast || buffer.isFull))
       draft.state = yield* applyOrRecordMismatch(draft, buffer.flush(), msg.index, command, draft.state)
-    recordCommand(config, draft, source, batch, at, result)
+    recordCommand(config, draft, position, batch, at, result)
     results.push(result)
     yield
   }

@@ -1,7 +1,7 @@
 import { serial, sessionId } from '../../service/ids.js'
-import { defaultClientLimits } from '../../service/limits.js'
+import { type ClientLimits, defaultClientLimits } from '../../service/limits.js'
 import { admit, type OnSessionEnd, remember } from '../../service/sessions.js'
-import { footprintOfJson, itemBytes } from '../changes/footprint.js'
+import { footprintOfValue, itemBytes } from '../changes/footprint.js'
 import { toJson } from '../values/json.js'
 import type { BatchKey, LoggedReduce } from './entry.js'
 import { addReceipt, findReceipt, type LastBatch } from './receipts.js'
@@ -38,7 +38,7 @@ const refuseFrom = (at: number): SplitBatch => ({
 /** Uses up the serial of a batch without reducing it, so that its commands can safely get new ones. */
 export const splitBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, splitAt: number): SplitBatch => {
   const result: BatchAnswer = { _tag: 'Reduced', index, problems: [], splitAt }
-  remember(draft.clients, defaultClientLimits, index, callerOf(batch), { hash: batch.hash, result }, keepReceipt(draft))
+  remember(draft.clients, limitsOf(draft), index, callerOf(batch), { hash: batch.hash, result }, keepReceipt(draft))
   return refuseFrom(splitAt)
 }
 
@@ -80,32 +80,34 @@ export const keepReceipt =
     if (supports(draft, 'receipts')) draft.receipts = addReceipt(draft.receipts, session, findLastBatch(draft, session)!)
   }
 
-interface BatchEntry extends Pick<ReplicaChange, 'index' | 'term' | 'checksum'> {
-  /** The length of the batch as JSON. Each command counts with an equal share of it. */
-  readonly batchLength: number
-}
-
 /** Updates the size of the state after the command at position `at`, and records its change for readers. */
 export const recordCommand = (
   { heap, rootReducer }: MachineConfig,
   draft: ReplicaDraft,
-  { index, term, checksum, batchLength }: BatchEntry,
+  { index, term, checksum }: Pick<ReplicaChange, 'index' | 'term' | 'checksum'>,
   { session, serial: first, commands }: LoggedReduce,
   at: number,
-  { command, problem, patches, growth, isEdit }: AppliedResult,
+  { command, problem, reply, patches, growth, isEdit }: AppliedResult,
 ): void => {
   const part = at === commands.length - 1 ? Infinity : at
   draft.isChecked &&= !isEdit
   draft.stateBytes += growth
   heap?.checkRoom(rootReducer.tables, draft)
-  const footprint = itemBytes + footprintOfJson(Math.ceil(batchLength / commands.length)) + patches.footprint
+  const footprint = itemBytes + footprintOfValue(command.payload) + footprintOfValue(reply?.value) + patches.footprint
   draft.changes.push({ index, part, term, checksum, command, session, serial: first + at, patches, problem, footprint })
+}
+
+/** The answers of all sessions may take an eighth of `maxStateBytes`. This rule is part of the format. */
+const limitsOf = (draft: ReplicaDraft): ClientLimits => {
+  const maxAnswerBytes = Math.max(4 << 20, (draft.maxStateBytes ?? Infinity) / 8)
+  const isLower = supports(draft, 'scaledAnswers') && maxAnswerBytes < defaultClientLimits.maxAnswerBytes
+  return isLower ? { ...defaultClientLimits, maxAnswerBytes } : defaultClientLimits
 }
 
 /** Stores the answer to a batch in its session, and returns it. */
 export const rememberBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, results: ReadonlyArray<AppliedResult>): BatchAnswer => {
   const result: BatchAnswer = { _tag: 'Reduced', index, problems: results.map(({ problem }) => problem), ...collectReplies(results, draft) }
-  remember(draft.clients, defaultClientLimits, index, callerOf(batch), { hash: batch.hash, result }, keepReceipt(draft))
+  remember(draft.clients, limitsOf(draft), index, callerOf(batch), { hash: batch.hash, result }, keepReceipt(draft))
   return result
 }
 

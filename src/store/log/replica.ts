@@ -16,7 +16,7 @@ import type { Heap } from './heap.js'
 import { firstLogFormat } from '../format/formats.js'
 import type { AttemptMarker } from './attempts.js'
 import { noPaths, type Paths } from '../values/initialPaths.js'
-import { footprintOfValue } from '../changes/footprint.js'
+import { measureOf } from '../values/measure.js'
 import { type LazyPatches, replacePatch } from '../changes/patches.js'
 
 /** A committed entry. */
@@ -37,7 +37,7 @@ export interface ReplicaChange extends Pick<AppliedResult, 'patches' | 'problem'
   readonly command: LoggedCommand | null
   readonly session: number | null
   readonly serial: number | null
-  /** That of its command and its patches (changes/footprint.ts). */
+  /** That of its command, its reply and its patches (changes/footprint.ts). */
   readonly footprint: number
 }
 
@@ -190,8 +190,6 @@ export interface AppliedResult {
 /** A batch as the leader has reduced it, and the state after it. */
 export interface ReducedBatch {
   readonly batch: BatchRequest
-  /** The JSON of the batch. */
-  readonly text: string
   readonly results: ReadonlyArray<AppliedResult>
   readonly state: State
 }
@@ -211,7 +209,7 @@ export const wholeStateChange = (index: number, term: number | null, state: Stat
   session: null,
   serial: null,
   patches: replacePatch([], state),
-  footprint: footprintOfValue(state),
+  footprint: measureOf(state).bytes,
   problem: null,
 })
 

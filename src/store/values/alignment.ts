@@ -1,7 +1,7 @@
 /* Matches the items of two lists, so that few edits turn one into the other. Items are compared by identity. */
 
-/** The positions of an item in the first list and in the second. */
-export type Pair = readonly [from: number, to: number]
+/** The positions of an item in the first list and in the second, or those of the first of `length` items. */
+export type Pair = readonly [from: number, to: number, length?: number]
 
 /** Pairs of equal items, which rise in both lists. */
 type Alignment = ReadonlyArray<Pair>
@@ -14,8 +14,17 @@ type List = ReadonlyArray<unknown>
 export const align = (former: List, next: List): Alignment => {
   const patient = longestRun(pairInOrder(former, next))
   if (!hasRepeats(former) && !hasRepeats(next)) return patient
-  const other = alignByEditDistance(former, next) ?? alignByPosition(former, next)
+  const path = findShortestPath(former, next)
+  const other = path === null ? alignByPosition(former, next) : pairsOf(path)
   return other.length >= patient.length ? other : patient
+}
+
+/** Takes no memory for each item, but finds nothing in lists with many edits. */
+export const alignInRuns = (former: List, next: List): Alignment => {
+  const runs: Pair[] = []
+  for (let path = findShortestPath(former, next) ?? undefined; path !== undefined; path = path.rest)
+    runs.push([path.start, path.start + path.shift, path.end - path.start])
+  return runs.reverse()
 }
 
 const hasRepeats = (list: List): boolean => new Set(list).size < list.length
@@ -40,7 +49,7 @@ const maxExtraSteps = 256 * stepsPerPath
  * Ukkonen's algorithm. Each round allows one more edit, and keeps the furthest path for each shift. Null if the lists
  * differ too much to finish in linear time.
  */
-const alignByEditDistance = (former: List, next: List): Alignment | null => {
+const findShortestPath = (former: List, next: List): Path | null => {
   let stepsLeft = maxExtraSteps + maxStepsPerItem * (former.length + next.length)
   const extend = (shift: number, start: number, rest?: Path): Path => {
     let end = start
@@ -51,7 +60,7 @@ const alignByEditDistance = (former: List, next: List): Alignment | null => {
   let paths = new Map([[0, extend(0, 0)]])
   while (stepsLeft > 0) {
     const last = paths.get(next.length - former.length)
-    if (last?.end === former.length) return pairsOf(last)
+    if (last?.end === former.length) return last
     const longer = new Map<number, Path>()
     const offer = (shift: number, start: number, rest: Path): void => {
       const isInside = start <= former.length && start + shift <= next.length

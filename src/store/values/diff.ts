@@ -1,6 +1,6 @@
 import type { Patch } from 'immer'
 import { isBytes, minJsonLength } from './plain.js'
-import { gapsBetween } from './gaps.js'
+import { type Gap, gapsBetween } from './gaps.js'
 import { type AnyTable, internals, isTable } from './tableInternals.js'
 import { stateToJson } from './json.js'
 
@@ -36,6 +36,7 @@ export const diff = (before: unknown, after: unknown, path: Patch['path']): Read
     kind === 'array'
       ? diffArrays(before as unknown[], after as unknown[], path)
       : diffObjects(before as AnyRecord, after as AnyRecord, path)
+  if (patches === null) return replaced
   if (patches.length <= fewPatches) return patches
   if (outweigh(patches, after as object)) return replaced
   const own = patches.filter((patch) => patch.path.length === path.length + 1)
@@ -48,8 +49,14 @@ const patchLength = 36
 const minSavedLength = 1_024
 
 /** True if the patches are longer than the value that they make, even without their own values. */
-const outweigh = (patches: ReadonlyArray<Patch>, after: object): boolean => {
-  const length = patches.reduce((sum, { path }) => sum + patchLength + path.join().length, -minSavedLength)
+const outweigh = (patches: ReadonlyArray<Patch>, after: object): boolean =>
+  isShorter(
+    after,
+    patches.reduce((sum, { path }) => sum + patchLength + path.join().length, 0),
+  )
+
+const isShorter = (after: object, patchesLength: number): boolean => {
+  const length = patchesLength - minSavedLength
   if (length <= 0 || Object.values(after).some(isTable)) return false
   return minJsonLength(after, length) < length && stateToJson(after).length < length
 }
@@ -67,11 +74,22 @@ const diffTables = (before: AnyTable, after: AnyTable, path: Patch['path']): Rea
 
 const sizeOf = (parts: unknown): number => (Array.isArray(parts) ? parts : Object.keys(parts as AnyRecord)).length
 
-const diffArrays = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>, path: Patch['path']): ReadonlyArray<Patch> =>
-  gapsBetween(before, after).flatMap(({ at, removed, added }) => [
+/** Null if too many items differ. Their patches are not made then, because they could fill the heap. */
+const diffArrays = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>, path: Patch['path']): ReadonlyArray<Patch> | null => {
+  const gaps = gapsBetween(before, after)
+  if (isShorter(after, patchLength * gaps.reduce((count, gap) => count + countSurePatches(gap), 0))) return null
+  return gaps.flatMap(({ at, removed, added }) => [
     ...added.flatMap((item, i) => diff(removed[i], item, [...path, at + i])),
     ...removed.slice(added.length).map((): Patch => ({ op: 'remove', path: [...path, at + added.length] })),
   ])
+}
+
+/** Two objects may have equal contents, and need no patch. */
+const countSurePatches = ({ removed, added }: Gap<unknown>): number =>
+  added.reduce<number>(
+    (count, item, i) => count + Number(item !== removed[i] && typeof removed[i] !== 'object'),
+    Math.max(0, removed.length - added.length),
+  )
 
 /**
  * A key is added at the end. So from the first key that is out of the former order on, each is removed and added again.

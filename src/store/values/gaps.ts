@@ -1,4 +1,4 @@
-import { align, type Pair } from './alignment.js'
+import { align, alignInRuns, type Pair } from './alignment.js'
 import { stateToJson } from './json.js'
 
 /**
@@ -28,18 +28,24 @@ export const gapsBetween = <T>(before: ReadonlyArray<T>, after: ReadonlyArray<T>
   const gaps: Gap<T>[] = []
   let i = 0
   let j = 0
-  for (const [from, to] of [...equalPairs(former, next), [former.length, next.length] as const]) {
+  for (const [from, to, length = 1] of [...equalPairs(former, next), [former.length, next.length] as const]) {
     if (from > i || to > j) gaps.push({ at: head + j, removed: former.slice(i, from), added: next.slice(j, to) })
-    i = from + 1
-    j = to + 1
+    i = from + length
+    j = to + length
   }
   return gaps
 }
+
+/** `align` takes some hundred bytes for each item, and a number takes eight in the state. */
+const maxAlignedScalars = 1 << 16
+
+const isScalar = (item: unknown): boolean => item === null || typeof item === 'number' || typeof item === 'boolean'
 
 /** Only items that are not in both lists themselves are compared by their contents. */
 const equalPairs = (former: ReadonlyArray<unknown>, next: ReadonlyArray<unknown>): ReadonlyArray<Pair> => {
   // A single replaced item is a gap. It is not compared, because it may be large.
   if (former.length * next.length <= 1) return []
+  if (former.length + next.length > maxAlignedScalars && next.every(isScalar)) return alignInRuns(former, next)
   const inFormer = new Set(former)
   const inNext = new Set(next)
   const keyOf = (item: unknown): unknown => (typeof item === 'object' && inFormer.has(item) && inNext.has(item) ? item : stateToJson(item))

@@ -186,7 +186,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     return answer$.pipe(map((answer) => ({ ...answer, _tag: 'Answered', context: this.context() })))
   }
 
-  private context(): OutboxContext {
+  protected context(): OutboxContext {
     const { replica$, maxPending, maxCommandBytes, tooLong, lingerMs } = this.options
     const { version, appliedIndex = 0 } = replica$.value
     return {

@@ -1,9 +1,10 @@
-import type { OutboxEffect } from '../../../src/store/dispatch/outbox.js'
+import { budgetOf } from '../../../src/store/changes/footprint.js'
+import type { OutboxContext, OutboxEffect } from '../../../src/store/dispatch/outbox.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { Outbox, type PendingCommand } from './outbox.js'
 
 /** The JSON of the pending commands may have this size, or a quarter of `maxStateBytes` if that is more. */
-export const minPendingLimit = 8 << 20
+export const minPendingLimit = 4 << 20
 
 /** An outbox that also counts bytes. Without that, `maxPending` commands of `maxCommandBytes` would take gigabytes. */
 export class ServerOutbox extends Outbox<ReplicaState> {
@@ -12,6 +13,12 @@ export class ServerOutbox extends Outbox<ReplicaState> {
   /** True if it must not get another command now. `ownLimit` counts until the log has a limit of size. */
   isFull(ownLimit: number): boolean {
     return this.size > 0 && this.bytes >= Math.max(minPendingLimit, (this.options.replica$.value.maxStateBytes ?? ownLimit) / 4)
+  }
+
+  /** A batch takes several times its length in memory. With this limit, those of an import seldom need a split. */
+  protected override context(): OutboxContext {
+    const context = super.context()
+    return Object.assign(context, { maxBatchBytes: Math.min(context.maxCommandBytes, budgetOf(this.options.replica$.value) / 8) })
   }
 
   protected override perform(effect: OutboxEffect<PendingCommand>): void {

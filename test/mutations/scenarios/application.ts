@@ -8,6 +8,7 @@ import { journalOf } from '../../../streams/testing/app/journal/app.js'
 import type { StoreFaultName } from '../../../streams/testing/app/options.js'
 import { runOnce } from '../../../streams/testing/app/run.js'
 import { bankOf, bankWithLoginsOf, options } from '../../app/bank.js'
+import { canvasOf } from '../../app/canvas.js'
 import { chatOf } from '../../app/chat.js'
 import { jobsOf } from '../../app/jobs.js'
 import { tillOf } from '../../app/till.js'
@@ -50,6 +51,7 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),
   applicationUnder('application with jobs', (fault) => jobFaults.includes(fault), jobsOf),
   applicationUnder('application with queries', (fault) => isPageFault(fault) || fault === 'crash', chatOf),
+  applicationUnder('application with bursts', (fault) => isPageFault(fault) || fault === 'crash', canvasOf),
   applicationUnder('application'),
 ]
 

@@ -96,3 +96,12 @@ it('commands are `Overloaded` while the pending ones have too many bytes', () =>
   }
   expect([...endsOf(5), ...endsOf(2)]).toEqual(['Reduced', 'Reduced', 'Reduced', 'Reduced', 'Overloaded', 'Reduced', 'Reduced'])
 })
+
+it.each([
+  [4, 1],
+  [5, 0],
+])('answers end sessions at a limit that follows maxStateBytes only from format 5 on: %d', (logFormat, sessions) => {
+  const reply = { isDeclined: false, value: 'x'.repeat(4 * minBudget) }
+  const entries = entriesOf(begun(logFormat), [[wide.marked()]], 0, (state) => ({ state, problem: null, reply }))
+  expect(apply(begun(logFormat), entries).store.clients.sessions.size).toBe(sessions)
+})

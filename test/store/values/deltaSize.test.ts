@@ -104,3 +104,9 @@ it('two bits of a sparse bitmap make a small delta, but only in a format that ha
   expect(loggedLength(before, after)).toBeLessThan(200)
   expect(loggedLength(before, after, 4)).toBeGreaterThan(49_000)
 })
+
+it('a very long list of numbers logs few edits as such, and many as the new list', () => {
+  const before = Array.from({ length: 100_000 }, (_, at) => at % 7)
+  expect(loggedLength(before, before.with(3, 9).toSpliced(50_000, 2).toSpliced(99_000, 0, 8))).toBeLessThan(300)
+  expect(loggedLength(before, before.toReversed())).toBeLessThan(200_100)
+})
