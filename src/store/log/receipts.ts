@@ -11,12 +11,13 @@ import { fromJson, toJson } from '../values/json.js'
  */
 
 /** Blocks of lines, the oldest first. */
-const Ring = t.readonlyArray(t.string)
-type Ring = t.TypeOf<typeof Ring>
+type Ring = ReadonlyArray<string>
 
 /** Replies and problems have a ring of their own, so that long ones displace no serials. */
-export const Receipts = t.type({ batches: Ring, outcomes: Ring })
-export type Receipts = t.TypeOf<typeof Receipts>
+export interface Receipts {
+  readonly batches: Ring
+  readonly outcomes: Ring
+}
 
 export const noReceipts: Receipts = { batches: [], outcomes: [] }
 

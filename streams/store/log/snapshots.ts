@@ -9,7 +9,7 @@ import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { Hash, replicaName, Voters } from '../../../src/store/log/entry.js'
 import { Reply } from '../../../src/store/format/command.js'
 import { Jobs, noJobs } from '../../../src/store/log/jobs.js'
-import { noReceipts, Receipts } from '../../../src/store/log/receipts.js'
+import type { Receipts } from '../../../src/store/log/receipts.js'
 import { noRollout, Rollout } from '../../../src/store/versions/rollout.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { pieceBytes, type StateInPieces, streamedSnapshot, wholeSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
@@ -53,8 +53,8 @@ const Header = t.type({
   maxStateBytes: t.union([t.number, t.undefined]),
   /** The longest unused first. */
   sessions: t.array(Session),
-  /** Undefined until a session ends under format 5. */
-  receipts: t.union([Receipts, t.undefined]),
+  /** The numbers of their blocks, which follow the parts as lines of JSON. They came with format 5 of the log. */
+  receipts: t.union([t.type({ batches: t.number, outcomes: t.number }), t.undefined]),
   /** Undefined in a snapshot of an older release. */
   pagesKey: t.union([t.string, t.null, t.undefined]),
   /** Undefined before the first job. */
@@ -125,6 +125,7 @@ const inPieces = (replica: ReplicaState): StateInPieces => ({
     for (const text of joinIntoChunks(jsonPieces({ format: 2, ...header }, 4))) yield utf8.encode(text)
     yield utf8.encode('\n')
     for (const body of replica.pendingParts?.bodies ?? []) yield utf8.encode(`${base64Of(body)}\n`)
+    for (const block of [...replica.receipts.batches, ...replica.receipts.outcomes]) yield utf8.encode(`${JSON.stringify(block)}\n`)
     yield* encodeInPieces(serializeState(replica.state))
   },
 })
@@ -149,7 +150,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     ...(logFormat > firstLogFormat && { logFormat }),
     ...(maxStateBytes !== null && { maxStateBytes }),
     sessions,
-    ...(receipts !== noReceipts && { receipts }),
+    ...(receipts.batches.length > 0 && { receipts: { batches: receipts.batches.length, outcomes: receipts.outcomes.length } }),
     pagesKey,
     ...(jobs !== noJobs && { jobs }),
     ...(rollout !== noRollout && { rollout }),
@@ -174,7 +175,7 @@ export const checkSnapshot = (snapshot: Snapshot, scheduler: SchedulerLike): Obs
 
 /** The work of `replicaOf`. */
 export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): TimeSliced<ReplicaState> {
-  const [header, read, bodies] = yield* parseSnapshot(snapshot, config)
+  const [header, read, bodies, receipts] = yield* parseSnapshot(snapshot, config)
   const {
     appliedIndex,
     version,
@@ -200,7 +201,7 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
     codeInLogs: header.codeInLogs ?? null,
     paths: new Set(header.paths),
     clients: clientsOf(header),
-    receipts: header.receipts ?? noReceipts,
+    receipts,
     pagesKey,
     jobs,
     rollout: header.rollout ?? noRollout,
@@ -218,11 +219,11 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
 
 const format2 = '{"format":2,'
 
-/** The first line of a snapshot, its state, whose tables have no indexes, and its parts. Throws `CannotApply`. */
+/** The first line of a snapshot, its state without indexes, its parts and its receipts. Throws `CannotApply`. */
 export function* parseSnapshot(
   { index, data }: Snapshot,
   config: Pick<MachineConfig, 'version'>,
-): TimeSliced<readonly [Header, State, ReadonlyArray<Uint8Array>]> {
+): TimeSliced<readonly [Header, State, ReadonlyArray<Uint8Array>, Receipts]> {
   const unfit = (cause?: unknown): CannotApply =>
     new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
   const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2
@@ -232,17 +233,25 @@ export function* parseSnapshot(
   const header = decoded.right
   checkVersion(config, header.version)
   checkFormat(index, header.logFormat)
-  try {
-    const bodies: Uint8Array[] = []
-    while (bodies.length < (header.parts?.count ?? 0)) {
-      bodies.push(bytesOfBase64(utf8.decode(data.subarray(end, (end = data.indexOf(lineFeed, end) + 1)))))
+  function* parseLines<T>(parse: (line: string) => T, count = 0): TimeSliced<ReadonlyArray<T>> {
+    const values: T[] = []
+    while (values.length < count) {
+      values.push(parse(utf8.decode(data.subarray(end, (end = data.indexOf(lineFeed, end) + 1)))))
       yield
     }
-    return [header, header.state ?? (yield* parseState(data.subarray(end))), bodies]
+    return values
+  }
+  try {
+    const bodies = yield* parseLines(bytesOfBase64, header.parts?.count)
+    const batches = yield* parseLines(parseBlock, header.receipts?.batches)
+    const outcomes = yield* parseLines(parseBlock, header.receipts?.outcomes)
+    return [header, header.state ?? (yield* parseState(data.subarray(end))), bodies, { batches, outcomes }]
   } catch (cause) {
     throw unfit(cause)
   }
 }
+
+const parseBlock = (line: string): string => String(JSON.parse(line))
 
 const clientsOf = ({ sessions }: Header): ReplicaState['clients'] => {
   const clients = emptyClients()

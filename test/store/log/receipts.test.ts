@@ -55,9 +55,10 @@ it.each([
 it('a snapshot has the receipts', () => {
   const scheduler = new VirtualTimeScheduler()
   const found: unknown[] = []
-  snapshotOf(apply(5, [register, expire]), scheduler).subscribe((snapshot) =>
-    found.push(findLastBatch(atOnce(restoreReplica(snapshot, config)), 1)),
+  const batch = batchWith('a\nराहुल')
+  snapshotOf({ ...apply(5, [register]), receipts: addReceipt(noReceipts, 9, batch) }, scheduler).subscribe((snapshot) =>
+    found.push(findLastBatch(atOnce(restoreReplica(snapshot, config)), 9)),
   )
   scheduler.flush()
-  expect(found).toEqual([{ serial: -1 }])
+  expect(found).toEqual([batch])
 })

@@ -89,7 +89,9 @@ export class TabJournal implements PageJournal {
     this.results = results && new ResultRecords(results, options.version)
     this.restored$ = new ReplaySubject(2 * maxPending)
     this.handedBack$ = new ReplaySubject(2 * maxPending)
-    logouts(options.name).pipe(takeUntil(this.closed$)).subscribe(this.onErased)
+    logouts(options.name)
+      .pipe(takeUntil(this.closed$))
+      .subscribe(() => this.onErased())
     this.tasks = new StorageTasks((task) => from(this.run(task)), scheduler)
     this.lifetime.add(page$.pipe(auditTime(pauseMs, scheduler)).subscribe(() => this.tasks.flush()))
     // A result that is refused goes at once.
@@ -169,7 +171,7 @@ export class TabJournal implements PageJournal {
   }
 
   /** The page ends first. Otherwise it would send a batch that waits for the database. */
-  private readonly onErased = (): void => {
+  private onErased(): void {
     if (this.closing === undefined) void this.logOut().then(() => this.options.erased$.next())
     this.stopStoring()
   }
@@ -217,7 +219,10 @@ export class TabJournal implements PageJournal {
   }
 
   private async connect(): Promise<Records> {
-    const connection = await hold(database(this.options.name, this.page.scheduler, this.onErased), this.lifetime)
+    const connection = await hold(
+      database(this.options.name, this.page.scheduler, () => this.onErased()),
+      this.lifetime,
+    )
     this.connection?.subscription.unsubscribe()
     this.connection = connection
     return connection.value
