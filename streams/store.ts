@@ -45,7 +45,7 @@ export type { OfflineStorage, RestoredCommand } from './store/page/offline/types
 export type { ConnectOptions, ConnectTuning, PageSocket } from './store/page/options.js'
 export { type InfiniteOptions, infiniteQuery, type InfiniteResult } from './store/page/queries/infiniteQuery.js'
 export { remoteQueries } from './store/page/queries/remoteQueries.js'
-export type { Querying, RemoteQueries } from './store/page/queries/types.js'
+export type { PageQueryOptions, Querying, RemoteQueries } from './store/page/queries/types.js'
 export type { QueryRefused, QueryResult } from '../src/store/query/results.js'
 export { query, type QueryFor, queryFor } from './store/define/query.js'
 export type { Queries, Query, QueryArgs, QueryContext, QueryOptions, QueryValue } from '../src/store/query/query.js'

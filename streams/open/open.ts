@@ -11,13 +11,14 @@ import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
+import { pageFamilies } from '../store/serve/metrics.js'
 import type { StoreOptions } from '../store/options.js'
 import { internalsOfStore, type StoreInternals } from '../store/internals.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
 import type { ReplicaHealth } from './health.js'
-import { oldSpaceHere } from './heapLimit.js'
+import { oldSpaceHere } from '../base/heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
 import { openReplica, type Replica } from './replica.js'
@@ -73,6 +74,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         ...sizeFamilies(server.size()),
         hashAlarmFamily(Number(present(server.hashAlarm$) !== null)),
         clockFamily(internalsOfStore(server).clock.verdict()),
+        ...pageFamilies(internalsOfStore(server).pageCounts),
         ...dueFamilies(internalsOfStore(server)),
       ],
     }

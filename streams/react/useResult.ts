@@ -46,6 +46,9 @@ const maxChanges = 40
 
 const useUnsettledWarning = (query: FollowedQuery<unknown>, isLoading: boolean): void => {
   const changes = useRef(0)
+  // React discards a render that goes from `Loading` to `Loading`, with its effects. Another snapshot prevents that.
+  const snapshot = (): unknown => changes.current < maxChanges && query
+  useSyncExternalStore(nothing.subscribe, snapshot, snapshot)
   useEffect(() => {
     changes.current = isLoading ? changes.current + 1 : 0
     if (changes.current === maxChanges)

@@ -17,6 +17,7 @@ import { type StateChange, stateChanges } from './read/changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
 import { createJobs, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
+import { watchCatchUp } from './read/caughtUp.js'
 import { type StoreQueries, storeQueries } from './read/queries.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { createSettling } from './dispatch/settling.js'
@@ -129,10 +130,10 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes })
   const { rootReducer } = code
   const { store$ } = machine
-  const { execute, clock } = writes
+  const { clock } = writes
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
-  const readIndex = machine.readIndexOf(raft)
+  const { readIndex, execute, hasCaughtUp$ } = watchCatchUp({ readIndex: machine.readIndexOf(raft), execute: writes.execute })
   const versions = manageVersions({ ...tuned, raft, rootReducer, store$, execute, readIndex, trialCache, maxCommandBytes })
   const dispatch = (command: Command): Dispatched => store.dispatch(command)
   const isBusy = (): boolean => background !== undefined && outbox.size > 0
@@ -144,8 +145,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
   const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const served = { store$: served$, stopped$ }
-  const reader = createStoreReader({ ...served, outbox, rootReducer, version, scheduler, maxHistory }) as StoreReader<StateOf<Slices>>
+  const served = { store$: served$, stopped$, hasCaughtUp$, readIndex, scheduler }
+  const reader = createStoreReader({ ...served, outbox, rootReducer, version, maxHistory }) as StoreReader<StateOf<Slices>>
   let background: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
@@ -182,7 +183,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...versions.api,
     ...disposing(close),
   }
-  const reads = { replica$: served$, readIndex, settledReadIndex: versions.readIndex, isRestoring: machine.isRestoring }
+  const pageCounts = { pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }
+  const reads = { replica$: served$, hasCaughtUp$, readIndex, settledReadIndex: versions.readIndex, isRestoring: machine.isRestoring }
   const ends = { stopped$, isStopped$, isClosing$ }
-  return attachInternals(store, { ...code, ...reads, execute, clock, maxCommandBytes, scheduler, ...ends, dueReports })
+  return attachInternals(store, { ...code, ...reads, execute, clock, maxCommandBytes, scheduler, ...ends, dueReports, pageCounts })
 }

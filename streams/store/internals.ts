@@ -18,6 +18,9 @@ export interface StoreInternals extends CommandCode {
   readonly settledReadIndex: ReadIndex
   /** True while the state machine reads a snapshot. */
   readonly isRestoring: () => boolean
+  /** False after a start, until the state is known to be the present one. */
+  readonly hasCaughtUp$: BehaviorSubject<boolean>
+  readonly pageCounts: PageCounts
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
   readonly stopped$: Observable<unknown>
@@ -28,6 +31,14 @@ export interface StoreInternals extends CommandCode {
   /** True once `close()` takes no new command. */
   readonly isClosing$: BehaviorSubject<boolean>
   readonly dueReports: ReadonlySet<DueReport>
+}
+
+/** What `serveStore` counts for the metrics. The refusals are by their reasons. */
+export interface PageCounts {
+  pages: number
+  queries: number
+  readonly refusedPages: Record<string, number>
+  readonly refusedQueries: Record<string, number>
 }
 
 /**

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { interval, map, type Observable, switchMap, takeUntil, timer } from 'rxjs'
-import { decline, queryFor, slice, type StateOf, table } from '../../streams/store.js'
+import { decline, infiniteQuery, queryFor, slice, type StateOf, table } from '../../streams/store.js'
 import type { SimulatedApp, SimulatedUser } from '../../streams/testing/app/application.js'
 import { seeded } from '../../streams/testing/random.js'
 import { oneOf } from '../../streams/testing/simulate/random.js'
@@ -27,6 +27,10 @@ export const chat = slice({
     /** Adds a message, or moves it within its room or to another one. */
     put: reducer(Message, ({ members, messages }, { id, room, rank }, { user }) =>
       members.has(`${room}/${user}`) ? messages.set(id, { room, rank, author: user! }) : decline('no member'),
+    ),
+    /** A page can show it only while it has the message. */
+    moved: reducer(t.type({ id: t.string, room: t.string }), ({ messages }, { id, room }) =>
+      messages.has(id) ? void (messages.get(id)!.room = room) : decline('no message'),
     ),
     deleted: reducer(t.string, ({ messages }, id) => void messages.delete(id)),
   }),
@@ -55,6 +59,12 @@ export const queries = {
   }),
   count: query(t.string, { allow: () => true, select: ({ chat: { messages } }, room) => messages.by('place', [room]).size }),
   own: query({ allow: () => true, select: ({ chat: { messages } }, _, { user }) => messages.by('own', [user.id]) }),
+  list: query(t.type({ limit: t.number }), {
+    allow: () => true,
+    select: ({ chat: { messages } }, { limit }) => messages.by('place', ['red'], { limit }),
+  }),
+  /** It follows the clock. */
+  featured: query({ allow: () => true, select: (_, __, { now }) => rooms[Math.floor(now / 2_000) % rooms.length] }),
   /** Its right depends on the row. */
   message: query(t.string, {
     allow: (state, id, context) => isMember(state, { room: state.chat.messages.get(id)?.room ?? 'red' }, context),
@@ -84,10 +94,21 @@ const reader = ({ query$, pick }: User): void => {
     .subscribe()
 }
 
-const visitor = (user: User): unknown => (user.random() < 0.4 ? reader(user) : writer(user))
+/** Opens a message or a list while its edit is pending. */
+const editor = ({ dispatch, query$, pick }: User): Promise<unknown> => {
+  const [id, room] = [pick(ids)!, pick(rooms)!]
+  const edit = dispatch(pick([chat.put({ id, room, rank: 3 }), chat.moved({ id, room })])!)
+  pick<Observable<unknown>>([query$('message', id), query$('window', { room, after: null }), query$('featured')])!
+    .pipe(takeUntil(timer(1_500)))
+    .subscribe()
+  return edit.outcome()
+}
 
-/** Each page shows the messages of its user, and one room after another. */
-const page: App['page'] = (store) => [
+const visitor = (user: User): unknown => user.pick([reader, reader, writer, writer, editor])!(user)
+
+/** Each page shows the messages of its user, and one room after another. Cleo scrolls a list too. */
+const page: App['page'] = (store, name) => [
+  name === 'cleo' && infiniteQuery(store, 'list', {}, { pageSize: 1 }).subscribe(({ hasMore, loadMore }) => hasMore && loadMore()),
   store.query$('own').subscribe(),
   interval(3_000)
     .pipe(

@@ -7,6 +7,7 @@ import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
 import { noLines } from '../../src/store/rows/lines.js'
 import { clockFamily } from '../../streams/store/lead/wrongClock.js'
 import { dueFamilies } from '../../streams/store/jobs/due/metrics.js'
+import { pageFamilies } from '../../streams/store/serve/metrics.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 
 let cluster: HttpCluster
@@ -22,6 +23,7 @@ beforeAll(async () => {
     backups,
     clockFamily({ _tag: 'Unknown' }),
     ...sizeFamilies({ bytes: 0, maxBytes: 1 }),
+    ...pageFamilies({ pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }),
     ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never),
   ]
   const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft, () => families).metrics()

@@ -98,57 +98,72 @@ export interface StateLayers {
   readonly optimistic: State
 }
 
-/**
- * The table of a source after the pending commands, and the rows that they have changed. A deleted one is undefined.
- */
-export interface PendingEdits {
-  readonly table: AnyTable
-  readonly rows: RowMap
+/** True if the pending commands make a table larger. */
+export const addsRows = ({ tables }: JoinedState, { committed, optimistic }: StateLayers): boolean =>
+  tables.some(({ path }) => sizeOf(partAt(optimistic, path)) > sizeOf(partAt(committed, path)))
+
+const sizeOf = (table: unknown): number => (isTable(table) ? table.size : 0)
+
+/** The row or the selection at a source, as the server has sent it. */
+export const resolveSource = (result: PackedResult, source: RowSource): unknown => {
+  const part = partOf(result, source) as PackedRows
+  return source.search?.method === 'get' ? part : new SelectedRows(pairsOf(part), part.next)
 }
 
-/** Null if no pending command has changed a row that could be one of this source. */
-export const findPendingEdits = ({ search }: RowSource, { received, committed, optimistic }: StateLayers): PendingEdits | null => {
-  if (search === null || partAt(received, search.table) !== undefined) return null
-  const before = partAt(committed, search.table)
-  const table = partAt(optimistic, search.table)
-  if (before === table || !isTable(before) || !isTable(table)) return null
-  const changes = table[internals].changesSince(before, Infinity)!
-  return { table, rows: new Map(changes.map(({ key }) => [key, call(table, 'get', [key])])) }
+/** The rows of a selection, with the changes from the table `committed` to the table `optimistic`. */
+interface EditedRows {
+  readonly committed: AnyTable
+  optimistic: AnyTable
+  /** It has only these rows, and sorts them. */
+  table: AnyTable
+  readonly rows: Map<string, unknown>
 }
 
 /**
- * The row or the selection at a source, with the pending edits. A single row stays even if a pending command deletes
- * it, because the query's type may require one.
+ * Makes the function that gives the row or the selection at a source, with the pending edits. It takes each edit once.
+ * A single row stays even if a pending command deletes it, because the query's type may require one.
  */
-export const resolveSource = (result: PackedResult, source: RowSource, edits: PendingEdits | null): unknown => {
+export const createSourceSelector = (result: PackedResult, source: RowSource): ((layers: StateLayers) => unknown) => {
   const { search } = source
-  const part = partOf(result, source)
-  if (search?.method === 'get') return edits?.rows.get(search.args[0] as string) ?? part
-  const packed = part as PackedRows
-  const asSent = (): SelectedRows => new SelectedRows(pairsOf(packed), packed.next)
-  try {
-    return search === null || edits === null ? asSent() : repeatSearch(packed, search, edits)
-  } catch {
-    return asSent() // The table of this page lacks the index.
+  const sent = resolveSource(result, source)
+  let edited: EditedRows | undefined
+  return (layers) => {
+    if (search === null || partAt(layers.received, search.table) !== undefined) return sent
+    const committed = partAt(layers.committed, search.table)
+    const optimistic = partAt(layers.optimistic, search.table)
+    if (committed === optimistic || !isTable(committed) || !isTable(optimistic)) return sent
+    const rowAt = (key: unknown, asSent: unknown): unknown => {
+      const row = call(optimistic, 'get', [key])
+      return row === call(committed, 'get', [key]) ? asSent : row
+    }
+    if (!(sent instanceof SelectedRows)) return rowAt(search.args[0], sent) ?? sent
+    if (edited?.committed !== committed)
+      edited = { committed, optimistic: committed, table: committed[internals].withRows(sent), rows: new Map(sent) }
+    for (const { key } of optimistic[internals].changesSince(edited.optimistic, Infinity)!) {
+      edited.rows.set(key, rowAt(key, sent.get(key)))
+      edited.table = edited.table[internals].withRow(key, edited.rows.get(key))
+    }
+    edited.optimistic = optimistic
+    try {
+      return repeatSearch(sent, search, edited)
+    } catch {
+      return sent // The table of this page lacks the index.
+    }
   }
 }
 
 /** Repeats the server's search on the rows that it has sent, together with those that pending commands have changed. */
-const repeatSearch = (packed: PackedRows, { method, args }: Search, edits: PendingEdits): SelectedRows => {
-  const rows = new Map([...pairsOf(packed), ...edits.rows])
-  const table = edits.table[internals].withRows([...rows].filter(([, row]) => row !== undefined))
+const repeatSearch = ({ next }: SelectedRows, { method, args }: Search, { table, rows }: EditedRows): SelectedRows => {
   const given = args.at(-1)
   const [bounds, options]: readonly [Search['args'], PageOptions] = isRecord(given) ? [args.slice(0, -1), given] : [args, {}]
   const select = (more: PageOptions): Selection<unknown> => call(table, method, [...bounds, { ...options, ...more }]) as Selection<unknown>
   // The page lacks the rows after the last one of the server, so no row may be shown beyond that.
-  const beyond = packed.next === null ? 0 : select({ limit: undefined, after: packed.next }).size
+  const beyond = next === null ? 0 : select({ limit: undefined, after: next }).size
   const size = select({ limit: undefined }).size - beyond
   const selection = select({})
-  const keys = [...selection.keys()].slice(0, size)
-  return new SelectedRows(
-    keys.map((key) => [key, rows.get(key)]),
-    size > selection.size ? selection.next : packed.next,
-  )
+  const shown = new SelectedRows([], size > selection.size ? selection.next : next)
+  for (const key of selection.keys()) if (shown.size < size) shown.set(key, rows.get(key))
+  return shown
 }
 
 const call = (table: AnyTable, method: Search['method'], args: Search['args']): unknown =>

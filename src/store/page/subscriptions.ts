@@ -14,14 +14,19 @@ import { hasValue, type PackedResult, parseQueryKey, type QueryRefused, refuseQu
  *     it. A result that the server cannot check is dropped;
  *  2. a result is live only if the present connection has sent it, as a part of the page's state;
  *  3. no result outlives its user, its history or its version;
- *  4. the page stays within the limits of its server.
+ *  4. the page stays within the limits of its server;
+ *  5. while commands are pending, no result leaves the page's tables, because their reducers may need its rows.
  *
  *   Offline → Asking → Following      and from each of them to Offline
  */
 
 export interface SubscriptionsState<Page extends ReceivedState = ReceivedState> {
-  /** By query key, oldest first. `Shown`: it has a subscriber. `Lingering`: the last one has left a moment ago. */
-  readonly subscriptions: ReadonlyMap<string, 'Shown' | 'Lingering'>
+  /**
+   * By query key, oldest first. `Shown`: it has a subscriber. `Lingering`: the last one has left a moment ago. `Left`:
+   * only pending commands hold it.
+   */
+  readonly subscriptions: ReadonlyMap<string, 'Shown' | 'Lingering' | 'Left'>
+  readonly hasPending: boolean
   /** The last result of each query, oldest first. Those that are only cached for offline use come before the others. */
   readonly results: ReadonlyMap<string, WireResult>
   /** How many results are cached without a subscription. */
@@ -58,6 +63,7 @@ export type SubscriptionsEvent<Page extends ReceivedState = ReceivedState> =
   | { readonly _tag: 'Restored'; readonly results: ReadonlyMap<string, PackedResult> }
   | { readonly _tag: 'Welcomed'; readonly limits: QueryLimits | undefined }
   | { readonly _tag: 'Received'; readonly page: Page }
+  | { readonly _tag: 'Pending'; readonly hasPending: boolean }
   | { readonly _tag: 'Lost' }
 
 /** The limit for the JSON of all results that are cached without a subscription. */
@@ -65,6 +71,7 @@ const maxStoredLength = 8 << 20
 
 export const noSubscriptions = (maxStored: number, builtFor?: number): SubscriptionsState<never> => ({
   subscriptions: new Map(),
+  hasPending: false,
   results: new Map(),
   maxStored,
   builtFor,
@@ -82,7 +89,7 @@ export const stepSubscriptions = <Page extends ReceivedState>(
     case 'Lingering':
     case 'Left': {
       const others = [...state.subscriptions].filter(([key]) => key !== event.key)
-      return reconcile({ ...state, subscriptions: new Map(event._tag === 'Left' ? others : [...others, [event.key, event._tag]]) })
+      return reconcile({ ...state, subscriptions: new Map([...others, [event.key, event._tag]]) })
     }
     case 'Restored':
       // They count as the newest, and replace none.
@@ -105,6 +112,8 @@ export const stepSubscriptions = <Page extends ReceivedState>(
         : connection
       return reconcile({ ...state, page: event.page, connection: next, results: isSame ? results : new Map() })
     }
+    case 'Pending':
+      return reconcile({ ...state, hasPending: event.hasPending })
     case 'Lost':
       return reconcile({ ...state, connection: { _tag: 'Offline' } })
   }
@@ -131,7 +140,8 @@ export const shownResults = (state: SubscriptionsState): ReadonlyArray<PackedRes
   })
 
 /** Updates the cached results, and emits an `Ask` for each query whose subscription at the server must change. */
-const reconcile = <Page extends ReceivedState>(state: SubscriptionsState<Page>): Transition<SubscriptionsState<Page>, Ask> => {
+const reconcile = <Page extends ReceivedState>(given: SubscriptionsState<Page>): Transition<SubscriptionsState<Page>, Ask> => {
+  const state = { ...given, subscriptions: neededSubscriptions(given) }
   const { subscriptions, connection } = state
   const admitted = keysWithinLimits(state)
   const latest = (keys: Iterable<string>): ReadonlyArray<readonly [string, WireResult]> =>
@@ -154,12 +164,24 @@ const reconcile = <Page extends ReceivedState>(state: SubscriptionsState<Page>):
   return [{ ...state, results, connection: { ...connection, requested } }, asks]
 }
 
+/** Offline, the pending commands may be those of a closed page, so they hold all results that it has stored. */
+const neededSubscriptions = ({
+  subscriptions,
+  results,
+  connection,
+  hasPending,
+}: SubscriptionsState): SubscriptionsState['subscriptions'] => {
+  const stored = [...results.keys()].filter((key) => connection._tag !== 'Following' && !subscriptions.has(key))
+  const all = [...stored.map((key) => [key, 'Left'] as const), ...subscriptions]
+  return new Map(all.filter(([key, interest]) => interest !== 'Left' || (hasPending && results.has(key))))
+}
+
 /** The subscriptions that fit the server's limits. A lingering one makes room for one that is shown. */
 const keysWithinLimits = ({ subscriptions, connection }: SubscriptionsState): ReadonlySet<string> => {
   if (connection._tag === 'Offline') return new Set(subscriptions.keys())
   const { maxQueries = 0, maxKeyLength = 0 } = connection.limits ?? {}
   const keys = [...subscriptions.keys()].filter(({ length }) => length <= maxKeyLength)
-  const lingering = keys.filter((key) => subscriptions.get(key) === 'Lingering').reverse()
+  const lingering = keys.filter((key) => subscriptions.get(key) !== 'Shown').reverse()
   const room = new Set([...keys.filter((key) => subscriptions.get(key) === 'Shown'), ...lingering].slice(0, maxQueries))
   return new Set(keys.filter((key) => room.has(key)))
 }

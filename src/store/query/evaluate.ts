@@ -3,8 +3,9 @@ import { InvalidOption } from '../../options/invalidOption.js'
 import { type QueryRefused, refuseQuery } from './results.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { withCloneAdvice } from '../values/cloneAdvice.js'
-import type { Compute } from './computationCache.js'
-import type { AnyQuery, QueryContext } from './query.js'
+import { type Compute, tickMs } from './computationCache.js'
+import { ResultTooLarge } from './limits.js'
+import type { AnyQuery, RunContext } from './query.js'
 import type { TrackedRun } from './tracking.js'
 
 /* Runs the functions of a query, `allow` and `select`, through the cache that all its subscribers share. */
@@ -29,6 +30,9 @@ export interface Evaluation {
   readonly compute: Compute
   readonly principal: Principal
   readonly version: number
+  readonly now: number
+  /** When the subscriber has asked for the query. */
+  readonly askedAt: number
   /** Gets what a function of the query has thrown, and returns the message for the subscriber. */
   readonly onError: (name: string, error: unknown) => string
   /** Calls a function of the query, and may note how long it takes. */
@@ -69,40 +73,56 @@ const dependsOnUser = Symbol('isPersonal')
 export const runShared = <T>(
   kind: 'allow' | 'select',
   { key, name }: ParsedQuery,
-  { compute, principal, version, onError, timed = (_, call) => call() }: Evaluation,
-  work: (run: TrackedRun, context: QueryContext<unknown>) => T,
+  { compute, principal, version, now, askedAt, onError, timed = (_, call) => call() }: Evaluation,
+  work: (run: TrackedRun, context: RunContext) => T,
 ): either.Either<QueryRefused, T> => {
   const failure = errorToRefusal(name, onError)
-  const attempt = (run: TrackedRun, context: QueryContext<unknown>): T =>
-    timed(`\`${kind}\` of the query ${name}`, () => work(run, context))
-  const common = compute(`${kind} ${key}`, (run) => {
+  // `allow` may have read what nothing tracks, such as `Date.now()`. So no one gets an old verdict.
+  const maxAgeMs = kind === 'allow' ? Math.min(tickMs, Math.abs(now - askedAt)) : Infinity
+  const attempt = (run: TrackedRun, readUser: () => unknown): T =>
+    timed(`\`${kind}\` of the query ${name}`, () =>
+      work(
+        run,
+        contextOf(version, readUser, () => run.readClock(now)),
+      ),
+    )
+  const forAll = (run: TrackedRun): either.Either<QueryRefused, T> | typeof dependsOnUser => {
     const tried = { readsUser: false }
-    const context = {
-      version,
-      get user(): never {
-        tried.readsUser = true
-        throw new Error('This run is for all users.')
-      },
+    const giveUp = (): never => {
+      tried.readsUser = true
+      throw new Error('This run is for all users.')
     }
     const outcome = either.tryCatch(
-      () => attempt(run, context),
+      () => attempt(run, giveUp),
       (error) => error,
     )
     return tried.readsUser ? dependsOnUser : either.mapLeft(failure)(outcome)
-  })
+  }
+  const common = compute(`${kind} ${key}`, forAll, 0, maxAgeMs)
   if (common !== dependsOnUser) return common
-  const personal = (run: TrackedRun): either.Either<QueryRefused, T> =>
-    either.tryCatch(() => attempt(run, { version, user: principal.user }), failure)
-  return compute(`${kind} ${principal.key} ${key}`, personal, principal.revision)
+  const personal = (run: TrackedRun): either.Either<QueryRefused, T> => either.tryCatch(() => attempt(run, () => principal.user), failure)
+  return compute(`${kind} ${principal.key} ${key}`, personal, principal.revision, maxAgeMs)
 }
+
+/** A context that shows when the user or the clock is read. */
+export const contextOf = (version: number, readUser: () => unknown, readClock: () => number): RunContext => ({
+  version,
+  get user() {
+    return readUser()
+  },
+  get now() {
+    return readClock()
+  },
+})
 
 /** Turns an exception into a refusal. A bad cursor is the caller's mistake, so it is `Invalid`, and is not reported. */
 export const errorToRefusal =
   (name: string, onError: Evaluation['onError']) =>
-  (error: unknown): QueryRefused =>
-    error instanceof InvalidOption && error.option === 'after'
-      ? refuseQuery('Invalid', `${name}: ${error.message}`)
-      : refuseQuery('Failed', onError(name, withCloneAdvice(error)))
+  (error: unknown): QueryRefused => {
+    if (error instanceof ResultTooLarge) return refuseQuery('TooLarge', `${name}: ${error.message}`)
+    if (error instanceof InvalidOption && error.option === 'after') return refuseQuery('Invalid', `${name}: ${error.message}`)
+    return refuseQuery('Failed', onError(name, withCloneAdvice(error)))
+  }
 
 /** The value that `select` has returned, without tracking proxies. It may be `undefined`. */
 export const unwrapValue = (run: TrackedRun, returned: unknown): unknown =>

@@ -8,8 +8,9 @@ import { isRecord, partAt, tablesOfSlice } from '../values/state.js'
 import { type SearchWatcher, withSearchWatcher } from '../table/watchedSearches.js'
 import { findFlaw } from '../values/plain.js'
 import { fromJson, toJson } from '../values/json.js'
-import { unwrapValue } from './evaluate.js'
-import type { AnyQuery, QueryContext } from './query.js'
+import { contextOf, unwrapValue } from './evaluate.js'
+import { countOwnBytes, type ResultSize, SizeCounter } from './limits.js'
+import type { AnyQuery, RunContext } from './query.js'
 import { commonLength, type Dependency, marks, type Search, type SearchInterceptor, type TrackedRun } from './tracking.js'
 
 /*
@@ -17,7 +18,7 @@ import { commonLength, type Dependency, marks, type Search, type SearchIntercept
  * repeat them on its optimistic state. That must leak nothing which the query hides. Guarantees:
  *
  *  1. once the query has read the state or the user, a search is disclosed only if the page knows its bounds: from its
- *     arguments, the id of its user, or the rows that were found. Its `limit` is disclosed only if it has cut the rows;
+ *     arguments, the id of its user, the time, or the rows found. Its `limit` is disclosed only if it has cut the rows;
  *  2. a cursor that the query reads itself is sealed (encrypted), because it contains indexed values of a row.
  */
 
@@ -25,11 +26,6 @@ export interface CursorCipher {
   readonly seal: (scope: string, cursor: string) => string
   /** Null if it was not sealed in this scope. */
   readonly open: (scope: string, sealed: string) => string | null
-}
-
-export interface ResultSize {
-  readonly rows: number
-  readonly bytes: number
 }
 
 export interface SelectOptions {
@@ -40,17 +36,27 @@ export interface SelectOptions {
   readonly maxSize: ResultSize
 }
 
-/** Runs `select`, and returns the work that packs its result. That gives null as soon as the result is too large. */
+export interface SizedResult {
+  readonly result: PackedResult
+  readonly size: ResultSize
+}
+
+/**
+ * Runs `select`, and returns the work that packs its result. Both throw `ResultTooLarge`. `copied` gets the size of the
+ * value that waits in memory for that work.
+ */
 export const selectForPage = (
   run: TrackedRun,
-  context: QueryContext<unknown>,
+  context: RunContext,
   options: SelectOptions,
-): TimeSliced<{ readonly result: PackedResult; readonly size: ResultSize } | null> => {
+  copied = new SizeCounter(options.maxSize),
+): TimeSliced<SizedResult> => {
   const { query, args, maxSize } = options
   const searches = new SearchRecorder(run, options)
   const select = (): unknown => query.select(run.tracked(searches.intercept), args, searches.watchContext(context))
-  const value = unwrapValue(run, withSearchWatcher(searches.watcher, select))
-  return packResult(value, searches, maxSize)
+  const value = withSearchWatcher(searches.watcher, select)
+  countOwnBytes(value, copied)
+  return packResult(unwrapValue(run, value), searches, maxSize)
 }
 
 interface SealedSearch {
@@ -63,7 +69,7 @@ interface SealedSearch {
 /** Intercepts the searches of one run, seals their cursors, and decides which of them the page may learn. */
 class SearchRecorder {
   /** The searches that the page may learn, by the row or selection that each has found. */
-  readonly disclosed = new Map<unknown, Search>()
+  readonly disclosed = new WeakMap<object, Search>()
   /** Selections that came after a cursor without a seal, and whose own cursor the query has read. */
   readonly probed = new Set<unknown>()
   /** The values that the page knows. */
@@ -84,7 +90,7 @@ class SearchRecorder {
   readonly intercept: SearchInterceptor = ({ table, method, args }, perform) => {
     const mayBeSecret = this.hasReadState()
     const { found, given, isOpened } = this.withSeals(table, args, perform)
-    if (typeof given !== 'object' || given === null || isOpened) return given
+    if (typeof given !== 'object' || given === null || isOpened || (method === 'get' && this.run.isCoarse)) return given
     const bounds = method === 'get' ? { fixed: args, others: [] } : boundsOf(args)
     if (findFlaw(leavesOf(bounds), '') !== null || (mayBeSecret && !this.areKnown(bounds, found))) return given
     const shown = mayBeSecret && isSelection(found) && found.next === null ? args.map(withoutLimit) : args
@@ -95,14 +101,18 @@ class SearchRecorder {
   /** For the tables that the query has made. The page lacks them, so it cannot repeat such a search. */
   readonly watcher: SearchWatcher = (args, perform) => this.withSeals(null, args, perform).given
 
-  watchContext(context: QueryContext<unknown>): QueryContext<unknown> {
+  watchContext(context: RunContext): RunContext {
     const readUser = (): unknown => {
       const { user } = context
       this.hasRead = true
       if (isRecord(user)) this.known.add(user['id'])
       return user
     }
-    return Object.defineProperty({ version: context.version }, 'user', { get: readUser, enumerable: true }) as QueryContext<unknown>
+    const readClock = (): number => {
+      this.known.add(context.now)
+      return context.now
+    }
+    return contextOf(context.version, readUser, readClock)
   }
 
   /** Does a search with its `after` opened. The query is `given` a selection that seals its `next`. */
@@ -186,23 +196,21 @@ const leavesOf = (value: unknown): ReadonlyArray<unknown> => {
 }
 
 /** Replaces the selections in a value by their rows, lists their sources, and enforces the size limits. */
-function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max: ResultSize): ReturnType<typeof selectForPage> {
+function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max: ResultSize): TimeSliced<SizedResult> {
   const sources: RowSource[] = []
-  const size = { rows: 0, bytes: 0 }
+  const size = new SizeCounter(max)
   const isPauseDue = createPacer()
-  const isTooLarge = (): boolean => size.rows > max.rows || size.bytes > max.bytes
 
   function* count(part: unknown): TimeSliced<void> {
     const { length } = encodeUtf8(toJson(part))
-    size.bytes += length
+    size.add('bytes', length)
     if (isPauseDue(length)) yield
   }
 
   function* packRows(selection: AnySelection): TimeSliced<PackedRows> {
     const packed = { keys: [] as string[], rows: [] as unknown[], next: selection.next }
-    size.rows += selection.size
+    size.add('rows', selection.size)
     for (const [key, row] of selection) {
-      if (isTooLarge()) break
       packed.keys.push(key)
       packed.rows.push(row)
       yield* count([key, row])
@@ -213,7 +221,7 @@ function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max:
   /** A part without selections stays the same object, so that it is quickly compared. */
   function* pack(part: unknown, at: RowSource['at']): TimeSliced<unknown> {
     if (isTable(part)) throw new TypeError('A query cannot return a table: return a selection of it, such as `table.range({ limit: 50 })`.')
-    const search = disclosed.get(part) ?? null
+    const search = typeof part === 'object' && part !== null ? (disclosed.get(part) ?? null) : null
     probed.delete(part)
     if (search !== null || isSelection(part)) sources.push({ at, search })
     if (isSelection(part)) return yield* packRows((Reflect.get(part, unsealed) as AnySelection | undefined) ?? part)
@@ -223,9 +231,8 @@ function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max:
     }
     const entries: Array<readonly [string, unknown]> = []
     for (const [key, inner] of Object.entries(part)) {
-      if (isTooLarge()) break
       const packed = yield* pack(inner, [...at, Array.isArray(part) ? Number(key) : key])
-      size.bytes += Array.isArray(part) ? 1 : encodeUtf8(key).length + 4
+      size.add('bytes', Array.isArray(part) ? 1 : encodeUtf8(key).length + 4)
       entries.push([key, packed])
     }
     if (entries.every(([key, packed]) => packed === Reflect.get(part, key))) return part
@@ -233,7 +240,6 @@ function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max:
   }
 
   const result = value === undefined ? { sources } : { value: yield* pack(value, []), sources }
-  if (isTooLarge()) return null
   // With cursors of its own making, a page could search for the values that the query hides.
   if (probed.size > 0) throw new InvalidOption('after', 'must be the `next` of the page before')
   return { result, size }

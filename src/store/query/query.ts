@@ -12,21 +12,29 @@ export interface QueryContext<User> {
   readonly version: number
 }
 
+/** The clock in that context. */
+export interface QueryClock {
+  /** The time of the server, in milliseconds since 1970. A function that reads it runs again each second. */
+  readonly now: number
+}
+
+export type RunContext = QueryContext<unknown> & QueryClock
+
 /**
  * The functions of a query. They depend only on their arguments, and run again when a part that they have read changes.
  */
-export interface QueryOptions<S, User, Args, Value> {
+export interface QueryOptions<S, User, Args, Value, Clock = QueryClock> {
   /**
    * True if the user may have the result. Else it is refused, with the sentence that this returns. Needed where pages
    * have users.
    */
-  readonly allow?: ((state: S, args: Args, context: QueryContext<User>) => boolean | string) | undefined
+  readonly allow?: ((state: S, args: Args, context: QueryContext<User> & Clock) => boolean | string) | undefined
   /** The result: selections, rows and other JSON values, in any shape. Nothing else leaves the server. */
-  readonly select: (state: S, args: Args, context: QueryContext<User>) => Value
+  readonly select: (state: S, args: Args, context: QueryContext<User> & Clock) => Value
 }
 
 /** A part of the state `S` that a page may ask for, with arguments of the type `Input`. `query` makes one. */
-export interface Query<S, User, Input, Value> extends QueryOptions<S, User, any, Value> {
+export interface Query<S, User, Input, Value> extends QueryOptions<S, User, any, Value, Partial<QueryClock>> {
   /** The arguments as the functions get them, or a sentence that names their faults. */
   readonly parse: (input: Input) => Either<string, unknown>
 }

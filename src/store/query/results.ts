@@ -18,7 +18,7 @@ export type QueryResult<Value> =
   | { readonly _tag: 'Loading'; readonly value?: undefined }
   /** It follows the store, and is of the same place in the log as all else that is shown here. */
   | { readonly _tag: 'Live'; readonly value: Value }
-  /** The last value that a server has sent. It may be old: the page is offline, or still waits for the present one. */
+  /** The last value that a server has sent. It may be old: the page is offline, or waits for a newer one. */
   | { readonly _tag: 'Stored'; readonly value: Value }
   | QueryRefused
 
@@ -46,7 +46,16 @@ export const refuseQuery = (reason: QueryRefused['reason'], message: string): Qu
 })
 
 /** A result as a server sends it. */
-export type WireResult = PackedResult | QueryRefused
+export type WireResult = PackedResult | QueryRefused | typeof barrierPassed
+
+/**
+ * The name of a built-in query, whose argument is a number that the page has not used. A server answers it after a
+ * ReadIndex (thesis §6.4), so all results from then on have what was committed before. Older releases do not know it.
+ */
+export const readBarrier = 'rxraft/linearizable'
+
+/** It has no sources, so no page stores it. */
+export const barrierPassed = { _tag: 'Live', value: null } as const
 
 export interface PackedResult {
   /** It has `PackedRows` in the place of each selection. */

@@ -1,7 +1,7 @@
 import { findFlaw } from '../values/plain.js'
 import { type AnyRecord, shapeOf } from '../values/diff.js'
 import { partAt, type PlacedTable, type State } from '../values/state.js'
-import { type AnySelection, type AnyTable, isSelection, isTable, reach } from '../values/tableInternals.js'
+import { type AnySelection, type AnyTable, internals, isSelection, isTable, reach } from '../values/tableInternals.js'
 import { type Lookup, lookUpRows } from '../table/lookup.js'
 
 /* Dependency tracking: a view or a query reads the state through proxies, which record the paths that it uses. */
@@ -57,11 +57,24 @@ export type SearchInterceptor = (search: Search, perform: (args: Search['args'])
 export class TrackedRun {
   readonly reads: Dependency[] = []
   readonly lookups = new Map<string, AnyTable>()
+  /** Null unless the run has read the clock. */
+  time: number | null = null
 
   constructor(
     readonly state: State,
     readonly earlier: EarlierRun | null = null,
+    private readonly maxReads = Infinity,
   ) {}
+
+  /** From `maxReads` on, the run depends on whole collections, so its memory does not grow with the rows it reads. */
+  get isCoarse(): boolean {
+    return this.reads.length >= this.maxReads
+  }
+
+  /** Records that the result depends on the time, and returns that. */
+  readClock(now: number): number {
+    return (this.time = now)
+  }
 
   /** The state, behind proxies that record what is read. */
   tracked(intercept: SearchInterceptor = ({ args }, perform) => perform(args)): State {
@@ -87,12 +100,21 @@ const proxies = new WeakMap<object, TrackedValue>()
 /** Undefined for a value that is not a proxy. */
 export const trackedBy = (value: unknown): TrackedValue | undefined => proxies.get(value as object)
 
+/** Makes the function that records the reads of one part. In a coarse run, one read of all of it stands for them. */
+const recorderOf = (run: TrackedRun, path: Dependency): TrackedValue['record'] => {
+  let whole: Dependency | undefined
+  return (...marked) => {
+    if (!run.isCoarse || marked[0] === marks.kind) run.reads.push([...path, ...marked])
+    else if (whole === undefined) run.reads.push((whole = path))
+  }
+}
+
 /**
  * The items of an array are not tracked: a view that touches the array depends on all of it, and runs at full speed.
  */
 const proxyOf = (value: AnyRecord, path: Dependency, tracking: TrackingContext): AnyRecord => {
   if (isTable(value)) return proxyOfTable(value, path as PlacedTable['path'], tracking)
-  const record = (...marked: Dependency): void => void tracking.run.reads.push([...path, ...marked])
+  const record = recorderOf(tracking.run, path)
   const isArray = Array.isArray(value)
   const parts = new Map<string, unknown>()
   let isWhole = false
@@ -105,7 +127,8 @@ const proxyOf = (value: AnyRecord, path: Dependency, tracking: TrackingContext):
     if (isArray) readWhole()
     if (isArray && typeof part === 'function' && key !== 'constructor') return part.bind(value)
     if (typeof key === 'symbol') return part
-    if (parts.has(key) || isWhole) return parts.get(key) ?? part
+    if (tracking.run.isCoarse && path.length > 0 && !parts.has(key) && !isTable(part)) readWhole()
+    if (parts.has(key) || (isWhole && !isTable(part))) return parts.get(key) ?? part
     const isLeaf = shapeOf(part) === 'leaf' || !Object.hasOwn(value, key)
     if (isLeaf) record(key)
     parts.set(key, isLeaf ? part : proxyOf(part as AnyRecord, [...path, key], tracking))
@@ -140,11 +163,17 @@ const proxyOf = (value: AnyRecord, path: Dependency, tracking: TrackingContext):
  */
 const proxyOfTable = (table: AnyTable & AnyRecord, path: PlacedTable['path'], { run, intercept }: TrackingContext): AnyRecord => {
   const { reads, lookups, earlier } = run
-  const record = (...marked: Dependency): void => void reads.push([...path, ...marked])
+  const record = recorderOf(run, path)
   const perform = (method: string | symbol, args: Search['args']): unknown => {
+    const call = (): unknown => Reflect.apply(Reflect.get(table, method) as () => unknown, table, args)
+    if (run.isCoarse) {
+      record()
+      // `get` would keep each row in memory until the run ends.
+      return method === 'get' && typeof args[0] === 'string' ? table[internals].rowAt(args[0]) : call()
+    }
     // A call that throws depends on all of the table.
     const at = reads.push(path) - 1
-    const found: unknown = Reflect.apply(Reflect.get(table, method) as () => unknown, table, args)
+    const found = call()
     if (method === 'get' || method === 'has') reads[at] = [...path, args[0]]
     else if (isSelection(found)) reads[at] = [...path, ...rangeOf(found)]
     return found
@@ -160,6 +189,7 @@ const proxyOfTable = (table: AnyTable & AnyRecord, path: PlacedTable['path'], { 
     },
   })
   const lookUp = (lookup: Lookup): AnyTable => {
+    if (run.isCoarse) return lookUpRows(table, lookup)
     const name = JSON.stringify([path, lookup])
     const from = partAt(earlier?.state, path)
     const rows = earlier?.lookups.get(name)

@@ -22,4 +22,20 @@ export const jsonOfRow = (table: string, key: string, row: unknown, asJson = !ha
 
 export const rowOfLine = (line: string): unknown => fromJson(jsonOfLine(line))
 
-export const frozenRowOfLine = (line: string): unknown => freeze(rowOfLine(line), true)
+let rowWatcher: ((length: number) => void) | undefined
+
+/** Runs a function, and gives `watcher` the length of each row that is parsed for it. That may throw to end it. */
+export const withRowWatcher = <T>(watcher: (length: number) => void, run: () => T): T => {
+  const outer = rowWatcher
+  rowWatcher = watcher
+  try {
+    return run()
+  } finally {
+    rowWatcher = outer
+  }
+}
+
+export const frozenRowOfLine = (line: string): unknown => {
+  rowWatcher?.(line.length)
+  return freeze(rowOfLine(line), true)
+}

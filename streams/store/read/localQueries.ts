@@ -1,23 +1,27 @@
-import { defer, ignoreElements, merge, Observable, of, pairwise, shareReplay, switchMap, tap } from 'rxjs'
+import { defer, EMPTY, ignoreElements, interval, map, merge, Observable, of, pairwise, shareReplay, switchMap, tap } from 'rxjs'
 import * as either from '../../../src/either.js'
 import { record } from '../../../src/options/checks.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
-import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { loadingResult, type QueryResult } from '../../../src/store/query/results.js'
 import { authorizeQuery, type Evaluation, type ParsedQuery, parseQuery, runShared, unwrapValue } from '../../../src/store/query/evaluate.js'
-import { ComputationCache } from '../../../src/store/query/computationCache.js'
+import { ComputationCache, tickMs } from '../../../src/store/query/computationCache.js'
 import type { AnyQuery } from '../../../src/store/query/query.js'
 import { isRecord, type State } from '../../../src/store/values/state.js'
 import { isSelection } from '../../../src/store/values/tableInternals.js'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { awaitReadIndex } from './linearizableReads.js'
 import type { QueriedStore, QueryAs, StoreQueries } from './queries.js'
 import { firstLiveValue, validQueryKey } from './queryError.js'
 import { untilStopped, withoutRepeats } from './stateReader.js'
 import { shallow } from './shallow.js'
 
 /** Implements `query$` and `query` of a server, on its own replica. */
-export const createLocalQueries = ({ store$, stopped$, getState, read }: QueriedStore): StoreQueries<State> => {
+export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => {
+  const { store$, stopped$, hasCaughtUp$, read } = store
+  const wallNow = wallNowOf(store.scheduler)
+  const computations$ = followComputations(store)
   const numbers = new WeakMap<object, number>()
   let count = 0
   const numberOf = (one: object): number => numbers.get(one) ?? numbers.set(one, ++count).get(one)!
@@ -28,26 +32,21 @@ export const createLocalQueries = ({ store$, stopped$, getState, read }: Queried
     const principal = { key: String(++count), user: options.user ?? null, revision: 0 }
     // `{ user: request.user }` must not give a visitor more than a user. Only the server's own calls skip `allow`.
     const needsAllow = 'user' in options
-    return (compute: Evaluation['compute']): QueryResult<unknown> => {
+    const skipsPast = needsAllow || store$.value.version === 0
+    const evaluate = (compute: Evaluation['compute'], now: number, askedAt: number): QueryResult<unknown> => {
       // Read through the cache, so that a query that is still loading has a dependency which wakes it.
       const version = compute('version', () => store$.value.version)
       if (either.isLeft(parsed)) return parsed.left
-      if (version === 0) return loadingResult
-      const evaluation = { compute, principal, version, onError }
+      if (version === 0 || (skipsPast && !hasCaughtUp$.value)) return loadingResult
+      const evaluation = { compute, principal, version, now, askedAt, onError }
       const refusal = needsAllow ? authorizeQuery(parsed.right, evaluation) : null
-      return refusal ?? runSelect(parsed.right, evaluation)
+      return refusal ?? runSelect(parsed.right, evaluation, hasCaughtUp$.value ? 'Live' : 'Stored')
+    }
+    return <S>(computations: ComputationCache<S>, subscriber: S, askedAt: number): QueryResult<unknown> => {
+      const now = wallNow()
+      return computations.track(subscriber, (compute) => evaluate(compute, now, askedAt), now)
     }
   }
-
-  /** Emits once, and keeps the computations up to date while it is subscribed to. */
-  const computations$ = defer(() => {
-    const computations = new ComputationCache<() => void>(getState())
-    const update = ([before, replica]: readonly [ReplicaState, ReplicaState]): void => {
-      const isReplaced = replica.version !== before.version || replica.changes.some(({ command }) => command === null)
-      for (const emit of computations.update(getState(), isReplaced)) emit()
-    }
-    return merge(store$.pipe(pairwise(), tap(update), ignoreElements()), of(computations))
-  }).pipe(shareReplay({ bufferSize: 1, refCount: true }))
 
   const query$ = (query: AnyQuery, args?: unknown, options: QueryAs<unknown> = {}): IterableObservable<QueryResult<unknown>> => {
     record('options', options)
@@ -55,8 +54,9 @@ export const createLocalQueries = ({ store$, stopped$, getState, read }: Queried
     const evaluate = prepareQuery(query, args, options)
     const follow = (computations: ComputationCache<() => void>): Observable<QueryResult<unknown>> =>
       new Observable((subscriber) => {
+        const askedAt = wallNow()
         const emit = (): void => {
-          if (!subscriber.closed) subscriber.next(computations.track(emit, evaluate))
+          if (!subscriber.closed) subscriber.next(evaluate(computations, emit, askedAt))
         }
         subscriber.add(() => computations.unsubscribe(emit))
         emit()
@@ -67,18 +67,35 @@ export const createLocalQueries = ({ store$, stopped$, getState, read }: Queried
   const query = async (one: AnyQuery, args?: unknown, options: QueryAs<unknown> & WaitOptions = {}): Promise<unknown> => {
     const signal = signalIn(options, 'user')
     const evaluate = prepareQuery(one, args, options)
-    return firstLiveValue(of(await read((state) => new ComputationCache(state).track(null, evaluate), { signal })), undefined)
+    return firstLiveValue(of(await read((state) => evaluate(new ComputationCache(state), null, 0), { signal })), undefined)
   }
 
   return { query$, query } as StoreQueries<State>
 }
 
+/** Emits once, and keeps the computations up to date while it is subscribed to. */
+const followComputations = (store: QueriedStore): Observable<ComputationCache<() => void>> =>
+  defer(() => {
+    const { store$, hasCaughtUp$, getState, scheduler } = store
+    const computations = new ComputationCache<() => void>(getState())
+    const isReplaced$ = store$.pipe(
+      pairwise(),
+      map(([before, { version, changes }]) => version !== before.version || changes.some(({ command }) => command === null)),
+    )
+    const woken$ = merge(
+      merge(isReplaced$, hasCaughtUp$).pipe(map((concernsAll) => computations.update(getState(), concernsAll))),
+      interval(tickMs, scheduler).pipe(map(() => computations.tick())),
+    )
+    const work$ = merge(woken$.pipe(tap((woken) => woken.forEach((emit) => emit()))), hasCaughtUp$.value ? EMPTY : awaitReadIndex(store))
+    return merge(work$.pipe(ignoreElements()), of(computations))
+  }).pipe(shareReplay({ bufferSize: 1, refCount: true }))
+
 const onError: Evaluation['onError'] = (name, error) => `${name}: ${error instanceof Error ? error.message : String(error)}`
 
-const runSelect = (parsed: ParsedQuery, evaluation: Evaluation): QueryResult<unknown> => {
+const runSelect = (parsed: ParsedQuery, evaluation: Evaluation, _tag: 'Live' | 'Stored'): QueryResult<unknown> => {
   const { query, args } = parsed
   const value = runShared('select', parsed, evaluation, (run, context) => unwrapValue(run, query.select(run.tracked(), args, context)))
-  return either.isLeft(value) ? value.left : { _tag: 'Live', value: value.right }
+  return either.isLeft(value) ? value.left : { _tag, value: value.right }
 }
 
 /** Each run makes new objects, so results are compared by their contents. */

@@ -1,10 +1,11 @@
-import type { BehaviorSubject, Observable } from 'rxjs'
+import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import type { QueryResult } from '../../../src/store/query/results.js'
 import { type AnyQuery, checkQuery, type Query } from '../../../src/store/query/query.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
+import type { ReadIndex } from '../log/machine.js'
 import type { LinearizableReads } from './linearizableReads.js'
 
 /** For whom a server asks. */
@@ -22,7 +23,8 @@ type Args<Input, Options> = undefined extends Input ? [args?: Input, options?: O
 export interface StoreQueries<S> {
   /**
    * Follows a query on the committed state while it is subscribed to. Emits its present result at once, and then each
-   * other one. It never fails, and completes when the server stops. Throws `InvalidOption`.
+   * other one. Until the server has caught up after its start, none is `Live`, and a user gets no value. It never
+   * fails, and completes when the server stops. Throws `InvalidOption`.
    */
   query$<Input, Value, User>(
     query: Query<S, User, Input, Value>,
@@ -41,6 +43,9 @@ export interface StoreQueries<S> {
 export interface QueriedStore {
   readonly store$: BehaviorSubject<ReplicaState>
   readonly stopped$: Observable<unknown>
+  readonly hasCaughtUp$: BehaviorSubject<boolean>
+  readonly readIndex: ReadIndex
+  readonly scheduler: SchedulerLike
   /** The state of `store$`, with all slices of the code. */
   readonly getState: () => State
   readonly read: LinearizableReads<State>['read']

@@ -27,7 +27,7 @@ export class QueryError extends Error {
 
 /** The first value that is live. */
 export const firstLiveValue = <T>(result$: Observable<QueryResult<T>>, options: WaitOptions | undefined): Promise<T> => {
-  const aborted$ = whenAborted(signalIn(options)).pipe(
+  const aborted$ = whenAborted(signalIn(options, 'linearizable')).pipe(
     map((cause) => {
       throw new QueryError(aborted, { cause })
     }),

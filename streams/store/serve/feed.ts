@@ -12,6 +12,8 @@ import type { User } from './user.js'
 export interface Feeds {
   /** Undefined if pages cannot ask for queries. */
   readonly limits: QueryLimits | undefined
+  /** Moves the clock of the queries while it is subscribed to. */
+  readonly run$?: Observable<never>
   join(page: PageConnection, user: User | null, log: CaughtUp['log']): Feed
   /** Takes the next replica, and wakes the pages that it concerns. */
   update(replica: ReplicaState): void

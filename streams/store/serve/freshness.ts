@@ -1,4 +1,5 @@
 import {
+  concatAll,
   concatMap,
   filter,
   ignoreElements,
@@ -17,9 +18,11 @@ import type { Hello } from '../../../src/store/page/messages.js'
 import { type CaughtUp, failed, type Failed } from '../../../src/store/page/server.js'
 import { awaitReadIndex } from '../read/linearizableReads.js'
 import type { StoreInternals } from '../internals.js'
+import type { TunedServeStore } from './options.js'
 
 /*
- * Keeps pages away from a server whose state is stale: one that is partitioned from the majority, or behind the page.
+ * Keeps pages away from a server whose state is stale: one that replays its log, is partitioned from the majority, or
+ * is behind the page.
  */
 
 /** How long a majority may take to answer. Then the page is sent to another server, which may reach one. */
@@ -47,13 +50,26 @@ export const watchMajority = (store: Pick<StoreInternals, 'readIndex' | 'schedul
   )
 }
 
-/** Waits until this server has what a page has. If it lacks that with a fresh state, no server has it. */
+/**
+ * Waits until this server may admit a page. A view and its queries take rights from the state, so that must have all
+ * that is committed. Without a view it is enough that the server has caught up since its start.
+ */
 export const catchUp = (
   has: Hello['has'],
   history: string,
   store: StoreInternals,
-  scheduler: SchedulerLike,
+  { view, scheduler }: TunedServeStore,
 ): Observable<CaughtUp | Failed> => {
+  const present$ = view === undefined && store.hasCaughtUp$.value ? of(null) : awaitReadIndex(store)
+  return present$.pipe(
+    map(() => reachPage(has, history, store, scheduler)),
+    timeout({ first: behindMs, scheduler, with: () => of(of(failed('noMajority'))) }),
+    concatAll(),
+  )
+}
+
+/** Waits until this server has what a page has. If it lacks that with a fresh state, no server has it. */
+const reachPage = (has: Hello['has'], history: string, store: StoreInternals, scheduler: SchedulerLike): Observable<CaughtUp | Failed> => {
   if (has?.history !== history) return of({ _tag: 'CaughtUp', log: 'Other' })
   const hasAll = (): boolean => store.replica$.value.appliedIndex >= has.place.index
   const fresh$ = timer(probeMs, scheduler).pipe(concatMap(() => awaitReadIndex(store)))

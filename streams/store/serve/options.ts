@@ -152,7 +152,7 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     throw new InvalidOption('port', 'must be given, or else `server`, and never both')
   if (tuned.queries !== undefined && tuned.view === undefined)
     throw new InvalidOption('view', 'must be given with `queries`, or else each page gets the whole state: `() => ({})` gives it nothing')
-  check<AnyServeStoreOptions>(tuned, {
+  const checks = {
     port: optional(whole(0, 65_535)),
     server: optional(having('on', 'address')),
     host: text,
@@ -176,12 +176,15 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     heartbeatMs: whole(),
     onTrouble: fn,
     scheduler,
-  })
+  }
+  check<AnyServeStoreOptions>(tuned, checks)
   const onTrouble = neverThrowing(tuned.onTrouble)
   const admitsAll = options.authenticate === undefined
   // The name may belong to the caller, who spreads a larger object into the options. So it is not refused.
-  const meant = Object.keys(given(options)).find((name) => admitsAll && /^auth/i.test(name))
-  if (meant !== undefined) onTrouble(`\`serveStore\` has no option ${meant}, and lets every page in: did you mean authenticate?`)
+  for (const name of Object.keys(given(options)).filter((one) => !Object.hasOwn(checks, one))) {
+    const effect = admitsAll && /^auth/i.test(name) ? 'lets every page in: did you mean authenticate?' : 'ignores it.'
+    onTrouble(`\`serveStore\` has no option ${name}, and ${effect}`)
+  }
   return {
     ...tuned,
     onTrouble,

@@ -27,6 +27,7 @@ import { parseMessage } from '../page/framing.js'
 import { answerProposal } from './answers.js'
 import type { PagesContext } from './context.js'
 import { catchUp } from './freshness.js'
+import { countClose } from './metrics.js'
 import type { User } from './options.js'
 import { Sender } from './sender.js'
 import { historyOf } from './signing.js'
@@ -47,7 +48,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
       case 'Authenticate':
         return access.verdicts(effect.token).pipe(delayWhen(() => turn$))
       case 'CatchUp':
-        return key$.pipe(concatMap((key) => catchUp(effect.has, historyOf(key), store, options.scheduler)))
+        return key$.pipe(concatMap((key) => catchUp(effect.has, historyOf(key), store, options)))
       case 'Admit':
         sender = new Sender(socket, effect.hello, context, (why) => outcome$.next(failed(why)))
         sender.welcome(effect.user, effect.log)
@@ -69,6 +70,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
         socket.ping()
         return EMPTY
       case 'Close':
+        countClose(store.pageCounts, effect.code)
         socket.close(effect.code, effect.reason)
         return EMPTY
       case 'Terminate':
@@ -90,6 +92,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
     tap((event) => outcome$.next(event)),
     ignoreElements(),
     takeUntil(fromEvent(socket, 'close')),
+    tap({ subscribe: () => store.pageCounts.pages++, finalize: () => store.pageCounts.pages-- }),
     finalize(() => sender?.leave()),
   )
 }

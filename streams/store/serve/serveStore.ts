@@ -12,11 +12,14 @@ import { closeCodes, outvoted, outvotedText } from '../../../src/store/page/mess
 import { failed, type Failed } from '../../../src/store/page/server.js'
 import { internalsOfStore, type StoreInternals } from '../internals.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { awaitReadIndex } from '../read/linearizableReads.js'
 import { Access, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'
 import type { PagesContext } from './context.js'
+import type { Feeds } from './feed.js'
 import { watchMajority } from './freshness.js'
+import { countReason } from './metrics.js'
 import { servePage } from './page.js'
 import { rejectionReporter } from './rejections.js'
 import { SocketServer } from '../../raft/network/ws/socketServer.js'
@@ -62,7 +65,7 @@ const listen = (
   const { host, port, path, maxConnections, maxMessageBytes } = options
   const lifetime = new Subscription()
   const report = errorReporter(options.onTrouble)
-  const feeds = options.view === undefined ? new WholeStateFeeds(store, options) : new ViewFeeds(store, options, report)
+  const feeds: Feeds = options.view === undefined ? new WholeStateFeeds(store, options) : new ViewFeeds(store, options, report)
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, watchMajority(store))
   const turn$ = inTurn(options.scheduler, enterAtOnce)
@@ -80,11 +83,15 @@ const listen = (
     verifyClient: (_, answer) => void turn$.subscribe(() => answer(sockets.clients.size < maxConnections + maxRefused)),
   })
   sockets.on('connection', (socket, req) => {
+    const refuseAs = (why: keyof typeof closeCodes, reason: string): void => {
+      countReason(store.pageCounts.refusedPages, why)
+      refuse(socket, closeCodes[why], reason)
+    }
     const rejection = rejectionOf(req, options, { urls: () => [] })
-    if (rejection !== null) return refuse(socket, closeCodes.pageRefused, reportRejection(rejection, req.headers))
-    if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
+    if (rejection !== null) return refuseAs('pageRefused', reportRejection(rejection, req.headers))
+    if (store.isStopped$.value) return refuseAs('noMajority', outvoted)
     if (store.isClosing$.value) return sendElsewhere(socket)
-    if (pages >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
+    if (pages >= maxConnections) return refuseAs('full', 'The server has maxConnections pages: come back later.')
     pages++
     servePage(socket, req.socket, context).subscribe({ complete: () => pages-- })
   })
@@ -96,6 +103,8 @@ const listen = (
   }
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
   lifetime.add(store.isClosing$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendElsewhere)))
+  lifetime.add(feeds.run$?.subscribe({ error: context.reportBug }))
+  if (!store.hasCaughtUp$.value) lifetime.add(awaitReadIndex(store).subscribe())
   lifetime.add(give$.subscribe({ error: context.reportBug }))
   lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
   lifetime.add(() => {

@@ -47,7 +47,7 @@ export const watchedServe = ({ app, run, checks }: Cluster): AnyApp['serve'] & {
     }
   const { view, mayDispatch } = app.serve!
   return {
-    ...app.serve,
+    ...Object.fromEntries(Object.entries(app.serve!).filter(([name]) => name !== 'offline' && name !== 'tokenOf')),
     onTrouble: (warning) => (isBugReport(warning) ? run.story.fail('no throw', warning) : warn(warning)),
     ...(typeof view === 'function' && {
       view: watched('`view`', (...[state, ...rest]: Parameters<typeof view>) =>

@@ -16,7 +16,7 @@ const selected = () => {
   const state = { work: { issues: tableFrom({ a: issue(1) }).index('board', ['team', 'status', 'rank']) } }
   const asked = { name: 'board', query: queries.board, args: { team: 'acme', limit: 3 } }
   const selecting = { ...asked, cursors: createCursorCipher('key'), maxSize: { rows: 10, bytes: 1_000 } }
-  return { state: new WeakRef(state), making: shared(selectForPage(new TrackedRun(state), { user: null, version: 1 }, selecting)) }
+  return { state: new WeakRef(state), making: shared(selectForPage(new TrackedRun(state), { user: null, version: 1, now: 0 }, selecting)) }
 }
 
 it('a result that is made does not keep the state of its run', async () => {
@@ -24,5 +24,5 @@ it('a result that is made does not keep the state of its run', async () => {
   const made = atOnce(making())
   await nextTask()
   collect()
-  expect([state.deref() === undefined, atOnce(making()) === made, made?.size.rows]).toEqual([true, true, 1])
+  expect([state.deref() === undefined, atOnce(making()) === made, made.size.rows]).toEqual([true, true, 1])
 })

@@ -2,7 +2,7 @@ import { expect, it, jest } from '@jest/globals'
 import * as fc from 'fast-check'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { hashPart } from '../../../src/store/page/hash.js'
-import { emptyJoin, findPendingEdits, joinResults, resolveSource } from '../../../src/store/page/optimisticRows.js'
+import { createSourceSelector, emptyJoin, joinResults } from '../../../src/store/page/optimisticRows.js'
 import type { PackedResult } from '../../../src/store/query/results.js'
 import { ComputationCache } from '../../../src/store/query/computationCache.js'
 import { DependencyIndex } from '../../../src/store/query/dependencyIndex.js'
@@ -110,16 +110,17 @@ it('a page draws the beginning of what its server will send, and all of it unles
   const initial = { rows: empty }
   const cursors = { seal: () => '', open: () => null }
   fc.assert(
-    fc.property(asked, edits, ({ rows, select }, pending) => {
+    fc.property(asked, edits, edits, ({ rows, select }, withdrawn, pending) => {
       const one = query({ select: (state: typeof initial) => select(state.rows) })
       const selecting = { name: 'one', query: one, args: undefined, cursors, maxSize: { rows: 9, bytes: 9_000 } }
-      const { result: made } = atOnce(selectForPage(new TrackedRun({ rows }), { user: null, version: 1 }, selecting))!
+      const { result: made } = atOnce(selectForPage(new TrackedRun({ rows }), { user: null, version: 1, now: 0 }, selecting))
       const result = fromJson(stateToJson(made)) as PackedResult
       expect(atOnce(hashPart(result))).toBe(atOnce(hashPart(made)))
       const { state: committed } = joinResults(emptyJoin({ initial, tables: tablesIn(initial) }), {}, [result], initial)
       const stages = { received: {}, committed, optimistic: { rows: edited(committed['rows'] as Rows, pending) } }
-      const source = result.sources[0]!
-      const shown = contentsOf(resolveSource(result, source, findPendingEdits(source, stages)) as Selection<unknown>)
+      const selectRows = createSourceSelector(result, result.sources[0]!)
+      selectRows({ ...stages, optimistic: { rows: edited(committed['rows'] as Rows, withdrawn) } })
+      const shown = contentsOf(selectRows(stages) as Selection<unknown>)
       const coming = contentsOf(select(edited(rows, pending)))
       const isWhole = select(rows).next === null
       expect(shown.rows).toEqual(coming.rows.slice(0, isWhole ? Infinity : shown.rows.length))

@@ -27,7 +27,7 @@ type Select = (state: ReturnType<typeof stateWith>) => Selection<unknown>
 const sent = (select: Select, secret: number) => {
   const cursors = { seal: () => '', open: () => null }
   const selecting = { name: 'one', query: query({ select }), args: [10, 15], cursors, maxSize: { rows: 9, bytes: 9_000 } }
-  return atOnce(selectForPage(new TrackedRun(stateWith(secret)), { user: null, version: 1 }, selecting))!.result
+  return atOnce(selectForPage(new TrackedRun(stateWith(secret)), { user: null, version: 1, now: 0 }, selecting)).result
 }
 
 describe('a page gets the same for two states that differ only in a secret', () => {

@@ -89,11 +89,11 @@ it.each([
 })
 
 it.each([
-  [{ auth: () => false }, 1],
-  [{ authentication: () => false }, 1],
-  [{ authority: 'its own', authenticate: () => false }, 0],
-])('with %o it warns %i times that the name is not an option', (options, count) => {
+  [{ auth: () => false }, 'did you mean authenticate?'],
+  [{ authentication: () => false }, 'did you mean authenticate?'],
+  [{ authority: 'its own', authenticate: () => false }, 'has no option authority, and ignores it'],
+])('with %o it warns that the name is not an option', (options, advice) => {
   const warnings: string[] = []
   serve({ ...(options as object), server: createServer(), onTrouble: (warning) => warnings.push(warning) })
-  expect(warnings).toEqual(Array(count).fill(expect.stringContaining('did you mean authenticate?')))
+  expect(warnings).toEqual([expect.stringContaining(advice)])
 })

@@ -24,19 +24,35 @@ import {
   type SubscriptionsEvent,
   type SubscriptionsState,
 } from '../../../../src/store/page/subscriptions.js'
-import { emptyJoin, isSameList, type JoinedState, joinResults, type StateLayers } from '../../../../src/store/page/optimisticRows.js'
+import {
+  addsRows,
+  emptyJoin,
+  isSameList,
+  type JoinedState,
+  joinResults,
+  type StateLayers,
+} from '../../../../src/store/page/optimisticRows.js'
 import { maxStoredResults, type PageMessage, type QueryLimits } from '../../../../src/store/page/messages.js'
-import { hasValue, loadingResult, type PackedResult, type QueryResult, type WireResult } from '../../../../src/store/query/results.js'
+import {
+  hasValue,
+  loadingResult,
+  type PackedResult,
+  type QueryResult,
+  readBarrier,
+  refuseQuery,
+  type WireResult,
+} from '../../../../src/store/query/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
 import { shareParts } from '../../../../src/store/query/sharing.js'
 import type { State } from '../../../../src/store/values/state.js'
-import type { WaitOptions } from '../../../base/abort.js'
 import { transitions } from '../../../base/rx/transitions.js'
+import type { Outbox, PendingCommand } from '../../dispatch/outbox.js'
 import { firstLiveValue, validQueryKey } from '../../read/queryError.js'
 import { externalStore, type StateReader, untilStopped } from '../../read/stateReader.js'
 import type { PageState } from '../pageState.js'
-import { createResultSelector } from './resultSelector.js'
-import type { PageQueries, QueryHost, Querying, RemoteQueries } from './types.js'
+import { ConnectionLost } from '../socket.js'
+import { createResultSelector, type Freshness } from './resultSelector.js'
+import type { PageQueries, PageQueryOptions, QueryHost, Querying, RemoteQueries } from './types.js'
 
 /**
  * For the option `queries` of `connectStore`: lets the page follow the queries of its servers. It takes only their
@@ -81,6 +97,12 @@ class QueryClient implements PageQueries {
   private readonly interests = new Map<string, Observable<never>>()
   private state: SubscriptionsState<PageState>
   private joined: JoinedState
+  /** Emits when a server refuses the page. */
+  private readonly refused$ = new Subject<QueryResult<never>>()
+  /** For each live result: the commands that were pending when it came. It is behind the page until they have ended. */
+  private awaited = new Map<string, ReadonlyArray<PendingCommand>>()
+  private outbox: Outbox<PageState> | undefined
+  private barriers = 0
 
   constructor(private readonly page: QueryHost) {
     const { page$, rootReducer, builtFor, isStoring, scheduler, stopped$ } = page
@@ -104,7 +126,8 @@ class QueryClient implements PageQueries {
 
   readonly shareRows = (parts: State): State => shareParts(parts, this.held())
 
-  onDisconnect(): void {
+  onDisconnect(error: unknown): void {
+    if (error instanceof ConnectionLost && error.isRefused) this.refused$.next(refuseQuery('Denied', error.message))
     this.event$.next({ _tag: 'Lost' })
   }
 
@@ -116,21 +139,28 @@ class QueryClient implements PageQueries {
     this.event$.next({ _tag: 'Restored', results })
   }
 
-  createApi(reader: StateReader<State>): Querying<Queries> {
+  createApi(reader: StateReader<State>, outbox: Outbox<PageState>): Querying<Queries> {
     const { stopped$ } = this.page
-    const layers = (): StateLayers => ({
-      received: this.state.page!.state,
-      committed: reader.getState(),
-      optimistic: reader.optimistic.getState(),
-    })
-    const follow = (name: string, args: unknown, resultIn = lastResult) => {
+    this.outbox = outbox
+    const hasPending$ = outbox.changed$.pipe(
+      map(() => outbox.size > 0),
+      distinctUntilChanged(),
+    )
+    hasPending$.subscribe((hasPending) => this.event$.next({ _tag: 'Pending', hasPending }))
+    const follow = (name: string, args: unknown, resultIn = lastResult, awaited?: ReadonlyArray<PendingCommand>) => {
       const key = validQueryKey(name, args)
       const selectResult = createResultSelector()
+      const freshnessOf = (result: WireResult | undefined, layers: StateLayers): Freshness => {
+        if (result === undefined || result !== liveResult(this.state, key)) return 'Stored'
+        const mayLackRow = awaited === undefined && (result.value ?? null) === null && addsRows(this.joined, layers)
+        return mayLackRow || (awaited ?? this.awaited.get(key))?.includes(this.pending()[0]!) ? 'Behind' : 'Live'
+      }
       const current = (): QueryResult<unknown> => {
         const result = resultIn(this.state, key)
-        return selectResult(result, result === liveResult(this.state, key), layers)
+        const layers = { received: this.state.page!.state, committed: reader.getState(), optimistic: reader.optimistic.getState() }
+        return selectResult(result, freshnessOf(result, layers), layers)
       }
-      const result$ = merge(this.interestIn(key), this.changed$, reader.optimistic$).pipe(map(current), distinctUntilChanged())
+      const result$ = merge(this.interestIn(key), this.changed$, outbox.changed$, this.page$).pipe(map(current), distinctUntilChanged())
       return { current, result$: untilStopped(result$, stopped$) }
     }
     return {
@@ -139,8 +169,13 @@ class QueryClient implements PageQueries {
         const { current, result$ } = follow(name, args)
         return externalStore(result$, current, loadingResult)
       },
-      query: async (name: string, args?: unknown, options?: WaitOptions) =>
-        firstLiveValue(follow(name, args, currentResult).result$, options),
+      query: async (name: string, args?: unknown, options?: PageQueryOptions) => {
+        const awaited = this.pending()
+        const ask = (query: string, input: unknown): Promise<unknown> =>
+          firstLiveValue(untilStopped(merge(this.refused$, follow(query, input, currentResult, awaited).result$), stopped$), options)
+        if (options?.linearizable) await ask(readBarrier, this.barriers++)
+        return ask(name, args)
+      },
     } as Querying<Queries>
   }
 
@@ -151,11 +186,18 @@ class QueryClient implements PageQueries {
     const page = state.page!
     const isLoading = page.state === rootReducer.initial
     this.state = state
+    const live = [...state.subscriptions.keys()].filter((key) => liveResult(state, key))
+    this.awaited = new Map(live.map((key) => [key, this.awaited.get(key) ?? this.pending()]))
     this.joined = isLoading ? emptyJoin(rootReducer) : joinResults(this.joined, page.state, shownResults(state), rootReducer.initial)
     for (const message of messages) this.message$.next(message)
     if (page !== before || this.joined.state !== this.page$.value.state) this.page$.next({ ...page, state: this.joined.state })
     if (isStoring) this.keep()
     this.changed$.next()
+  }
+
+  /** The commands that the results lack, oldest first. */
+  private pending(): ReadonlyArray<PendingCommand> {
+    return this.outbox!.unapplied(this.state.page!)
   }
 
   /** A reference count: the query is `Shown` while this has a subscriber. Emits nothing. */

@@ -1,8 +1,11 @@
 import type { Patch } from 'immer'
-import { findPendingEdits, isSameList, resolveSource, SelectedRows, type StateLayers } from '../../../../src/store/page/optimisticRows.js'
+import { createSourceSelector, isSameList, SelectedRows, type StateLayers } from '../../../../src/store/page/optimisticRows.js'
 import { hasValue, loadingResult, type PackedResult, type QueryResult, type WireResult } from '../../../../src/store/query/results.js'
 import { applyPatches } from '../../../../src/store/values/applyPatches.js'
 import { shallow } from '../../read/shallow.js'
+
+/** `Behind`: a server follows the query, but its result may lack a pending command of the page. */
+export type Freshness = 'Live' | 'Behind' | 'Stored'
 
 /**
  * Makes a memoized selector that turns what the server has sent for one query into the `QueryResult` for its
@@ -10,51 +13,48 @@ import { shallow } from '../../read/shallow.js'
  */
 export const createResultSelector = (): ((
   result: WireResult | undefined,
-  isLive: boolean,
-  layers: () => StateLayers,
+  freshness: Freshness,
+  layers: StateLayers,
 ) => QueryResult<unknown>) => {
-  const selectValue = createValueSelector()
+  let memo: Unpacked | undefined
   let last: QueryResult<unknown> = loadingResult
-  const toQueryResult = (result: WireResult | undefined, isLive: boolean, layers: () => StateLayers): QueryResult<unknown> => {
-    if (result === undefined) return loadingResult
-    if (!hasValue(result)) return result
-    return { _tag: isLive ? 'Live' : 'Stored', value: selectValue(result, layers()) }
+  const toQueryResult = (result: WireResult | undefined, freshness: Freshness, layers: StateLayers): QueryResult<unknown> => {
+    memo = result !== undefined && hasValue(result) ? unpack(result, layers, memo) : undefined
+    // Without rows it might say that the row which the page has just made does not exist.
+    const isEarly = freshness === 'Behind' && last === loadingResult && !memo?.parts.some(hasRows)
+    if (result === undefined || isEarly) return loadingResult
+    return hasValue(result) ? { _tag: freshness === 'Live' ? 'Live' : 'Stored', value: memo!.value } : result
   }
-  return (result, isLive, layers) => {
-    const next = toQueryResult(result, isLive, layers)
-    const isSame = next._tag === last._tag && (next._tag === 'Refused' ? shallow(next, last) : next.value === last.value)
-    return isSame ? last : (last = next)
+  return (result, freshness, layers) => {
+    const next = toQueryResult(result, freshness, layers)
+    return shallow(next, last) ? last : (last = next)
   }
 }
 
-interface Memo {
+interface Unpacked {
   readonly result: PackedResult
   readonly layers: StateLayers
+  readonly selectors: ReadonlyArray<(layers: StateLayers) => unknown>
   /** The row or the selection of each source. */
   readonly parts: ReadonlyArray<unknown>
-  readonly isEdited: boolean
   readonly value: unknown
 }
 
-/** Makes a memoized selector that unpacks the rows of a result, with the edits of the pending commands. */
-const createValueSelector = (): ((result: PackedResult, layers: StateLayers) => unknown) => {
-  let last: Memo | undefined
-  return (result, layers) => {
-    const isSameResult = last?.result === result
-    if (isSameResult && shallow(last!.layers, layers)) return last!.value
-    const edits = result.sources.map((source) => findPendingEdits(source, layers))
-    const isEdited = edits.some((one) => one !== null)
-    const parts =
-      isSameResult && !isEdited && !last!.isEdited
-        ? last!.parts
-        : result.sources.map((source, i) => reuseIfEqual(resolveSource(result, source, edits[i]!), last?.parts[i]))
-    const patches = result.sources.map(({ at }, i): Patch => ({ op: 'replace', path: [...at], value: parts[i] }))
-    const value = isSameResult && isSameList(parts, last!.parts) ? last!.value : applyPatches(result.value, patches)
-    last = { result, layers, parts, isEdited, value }
-    return value
-  }
+/** Unpacks the rows of a result, with the edits of the pending commands. */
+const unpack = (result: PackedResult, layers: StateLayers, last: Unpacked | undefined): Unpacked => {
+  if (last?.result === result && shallow(last.layers, layers)) return last
+  const selectors = last?.result === result ? last.selectors : result.sources.map((source) => createSourceSelector(result, source))
+  const parts = selectors.map((select, i) => reuseIfEqual(select(layers), last?.parts[i]))
+  const patches = result.sources.map(({ at }, i): Patch => ({ op: 'replace', path: [...at], value: parts[i] }))
+  const isSame = last !== undefined && last.result.value === result.value && isSameList(parts, last.parts)
+  return { result, layers, selectors, parts, value: isSame ? last.value : applyPatches(result.value, patches) }
 }
+
+const hasRows = (part: unknown): boolean => !(part instanceof SelectedRows) || part.size > 0
 
 /** A selection stays the same object while its rows do, so that a list need not be rendered again. */
 const reuseIfEqual = (part: unknown, former: unknown): unknown =>
-  part instanceof SelectedRows && former instanceof SelectedRows && part.next === former.next && shallow(part, former) ? former : part
+  part !== former && part instanceof SelectedRows && former instanceof SelectedRows && isSameSelection(part, former) ? former : part
+
+const isSameSelection = (a: SelectedRows, b: SelectedRows): boolean =>
+  a.next === b.next && isSameList([...a.values()], [...b.values()]) && isSameList([...a.keys()], [...b.keys()])

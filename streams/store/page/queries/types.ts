@@ -43,8 +43,20 @@ export interface Querying<Q extends Queries> {
   query$<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name]>): IterableObservable<QueryResult<QueryValue<Q[Name]>>>
   /** The same for React. */
   queryStore<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name]>): ExternalStore<QueryResult<QueryValue<Q[Name]>>>
-  /** Resolves with the first value that is live. It waits while the page is offline. Rejects with a `QueryError`. */
-  query<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name], [options: WaitOptions]>): Promise<QueryValue<Q[Name]>>
+  /**
+   * Resolves with the first value that is live, and has the commands that the page has dispatched before. It waits
+   * while the page is offline. Rejects with a `QueryError`, also if a server refuses the page or its token.
+   */
+  query<Name extends keyof Q & string>(
+    name: Name,
+    ...args: QueryCallArgs<Q[Name], [options: PageQueryOptions]>
+  ): Promise<QueryValue<Q[Name]>>
+}
+
+/** The options of `page.query`. */
+export interface PageQueryOptions extends WaitOptions {
+  /** If true, the value has every command that was acknowledged anywhere before the call. Default false. */
+  readonly linearizable?: boolean | undefined
 }
 
 export interface QueryHost {
@@ -71,7 +83,7 @@ export interface QueryConnectionHooks {
   held(): State
   /** Gives the parts of a snapshot the rows that the page has already, so that they keep their identity. */
   readonly shareRows: (parts: State) => State
-  onDisconnect(error: unknown): void
+  onDisconnect(error?: unknown): void
 }
 
 /** The queries, as the page's journal sees them. */

@@ -12,7 +12,8 @@ import {
 } from '../../../../src/store/query/evaluate.js'
 import type { Compute } from '../../../../src/store/query/computationCache.js'
 import type { TrackedRun } from '../../../../src/store/query/tracking.js'
-import { type ResultSize, selectForPage } from '../../../../src/store/query/pageResult.js'
+import { exceededLimit, type ResultSize, SizeCounter } from '../../../../src/store/query/limits.js'
+import { selectForPage, type SizedResult } from '../../../../src/store/query/pageResult.js'
 import { runView } from '../../../../src/store/query/view.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { type AnyTable, internals } from '../../../../src/store/values/tableInternals.js'
@@ -22,6 +23,7 @@ import { wallNowOf } from '../../../base/time/clock.js'
 import type { ReportError } from '../access.js'
 import type { TunedServeStore, User } from '../options.js'
 import { createCursorCipher } from '../signing.js'
+import { guardHeap } from './heapGuard.js'
 
 /** A user with one set of permissions. Pages with the same principal share their computations. */
 export interface PagePrincipal {
@@ -37,24 +39,30 @@ export interface QuerySubscription {
   readonly wantsResult: boolean
   /** True if the page no longer shows the result. It is left out if it does not fit the limits. */
   readonly isSpare: boolean
+  readonly askedAt: number
 }
 
 export interface RoundContext {
   readonly compute: Compute
   readonly replica: ReplicaState
   readonly principal: PagePrincipal
+  readonly now: number
 }
 
 /** The time-sliced work that remains after a view or a query has run. All its subscribers share it. */
 type SharedWork<T> = () => TimeSliced<T>
 
-/** A refusal, a packed result with its size, or null for a result that is too large. */
-type SizedResult = either.Either<QueryRefused, { readonly result: WireResult; readonly size: ResultSize } | null>
+/** The value of a `select`, which waits to be packed. */
+interface Selected {
+  readonly pack: SharedWork<either.Either<QueryRefused, SizedResult>>
+  /** The size that it has in memory at least. */
+  readonly bytes: number
+}
 
 /** A query whose functions have run, and whose rows are not packed yet. */
 interface StartedQuery {
   readonly key: string
-  readonly work: SharedWork<SizedResult> | QueryRefused | null
+  readonly work: Selected | QueryRefused
   readonly isSpare: boolean
 }
 
@@ -105,31 +113,38 @@ export class Evaluator {
    */
   evaluateQueries(subscriptions: ReadonlyMap<string, QuerySubscription>, round: RoundContext): TimeSliced<Record<string, WireResult>> {
     const inOrder = [...subscriptions].sort(([, a], [, b]) => Number(a.isSpare) - Number(b.isSpare))
-    const started = inOrder.map(([key, subscription]) => ({
-      key,
-      work: this.startQuery(subscription, round),
-      isSpare: subscription.isSpare,
-    }))
-    return packWithinBudget(started, this.options)
+    const max = { rows: this.options.maxQueryRows, bytes: this.options.maxQueryBytes }
+    const started: StartedQuery[] = []
+    const waiting = { rows: 0, bytes: 0 }
+    for (const [key, subscription] of inOrder) {
+      const work = this.startQuery(subscription, round, refuseBeyond(waiting, max))
+      if (work === null) continue
+      if ('pack' in work) waiting.bytes += work.bytes
+      started.push({ key, work, isSpare: subscription.isSpare })
+    }
+    return packWithinBudget(started, max)
   }
 
-  /** Authorizes and runs one query. Null if it is allowed, and the page wants no result. */
-  private startQuery({ parsed, wantsResult }: QuerySubscription, { compute, replica, principal }: RoundContext): StartedQuery['work'] {
+  /** Authorizes one query, and runs it unless there is no room. Null if it is allowed, and the page wants no result. */
+  private startQuery(
+    { parsed, wantsResult, askedAt }: QuerySubscription,
+    round: RoundContext,
+    noRoom: QueryRefused | null,
+  ): StartedQuery['work'] | null {
+    const { replica, principal } = round
     if (either.isLeft(parsed)) return parsed.left
     const { name, query } = parsed.right
-    const evaluation: Evaluation = { compute, principal, version: replica.version, onError: this.onError, timed: this.timed }
+    const evaluation: Evaluation = { ...round, askedAt, version: replica.version, onError: this.onError, timed: this.guarded }
     if (query.allow === undefined && principal.user !== null)
       return refuseQuery('Failed', this.onError(name, 'With users, each query needs `allow`. `() => true` allows it to all.'))
     const refusal = authorizeQuery(parsed.right, evaluation)
     if (refusal !== null || !wantsResult) return refusal
-    const { maxQueryRows: rows, maxQueryBytes: bytes } = this.options
-    const selected = runShared('select', parsed.right, evaluation, (run, context) => {
-      const packing = selectForPage(run, context, {
-        ...parsed.right,
-        cursors: createCursorCipher(replica.pagesKey!),
-        maxSize: { rows, bytes },
-      })
-      return shared(catchAsRefusal(packing, errorToRefusal(name, this.onError)))
+    if (noRoom !== null) return noRoom
+    const maxSize = { rows: this.options.maxQueryRows, bytes: this.options.maxQueryBytes }
+    const selected = runShared('select', parsed.right, evaluation, (run, context): Selected => {
+      const copied = new SizeCounter(maxSize)
+      const packing = selectForPage(run, context, { ...parsed.right, cursors: createCursorCipher(replica.pagesKey!), maxSize }, copied)
+      return { pack: shared(catchAsRefusal(packing, errorToRefusal(name, this.onError))), bytes: copied.bytes }
     })
     return either.isLeft(selected) ? selected.left : selected.right
   }
@@ -153,6 +168,8 @@ export class Evaluator {
     return `${name}: it has failed at the server, and the server's log says why`
   }
 
+  private readonly guarded = <T>(what: string, work: () => T): T => this.timed(what, () => guardHeap(work))
+
   private readonly timed = <T>(what: string, work: () => T): T => {
     const now = wallNowOf(this.options.scheduler)
     const begunAt = now()
@@ -167,33 +184,30 @@ export class Evaluator {
 }
 
 /** A packed result stays in memory, so none is packed once the budget is spent. */
-function* packWithinBudget(
-  started: ReadonlyArray<StartedQuery>,
-  { maxQueryRows, maxQueryBytes }: TunedServeStore,
-): TimeSliced<Record<string, WireResult>> {
-  const tooLarge = refuseQuery(
-    'TooLarge',
-    `The queries of a page may have ${maxQueryRows} rows and ${maxQueryBytes} bytes in all: give each selection a \`limit\`.`,
-  )
+function* packWithinBudget(started: ReadonlyArray<StartedQuery>, max: ResultSize): TimeSliced<Record<string, WireResult>> {
+  const used = { rows: 0, bytes: 0 }
+  function* pack(selected: Selected): TimeSliced<WireResult> {
+    const outcome = yield* selected.pack()
+    if (either.isLeft(outcome)) return outcome.left
+    used.rows += outcome.right.size.rows
+    used.bytes += outcome.right.size.bytes
+    return refuseBeyond(used, max) ?? outcome.right.result
+  }
   const results: Record<string, WireResult> = {}
-  let rowsLeft = maxQueryRows
-  let bytesLeft = maxQueryBytes
-  const hasRoom = (): boolean => rowsLeft >= 0 && bytesLeft >= 0
   for (const { key, work, isSpare } of started) {
-    if (work === null) continue
-    if (typeof work !== 'function') {
-      results[key] = work
-      continue
-    }
-    const outcome: SizedResult = hasRoom() ? yield* work() : either.right(null)
-    const sized = either.isLeft(outcome) ? null : outcome.right
-    rowsLeft -= sized?.size.rows ?? 0
-    bytesLeft -= sized?.size.bytes ?? 0
-    if (either.isLeft(outcome)) results[key] = outcome.left
-    else if (sized !== null && hasRoom()) results[key] = sized.result
-    else if (!isSpare) results[key] = tooLarge
+    const result = 'pack' in work ? (refuseBeyond(used, max) ?? (yield* pack(work))) : work
+    if (!isSpare || reasonOf(result) !== 'TooLarge') results[key] = result
   }
   return results
+}
+
+/** Null unless the result is a refusal. */
+export const reasonOf = (result: WireResult | undefined): QueryRefused['reason'] | null =>
+  result !== undefined && 'reason' in result ? result.reason : null
+
+const refuseBeyond = (used: ResultSize, max: ResultSize): QueryRefused | null => {
+  const limit = exceededLimit(used, max)
+  return limit === null ? null : refuseQuery('TooLarge', `The queries of a page may have ${limit} in all: give each selection a \`limit\`.`)
 }
 
 function* materializeTables(slices: State, tables: ReadonlyArray<AnyTable>): TimeSliced<State> {

@@ -10,14 +10,18 @@ import {
   type QueryLimits,
   type Ready,
 } from '../../../../src/store/page/messages.js'
-import type { ComputationCache } from '../../../../src/store/query/computationCache.js'
+import type { ComputationCache, Compute } from '../../../../src/store/query/computationCache.js'
+import { parseQueryKey, readBarrier, type WireResult } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Turns } from '../../../base/rx/inTurn.js'
 import { inTimeSlices } from '../../../raft/stateMachine/inTimeSlices.js'
+import type { PageCounts } from '../../internals.js'
 import type { ReportError } from '../access.js'
 import { changeText, type Feed, type FeedText, messageOf, needsSnapshot, type PageConnection } from '../feed.js'
+import { countReason } from '../metrics.js'
 import type { User } from '../options.js'
-import type { Evaluator, PagePrincipal, QuerySubscription } from './evaluator.js'
+import { type Evaluator, type PagePrincipal, type QuerySubscription, reasonOf } from './evaluator.js'
+import { ReadBarriers } from './readBarriers.js'
 import type { Serializer } from './serializer.js'
 
 /** What the feeds of one server share. */
@@ -30,6 +34,10 @@ export interface FeedContext {
   readonly evaluator: Evaluator
   readonly serializer: Serializer
   readonly report: ReportError
+  readonly counts: PageCounts
+  /** Emits once, when `replica` has all that was committed at the subscription. */
+  readonly readIndex$: Observable<unknown>
+  readonly wallNow: () => number
   register(feed: ViewFeed, user: User | null): PagePrincipal
   unregister(feed: ViewFeed, principal: PagePrincipal): void
   countWastedRun(principal: PagePrincipal): void
@@ -49,6 +57,7 @@ export class ViewFeed implements Feed {
   readonly isResumed = false
   private principal: PagePrincipal
   private readonly subscriptions = new Map<string, QuerySubscription>()
+  private readonly barriers: ReadBarriers
   /** The hashes of the parts that the page had when it came. They count only for the first snapshot. */
   private readonly hashes: Map<string, unknown>
   /** `Asking`: the page has not named all its queries yet. `Due`: its parts may have changed. */
@@ -72,6 +81,7 @@ export class ViewFeed implements Feed {
     const { holds, asks = false } = page.hello
     this.hashes = new Map(holds?.user === (user?.id ?? null) ? Object.entries(holds.hashes) : [])
     this.phase = asks && context.limits !== undefined ? 'Asking' : 'Due'
+    this.barriers = new ReadBarriers(context.readIndex$, () => this.wake(false))
     this.principal = context.register(this, user)
   }
 
@@ -119,17 +129,29 @@ export class ViewFeed implements Feed {
   }
 
   leave(): void {
+    for (const key of this.subscriptions.keys()) this.unsubscribe(key)
+    this.barriers.clear()
     this.context.computations.unsubscribe(this)
     this.context.unregister(this, this.principal)
   }
 
-  /** Adds, changes or removes a subscription. False if the key is malformed, or the page exceeds an announced limit. */
-  private updateSubscription({ query: key, wants, hash }: Ask): boolean {
-    const { limits, evaluator } = this.context
+  private unsubscribe(key: string): void {
+    if (this.subscriptions.get(key)?.wantsResult === true) this.context.counts.queries--
     this.hashes.delete(key)
     this.subscriptions.delete(key)
+    this.barriers.delete(key)
+  }
+
+  /** Adds, changes or removes a subscription. False if the key is malformed, or the page exceeds an announced limit. */
+  private updateSubscription({ query: key, wants, hash }: Ask): boolean {
+    const { limits, evaluator, counts, wallNow } = this.context
+    this.unsubscribe(key)
     if (wants === 'Nothing') return true
     if (limits === undefined || key.length > limits.maxKeyLength) return false
+    if (parseQueryKey(key)?.name === readBarrier) {
+      if (wants === 'Result') this.barriers.add(key)
+      return this.barriers.size <= limits.maxQueries
+    }
     const parsed = evaluator.parseKey(key)
     const wantsResult = wants !== 'Right'
     const followed = [...this.subscriptions.values()].filter((subscription) => subscription.wantsResult).length
@@ -139,7 +161,8 @@ export class ViewFeed implements Feed {
       (wantsResult && followed >= limits.maxQueries)
     )
       return false
-    this.subscriptions.set(key, { parsed, wantsResult, isSpare: wants === 'Spare' })
+    this.subscriptions.set(key, { parsed, wantsResult, isSpare: wants === 'Spare', askedAt: wallNow() })
+    if (wantsResult) counts.queries++
     if (hash !== undefined && this.phase === 'Asking') this.hashes.set(key, hash)
     return true
   }
@@ -165,20 +188,32 @@ export class ViewFeed implements Feed {
     this.phase = 'Current'
     this.isQueued = false
     if (before === null) this.confirmedIndex = replica.appliedIndex
-    const [finishView, results] = computations.track(this, (compute) => {
-      const round = { compute, replica, principal }
+    const now = context.wallNow()
+    const barriers = this.barriers.results()
+    const evaluate = (compute: Compute) => {
+      const round = { compute, replica, principal, now }
       return [evaluator.evaluateView(round), evaluator.evaluateQueries(this.subscriptions, round)] as const
-    })
+    }
+    const [finishView, packing] = computations.track(this, evaluate, now)
     const view = yield* finishView()
     const slices = Object.entries(view).filter(([name]) => page.hello.slices?.includes(name) !== false)
-    const state = { ...Object.fromEntries(slices), ...(yield* results) }
-    this.sent = { state, view, revision, restarts }
+    const results = yield* packing
+    const state = { ...Object.fromEntries(slices), ...results, ...barriers }
+    this.countRefusals(results)
+    this.sent = { state, view, results, revision, restarts }
     if (before === null) return yield* this.snapshot(replica, state, hashes)
     const change = changeText(placeOf(replica), batches, yield* serializer.serializeDiff(before.state, state))
     if (needsSnapshot(page.hello, change)) return yield* this.snapshot(replica, state, hashes)
     if (change.slices.length > 0 || batches.length > 0) return { _tag: 'Changes', message: messageOf([change]) }
     if (view !== before.view && revision === before.revision) context.countWastedRun(principal)
     return null
+  }
+
+  private countRefusals(results: SentState['results']): void {
+    for (const [key, result] of Object.entries(results)) {
+      const reason = reasonOf(result)
+      if (reason !== null && reason !== reasonOf(this.sent?.results[key])) countReason(this.context.counts.refusedQueries, reason)
+    }
   }
 
   private *snapshot(replica: ReplicaState, state: State, hashes: ReadonlyMap<string, unknown>): TimeSliced<FeedText> {
@@ -195,6 +230,7 @@ export class ViewFeed implements Feed {
 interface SentState {
   readonly state: State
   readonly view: State
+  readonly results: Readonly<Record<string, WireResult>>
   readonly revision: number
   readonly restarts: number
 }

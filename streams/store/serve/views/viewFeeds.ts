@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from 'node:util'
+import { EMPTY, ignoreElements, interval, type Observable, tap } from 'rxjs'
 import { createStateCompleter } from '../../../../src/store/values/initialPaths.js'
 import type { ReplicaState } from '../../../../src/store/log/replica.js'
 import type { QueryLimits } from '../../../../src/store/page/messages.js'
-import { ComputationCache } from '../../../../src/store/query/computationCache.js'
+import { ComputationCache, tickMs } from '../../../../src/store/query/computationCache.js'
 import { isPlainObject } from '../../../../src/store/query/tracking.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { type Turns, turnsOf } from '../../../base/rx/inTurn.js'
-import type { StoreInternals } from '../../internals.js'
+import { wallNowOf } from '../../../base/time/clock.js'
+import type { PageCounts, StoreInternals } from '../../internals.js'
+import { awaitReadIndex } from '../../read/linearizableReads.js'
 import type { ReportError } from '../access.js'
 import type { Feed, Feeds, PageConnection } from '../feed.js'
 import type { TunedServeStore, User } from '../options.js'
@@ -37,6 +40,10 @@ export class ViewFeeds implements Feeds, FeedContext {
   readonly computations: ComputationCache<ViewFeed>
   readonly evaluator: Evaluator
   readonly turns: Turns
+  readonly counts: PageCounts
+  readonly readIndex$: Observable<unknown>
+  readonly wallNow: () => number
+  readonly run$: Observable<never>
   readonly serializer = new Serializer()
   /** Its state is the one that `getState` gives: with the slices of a version that is not active yet. */
   replica: ReplicaState
@@ -48,7 +55,7 @@ export class ViewFeeds implements Feeds, FeedContext {
   private count = 0
 
   constructor(
-    store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version'>,
+    store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version' | 'readIndex' | 'scheduler' | 'pageCounts'>,
     private readonly options: TunedServeStore,
     readonly report: ReportError,
   ) {
@@ -59,6 +66,11 @@ export class ViewFeeds implements Feeds, FeedContext {
     this.computations = new ComputationCache(this.replica.state)
     this.evaluator = new Evaluator(options, report)
     this.turns = turnsOf(options.scheduler, roundsAtOnce)
+    this.counts = store.pageCounts
+    this.readIndex$ = awaitReadIndex(store)
+    this.wallNow = wallNowOf(options.scheduler)
+    const tick = (): void => this.computations.tick().forEach((feed) => feed.wake(false))
+    this.run$ = queries === undefined ? EMPTY : interval(tickMs, options.scheduler).pipe(tap(tick), ignoreElements())
   }
 
   join(page: PageConnection, user: User | null): Feed {

@@ -1,7 +1,8 @@
 import * as either from '../../../../src/either.js'
 import { atOnce } from '../../../../src/service/timeSlices.js'
 import { resolveSource, SelectedRows } from '../../../../src/store/page/optimisticRows.js'
-import type { AnyQuery, QueryContext } from '../../../../src/store/query/query.js'
+import type { AnyQuery, RunContext } from '../../../../src/store/query/query.js'
+import { contextOf } from '../../../../src/store/query/evaluate.js'
 import { TrackedRun } from '../../../../src/store/query/tracking.js'
 import { type CursorCipher, selectForPage } from '../../../../src/store/query/pageResult.js'
 import { isRecord, type State } from '../../../../src/store/values/state.js'
@@ -11,7 +12,11 @@ import { canonical, type Change } from './history.js'
 
 /** The right answer to a query in one state of the log. `text` is that of `comparable`. */
 export type Answer =
-  { readonly _tag: 'Value'; readonly text: string } | { readonly _tag: 'Denied' } | { readonly _tag: 'Threw'; readonly error: unknown }
+  | { readonly _tag: 'Value'; readonly text: string }
+  | { readonly _tag: 'Denied' }
+  | { readonly _tag: 'Threw'; readonly error: unknown }
+  /** It depends on the clock of a server, which the log does not have. */
+  | { readonly _tag: 'Timed' }
 
 export interface Asking {
   readonly name: string
@@ -23,9 +28,22 @@ export interface Asking {
 }
 
 /** Calls the functions of a query anew, on the plain state: nothing is tracked, shared or patched. */
-export const answerAt = ({ state, version }: Change, asking: Asking): Answer => {
-  const { query, input, user } = asking
-  const context = { user, version }
+export const answerAt = ({ state, version }: Change, asking: Asking, now: number): Answer => {
+  const run = new TrackedRun(state)
+  const answer = answerIn(
+    state,
+    contextOf(
+      version,
+      () => asking.user,
+      () => run.readClock(now),
+    ),
+    asking,
+  )
+  return run.time === null || answer._tag === 'Threw' ? answer : { _tag: 'Timed' }
+}
+
+const answerIn = (state: State, context: RunContext, asking: Asking): Answer => {
+  const { query, input } = asking
   try {
     const args = query.parse(input)
     if (either.isLeft(args)) throw new TypeError(args.left)
@@ -49,19 +67,19 @@ export const comparable = (value: unknown): unknown => {
 const withSealedCursors = (
   state: State,
   args: unknown,
-  context: QueryContext<unknown>,
+  context: RunContext,
   { name, query, cursors }: Asking,
 ): { readonly value: unknown } | null => {
   const used: Array<string | null> = []
   const noted = <T extends string | null>(cursor: T): T => (used.push(cursor), cursor)
   const watched: CursorCipher = { seal: (...given) => noted(cursors.seal(...given)), open: (...given) => noted(cursors.open(...given)) }
   const maxSize = { rows: Infinity, bytes: Infinity }
-  const { result } = atOnce(selectForPage(new TrackedRun(state), context, { name, query, args, cursors: watched, maxSize }))!
+  const { result } = atOnce(selectForPage(new TrackedRun(state), context, { name, query, args, cursors: watched, maxSize }))
   if (used.every((cursor) => cursor === null)) return null
   const patches = result.sources.map((source) => ({
     op: 'replace' as const,
     path: [...source.at],
-    value: resolveSource(result, source, null),
+    value: resolveSource(result, source),
   }))
   return { value: applyPatches(result.value, patches) }
 }

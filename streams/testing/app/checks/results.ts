@@ -31,7 +31,8 @@ export interface Shown extends Asking {
  *
  *  1. a live result is that of the page's place in the log, and a stored one that of some place;
  *  2. a page that a server has reached has no value that `allow` denies at its place;
- *  3. each row in the tables of a page is in its view, or in one of its results.
+ *  3. each row in the tables of a page is in its view, or in one of its results;
+ *  4. a server shows a page all that was committed when the page began to connect.
  */
 export class Results {
   private readonly answers = new WeakMap<Change, Map<string, Answer>>()
@@ -41,6 +42,7 @@ export class Results {
     private readonly code: UserCode,
     private readonly checks: StoreChecks,
     private readonly story: Story,
+    private readonly wallNow: () => number,
   ) {}
 
   check(sight: Sight): void {
@@ -50,6 +52,13 @@ export class Results {
     if (fault !== null) return this.story.fail('pages show their queries', `The page of ${this.name} ${fault}`)
     const place = places[faults.lastIndexOf(null)]!
     for (const shown of sight.results) if (Object.hasOwn(sight.page.state, shown.key)) this.checkFailure(place, shown)
+  }
+
+  /** Checks the state with which a server has admitted the page. `index` was applied somewhere before it connected. */
+  checkAdmission({ appliedIndex }: PageState, index: number): void {
+    if (appliedIndex >= index || this.checks.histories.length > 1) return
+    const fault = `gets the rights of entry ${appliedIndex}, and entry ${index} was committed before it connected.`
+    this.story.fail('pages show their queries', `The page of ${this.name} ${fault}`)
   }
 
   /** True if the page would show the same at this change. */
@@ -69,6 +78,7 @@ export class Results {
     const { key, result } = shown
     if (result._tag === 'Loading') return null
     const answer = this.answerAt(place, shown)
+    if (answer._tag === 'Timed') return null
     if (result._tag === 'Refused') {
       const isWrong = result.reason === 'Denied' && Object.hasOwn(page.state, key) && answer._tag !== 'Denied'
       return isWrong ? (what) => `is denied ${what}, which \`allow\` gives it.` : null
@@ -76,7 +86,7 @@ export class Results {
     if (answer._tag === 'Denied' && page.phase === 'Received') return (what) => `shows ${what}, which \`allow\` denies it.`
     if (hasPending) return null
     const text = canonical(comparable(result.value))
-    const isShown = (one: Answer): boolean => one._tag === 'Value' && one.text === text
+    const isShown = (one: Answer): boolean => one._tag === 'Timed' || (one._tag === 'Value' && one.text === text)
     if (isShown(answer)) return null
     const hadIt = (): boolean =>
       this.checks.histories.some(({ changes }) => changes.findLast((change) => isShown(this.answerAt(change, shown))) !== undefined)
@@ -108,6 +118,6 @@ export class Results {
 
   private answerAt(change: Change, shown: Shown): Answer {
     const known = this.answers.get(change) ?? this.answers.set(change, new Map()).get(change)!
-    return known.get(shown.key) ?? known.set(shown.key, answerAt(change, shown)).get(shown.key)!
+    return known.get(shown.key) ?? known.set(shown.key, answerAt(change, shown, this.wallNow())).get(shown.key)!
   }
 }

@@ -2,16 +2,16 @@ import { type BehaviorSubject, finalize, defer, type Observable, tap } from 'rxj
 import { type QueryResult, slicesIn } from '../../../../src/store/query/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
 import type { State } from '../../../../src/store/values/state.js'
-import type { WaitOptions } from '../../../base/abort.js'
 import { IterableObservable } from '../../../base/rx/iterable.js'
 import type { ConnectedStore } from '../../../store/page/connectStore.js'
 import type { PageState } from '../../../store/page/pageState.js'
 import { remoteQueries } from '../../../store/page/queries/remoteQueries.js'
-import type { Querying, RemoteQueries } from '../../../store/page/queries/types.js'
-import { firstLiveValue, validQueryKey } from '../../../store/read/queryError.js'
+import type { PageQueryOptions, Querying, RemoteQueries } from '../../../store/page/queries/types.js'
+import { validQueryKey } from '../../../store/read/queryError.js'
 import { externalStore } from '../../../store/read/stateReader.js'
 import { createCursorCipher } from '../../../store/serve/signing.js'
 import type { History } from '../checks/history.js'
+import { OwnWrites } from '../checks/ownWrites.js'
 import { Results, type Sight } from '../checks/results.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { PageParts } from './pageParts.js'
@@ -31,12 +31,20 @@ export class PageQueries {
   readonly option: RemoteQueries = {
     attach: (page) => {
       this.page$ = page.page$
-      return remoteQueries().attach(page)
+      const client = remoteQueries().attach(page)
+      const createApi = client.createApi.bind(client)
+      client.createApi = (reader, outbox) => {
+        this.ownWrites = new OwnWrites(this.parts.name, this.cluster.run.story, () => outbox.unapplied(page.page$.value))
+        client.message$.subscribe(() => this.ownWrites.onMessage())
+        return createApi(reader, outbox)
+      }
+      return client
     },
   }
   private readonly asked = new Map<string, Asked>()
   private readonly results: Results
   private page$!: BehaviorSubject<PageState>
+  private ownWrites!: OwnWrites
   private store!: QueryingStore
   private isCheckDue = false
 
@@ -45,7 +53,7 @@ export class PageQueries {
     private readonly cluster: Cluster,
     private readonly queries: Queries,
   ) {
-    this.results = new Results(parts.name, parts.code, cluster.checks, cluster.run.story)
+    this.results = new Results(parts.name, parts.code, cluster.checks, cluster.run.story, () => parts.process.scheduler.wallNow())
   }
 
   /** The state of the page without the rows of its results. */
@@ -58,10 +66,14 @@ export class PageQueries {
     this.store = store
     this.page$.subscribe(() => this.checkSoon())
     store.status$.subscribe(() => this.checkSoon())
+    this.checkAdmissions()
     return {
       ...store,
       query$: (name: string, args?: unknown) => new IterableObservable(this.follow(name, args)),
-      query: async (name: string, args?: unknown, options?: WaitOptions) => firstLiveValue(this.follow(name, args), options),
+      query: async (name: string, args?: unknown, options?: PageQueryOptions) => {
+        const following = this.follow(name, args).subscribe()
+        return store.query(name, args, options).finally(() => following.unsubscribe())
+      },
       queryStore: (name: string, args?: unknown) => {
         const { getState, getInitialState } = store.queryStore(name, args)
         return externalStore(this.follow(name, args), getState, getInitialState())
@@ -77,12 +89,20 @@ export class PageQueries {
     return changes.some((change) => change.index >= index && this.results.areCurrent(change, sight))
   }
 
+  private checkAdmissions(): void {
+    let index = 0
+    this.store.connection$.subscribe(({ _tag }) => {
+      if (_tag === 'Connecting') index = this.cluster.checks.history.last.index
+      if (_tag === 'Following' && this.store.status.getState().fit === 'Current') this.results.checkAdmission(this.page$.value, index)
+    })
+  }
+
   private follow(name: string, input: unknown): Observable<QueryResult<unknown>> {
     const key = validQueryKey(name, input)
     return defer(() => {
       const asked = this.asked.get(key) ?? { name, input, present: this.store.queryStore(name, input).getState, subscribers: 0 }
       this.asked.set(key, asked)
-      asked.subscribers++
+      if (asked.subscribers++ === 0 && !Object.hasOwn(this.page$.value.state, key)) this.ownWrites.onNewQuery(key)
       return this.store.query$(name, input).pipe(
         tap(() => this.checkSoon()),
         finalize(() => asked.subscribers--),
@@ -97,7 +117,10 @@ export class PageQueries {
     this.parts.process.after(0, () => {
       this.isCheckDue = false
       const { phase, fit } = this.store.status.getState()
-      if (phase !== 'Loading' && fit === 'Current') this.results.check(this.sight())
+      if (phase === 'Loading' || fit !== 'Current') return
+      const sight = this.sight()
+      this.results.check(sight)
+      this.ownWrites.check(sight)
     })
   }
 

@@ -1,5 +1,5 @@
 import process from 'node:process'
-import { getHeapStatistics } from 'node:v8'
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import { resourceLimits } from 'node:worker_threads'
 
 const MiB = 2 ** 20
@@ -11,6 +11,14 @@ export const oldSpaceHere = (): number =>
     [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv],
     resourceLimits.maxOldGenerationSizeMb,
   )
+
+/** V8 collects garbage at the latest halfway to its limit. So with nine tenths in use, about eight are live. */
+export const isOldSpaceFull = (): boolean => {
+  const max = 0.9 * oldSpaceHere()
+  if (getHeapStatistics().used_heap_size < max) return false
+  const spaces = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith('new_'))
+  return spaces.reduce((sum, space) => sum + space.space_used_size, 0) >= max
+}
 
 /**
  * V8's limit includes up to 192 MiB for new objects, which hold no data. The last of Node's flags counts, and without
