@@ -21,8 +21,8 @@ const probeMs = 50
 const row = 'marker'
 
 /**
- * The attempt markers (src/store/log/attempts.ts) of one job at one replica. A run gets one if it has outlived a leader,
- * or if the job's last run here has blocked the event loop. Any other run costs no write, and delays no election.
+ * The attempt markers (src/store/log/attempts.ts) of one job at one replica. A run gets one if it has outlived a
+ * leader, or if the job's last run here has blocked the event loop. Other runs cost no write, and delay no election.
  */
 export class RunMarkers {
   private stall = noStall

@@ -17,7 +17,7 @@ export const createElectionGrace = (store$: Observable<Marked>, server: () => Se
   let periods = new Map<object, { readonly term: number; readonly endsAt: number }>()
   store$
     .pipe(
-      map(({ attemptMarkers, jobs }) => ({ attemptMarkers, jobs })), // The next operator would keep a whole state alive.
+      map(({ attemptMarkers, jobs }) => ({ attemptMarkers, jobs })), // A whole state must not stay alive.
       distinctUntilChanged((a, b) => a.attemptMarkers === b.attemptMarkers && a.jobs === b.jobs),
       map(gracesOf),
     )
