@@ -41,7 +41,7 @@ const isPageFault = (fault: StoreFaultName): boolean => fault in pageFaults && !
 /** Seeds that draw from one family of faults find its mistakes sooner than those that draw from all. */
 export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with pages', (fault) => isPageFault(fault) || fault === 'longIsolation'),
-  applicationUnder('application with logins', (fault) => loginFaults.includes(fault) || fault === 'crash', bankWithLoginsOf),
+  applicationUnder('application with logins', (fault) => loginFaults.includes(fault), bankWithLoginsOf),
   applicationUnder('application with leaders', (fault) => fault in leaderFaults || ['crash', 'isolate', 'transfer'].includes(fault)),
   applicationUnder('application with clocks', (fault) => fault === 'wrongClock' || fault === 'clockRate'),
   applicationUnder('application with one wrong clock', (fault) => fault === 'wrongLeaderClock', jobsOf),

@@ -96,9 +96,12 @@ const silentSocket: Act = ({ name, link }, { run }) => {
 const sleep: Act = async ({ name, link, page }, cluster, random, forMs) => {
   if (page === undefined) return false
   cluster.run.story.tell('fault', `the page of ${name} sleeps, and its session expires`)
-  link.cut('silent')
   page.sleep(forMs)
-  await cluster.operator.sleep(forMs)
+  // A request in flight is lost, or only its answer is.
+  const cutMs = Math.min(oneOf(random, [0, 100, 100]), forMs)
+  await cluster.operator.sleep(cutMs)
+  link.cut('silent')
+  await cluster.operator.sleep(forMs - cutMs)
   const replica = cluster.anyReplica(random)
   replica?.process.after(0, () => {
     const { execute, replica$ } = internalsOfStore(replica.store)
