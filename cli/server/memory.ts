@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os'
 import process from 'node:process'
-import { oldSpaceHere } from '../../streams/base/heapLimit.js'
+import { oldSpaceHere } from '../../streams/store/serve/heapLimit.js'
 
 /** The bytes that a process may take. */
 export interface Memory {

@@ -18,7 +18,7 @@ export interface FollowedQuery<Result> {
   readonly store: ExternalStore<Result>
 }
 
-/** The result of a query. A former one is followed while it is shown, so it has pending edits, and ends with a right. */
+/** The result of a query. A former one is followed while it is shown, so edits and refusals reach it. */
 export const useResult = <Result extends QueryResult<unknown>>(query: FollowedQuery<Result>, options: UseQueryOptions): Result => {
   record('options', options)
   checkSpelling(options, ['keepPrevious'])

@@ -17,6 +17,7 @@ describe('without a mistake', () => {
     'application with clocks': 1,
     'application with jobs': 1,
     'application with queries': 1,
+    'application with stale rights': 1,
     'application with leaders': 1,
     'application with an operator': 1,
     'application with hand-overs': 1,

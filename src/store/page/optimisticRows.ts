@@ -117,6 +117,8 @@ interface EditedRows {
   /** It has only these rows, and sorts them. */
   table: AnyTable
   readonly rows: Map<string, unknown>
+  /** The keys that the search has found, until an edit adds, moves or deletes a row. */
+  keys?: ReadonlyArray<string>
 }
 
 /**
@@ -140,8 +142,10 @@ export const createSourceSelector = (result: PackedResult, source: RowSource): (
     if (edited?.committed !== committed)
       edited = { committed, optimistic: committed, table: committed[internals].withRows(sent), rows: new Map(sent) }
     for (const { key } of optimistic[internals].changesSince(edited.optimistic, Infinity)!) {
+      const { table } = edited
       edited.rows.set(key, rowAt(key, sent.get(key)))
-      edited.table = edited.table[internals].withRow(key, edited.rows.get(key))
+      edited.table = table[internals].withRow(key, edited.rows.get(key))
+      if (!isSameList(orderOf(table), orderOf(edited.table))) delete edited.keys
     }
     edited.optimistic = optimistic
     try {
@@ -152,8 +156,11 @@ export const createSourceSelector = (result: PackedResult, source: RowSource): (
   }
 }
 
+const orderOf = (table: AnyTable): ReadonlyArray<unknown> => [table.size, ...table[internals].contents.indexes]
+
 /** Repeats the server's search on the rows that it has sent, together with those that pending commands have changed. */
-const repeatSearch = ({ next }: SelectedRows, { method, args }: Search, { table, rows }: EditedRows): SelectedRows => {
+const repeatSearch = ({ next }: SelectedRows, { method, args }: Search, edited: EditedRows): SelectedRows => {
+  const { table, rows } = edited
   const given = args.at(-1)
   const [bounds, options]: readonly [Search['args'], PageOptions] = isRecord(given) ? [args.slice(0, -1), given] : [args, {}]
   const select = (more: PageOptions): Selection<unknown> => call(table, method, [...bounds, { ...options, ...more }]) as Selection<unknown>
@@ -162,7 +169,8 @@ const repeatSearch = ({ next }: SelectedRows, { method, args }: Search, { table,
   const size = select({ limit: undefined }).size - beyond
   const selection = select({})
   const shown = new SelectedRows([], size > selection.size ? selection.next : next)
-  for (const key of selection.keys()) if (shown.size < size) shown.set(key, rows.get(key))
+  edited.keys ??= [...selection.keys()].slice(0, size)
+  for (const key of edited.keys) shown.set(key, rows.get(key))
   return shown
 }
 

@@ -91,8 +91,8 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
     mergeMap((effect) => defer(() => perform(effect)).pipe(catchError(onBug))),
     tap((event) => outcome$.next(event)),
     ignoreElements(),
-    takeUntil(fromEvent(socket, 'close')),
     tap({ subscribe: () => store.pageCounts.pages++, finalize: () => store.pageCounts.pages-- }),
+    takeUntil(fromEvent(socket, 'close')),
     finalize(() => sender?.leave()),
   )
 }

@@ -51,6 +51,7 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),
   applicationUnder('application with jobs', (fault) => jobFaults.includes(fault), jobsOf),
   applicationUnder('application with queries', (fault) => isPageFault(fault) || fault === 'crash', chatOf),
+  applicationUnder('application with stale rights', (fault) => ['reload', 'isolate', 'longIsolation'].includes(fault), chatOf),
   applicationUnder('application with bursts', (fault) => isPageFault(fault) || fault === 'crash', canvasOf),
   applicationUnder('application'),
 ]

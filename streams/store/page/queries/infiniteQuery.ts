@@ -71,7 +71,7 @@ export function infiniteQuery(
   options: InfiniteOptions<unknown> = {},
 ): Observable<AnyList> {
   const source = listSource(page, name, args, options)
-  return new IterableObservable(defer(() => new InfiniteList(source).result$))
+  return new IterableObservable(defer(() => new InfiniteList(source).result$.pipe(distinctUntilChanged())))
 }
 
 export type AnyList = InfiniteResult<unknown, ReadonlyArray<unknown>>
@@ -143,7 +143,7 @@ export class InfiniteList implements ExternalStore<AnyList> {
     }
     subscriber.add(this.event$.pipe(inOrder()).subscribe(take))
     this.event$.next(this.state.shown)
-  }).pipe(distinctUntilChanged())
+  })
 
   readonly subscribe = (listener: () => void): (() => void) => {
     const following = this.result$.subscribe(() => listener())

@@ -23,7 +23,8 @@ export const createResultSelector = (): ((
     // Without rows it might say that the row which the page has just made does not exist.
     const isEarly = freshness === 'Behind' && last === loadingResult && !memo?.parts.some(hasRows)
     if (result === undefined || isEarly) return loadingResult
-    return hasValue(result) ? { _tag: freshness === 'Live' ? 'Live' : 'Stored', value: memo!.value } : result
+    if (!hasValue(result)) return result
+    return { _tag: freshness === 'Live' ? 'Live' : 'Stored', value: memo!.value }
   }
   return (result, freshness, layers) => {
     const next = toQueryResult(result, freshness, layers)

@@ -1,6 +1,6 @@
 import { ResultTooLarge } from '../../../../src/store/query/limits.js'
 import { withRowWatcher } from '../../../../src/store/table/rowText.js'
-import { isOldSpaceFull } from '../../../base/heapLimit.js'
+import { isOldSpaceFull } from '../heapLimit.js'
 
 /** The heap is checked each time that a function has read rows with this many characters. */
 const checkedLength = 1 << 18
