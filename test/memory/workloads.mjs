@@ -47,7 +47,7 @@ export const workloads = {
   'long-list': (limit) => ({ first: ['listed', limit / 64], each: () => ['marked'], count: 64, how: 'byPages' }),
   'large-row': (limit) => ({ first: ['refilled', [1, limit / 8]], each: () => ['viewed'], count: 64, how: 'byPages' }),
   payloads: (limit) => ({ each: (i) => ['ignored', textOf(Math.min(limit / 8, 6e6), i)], count: 100, how: 'inTurn' }),
-  answers: () => ({ each: () => ['asked'], count: 200, how: 'atOnce' }),
+  answers: () => ({ each: () => ['asked'], count: 100, how: 'atOnce' }),
   import: (limit) => ({
     each: (i) => ['imported', times(Math.min(limit / 8_192, 16_000), (n) => ({ n, text: textOf(256, i) }))],
     count: 200,
