@@ -6,6 +6,7 @@ import type { EmptyTree, Rest, SortedMap, SortedTree, Visit } from './sortedMap.
  * A dead version in the old generation of the heap keeps the rest of its chain alive, so chains are short.
  */
 const editsPerCopy = 2_048
+const bytesPerEdit = 128
 
 /** The value of a key before an edit, undefined if it had none, and then the edit before that one. */
 interface Undo<K, V> {
@@ -65,6 +66,11 @@ export class PersistentTree<K, V> implements SortedMap<K, V> {
   part(): void {
     this.older?.current()
     this.older = null
+  }
+
+  /** Counts a large value as many edits. Older versions keep the values of their chain alive, so it must end sooner. */
+  weigh(bytes: number): void {
+    this.edits += Math.floor(bytes / bytesPerEdit)
   }
 
   seal(): void {

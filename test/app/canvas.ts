@@ -28,6 +28,7 @@ export const canvasOf = (seed: number) => (): SimulatedApp<{ canvas: typeof canv
     offline: seed % 2 === 0,
     heartbeatMs: 1_000,
     authenticate: (token) => token!,
+    mayDispatch: () => true,
     view: (state) => ({ canvas: { ...state.canvas, text: '' } }),
   },
   page: (store) => {

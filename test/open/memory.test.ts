@@ -7,6 +7,7 @@ import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
 import { filter, firstValueFrom, interval } from 'rxjs'
 import { openStore } from '../../streams/node.js'
+import { answer, slice } from '../../streams/store.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
 import { counter, ids } from '../store/cluster.js'
 import { running } from '../store/table/cluster.js'
@@ -62,4 +63,21 @@ it('a replica frees the states from the time of a migration, and the last one th
   collect()
   const kept = states.flatMap((state) => state.deref() ?? [])
   expect([kept, store('n1').getState()]).toEqual([kept.map(() => ({ counter: 13 })), { counter: 13 }])
+})
+
+it('an old replica, such as that of a stalled reader, keeps only few of the later answers', async () => {
+  const echo = slice({ name: 'echo', initial: 0, reducers: (reducer) => ({ asked: reducer(() => answer(['x'.repeat(60_000)])) }) })
+  const { store, run } = running({ echo })
+  const old = internalsOfStore(store('n1')).replica$.value
+  const answers: WeakRef<object>[] = []
+  for (let i = 0; i < 20; i++) {
+    store('n1')
+      .dispatch(echo.asked())
+      .subscribe((end) => end._tag === 'Reduced' && answers.push(new WeakRef(end.answer)))
+    run(100)
+  }
+  await nextTask()
+  collect()
+  expect([answers.length, old.version]).toEqual([20, 1])
+  expect(answers.filter((kept) => kept.deref() !== undefined).length).toBeLessThan(10)
 })

@@ -50,13 +50,13 @@ export const applyEntries = (config: MachineConfig, replica: ReplicaState, msgs:
 
 /**
  * The same in time slices, which may end after each command: a batch of heavy reducers must let heartbeats pass. Once
- * the footprint of the changes and results reaches `budget`, it leaves out the remaining entries.
+ * the footprint of the changes and results reaches the budget, it leaves out the remaining entries.
  */
 export function* applyEntriesSliced(
   config: MachineConfig,
   replica: ReplicaState,
   msgs: ReadonlyArray<CommittedEntry>,
-  budget = Infinity,
+  budgetOf: (replica: ReplicaState) => number = () => Infinity,
 ): TimeSliced<AppliedEntries> {
   const draft: ReplicaDraft = { ...replica, clients: forkClients(replica.clients), changes: [] }
   const results: StoreResult[] = []
@@ -70,7 +70,7 @@ export function* applyEntriesSliced(
     results.push(yield* applyEntry(config, draft, msg, entry))
     footprint += msg.command.length
     while (counted < draft.changes.length) footprint += draft.changes[counted++]!.footprint
-    if (footprint >= budget) break
+    if (footprint >= budgetOf(draft)) break
   }
   sealClients(draft.clients)
   return { store: { ...draft, appliedIndex: msgs[results.length - 1]?.index ?? replica.appliedIndex }, results }

@@ -108,6 +108,7 @@ const limitsOf = (draft: ReplicaDraft): ClientLimits => {
 export const rememberBatch = (draft: ReplicaDraft, index: number, batch: BatchKey, results: ReadonlyArray<AppliedResult>): BatchAnswer => {
   const result: BatchAnswer = { _tag: 'Reduced', index, problems: results.map(({ problem }) => problem), ...collectReplies(results, draft) }
   remember(draft.clients, limitsOf(draft), index, callerOf(batch), { hash: batch.hash, result }, keepReceipt(draft))
+  draft.clients.answers.weigh(result.replyBytes ?? 0)
   return result
 }
 

@@ -62,7 +62,7 @@ export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLi
   const countSteps = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: countTime(() => work.next()) })
   const machine = timeSlicedMachine({
     initial: emptyReplica(config.rootReducer),
-    applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetOf(replica)))),
+    applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetOf))),
     write: (replica) => {
       appliedMs = 0
       return streamedSnapshotOf(replica, scheduler)
