@@ -194,7 +194,8 @@ describe('a field that came from the `initial` of another release', () => {
   ])('%s', (_, ran, payload, _tag, shop) => {
     const { endOf, deploy, states } = running({ shop: shopOf(both) })
     deploy({ shop: shopOf({ root: 1 }, { ran }) })
-    expect(endOf('ran', payload)).toMatchObject({ _tag, ...(_tag === 'Threw' && { message: expect.stringContaining('lacks shop.demo') }) })
+    const message = expect.stringContaining('lacks shop.demo')
+    expect(endOf('ran', payload)).toMatchObject({ _tag, ...(_tag === 'Threw' && { message }) })
     expect(states()).toEqual(thrice({ shop }))
   })
 
