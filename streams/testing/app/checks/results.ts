@@ -23,6 +23,8 @@ export interface Sight {
 
 export interface Shown extends Asking {
   readonly key: string
+  /** That of the page. Each history seals its cursors with another key. */
+  readonly history: string | null
   readonly result: QueryResult<unknown>
 }
 
@@ -118,6 +120,7 @@ export class Results {
 
   private answerAt(change: Change, shown: Shown): Answer {
     const known = this.answers.get(change) ?? this.answers.set(change, new Map()).get(change)!
-    return known.get(shown.key) ?? known.set(shown.key, answerAt(change, shown, this.wallNow())).get(shown.key)!
+    const key = `${shown.history} ${shown.key}`
+    return known.get(key) ?? known.set(key, answerAt(change, shown, this.wallNow())).get(key)!
   }
 }

@@ -129,8 +129,9 @@ export class PageQueries {
     const { store, queries, parts, asked } = this
     const page = this.page$.value
     const cursors = createCursorCipher(parts.pagesKeys.get(page.history) ?? '')
+    const asker = { user: parts.user, history: page.history, cursors }
     const results = [...asked].flatMap(([key, { name, input, present }]) =>
-      Object.hasOwn(queries, name) ? [{ key, name, input, query: queries[name]!, user: parts.user, cursors, result: present() }] : [],
+      Object.hasOwn(queries, name) ? [{ key, name, input, query: queries[name]!, ...asker, result: present() }] : [],
     )
     return { page, state: store.getState(), hasPending: store.status.getState().pending > 0, results }
   }
