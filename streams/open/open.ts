@@ -62,6 +62,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       raft: server.raft,
       readIndex: internalsOfStore(server).settledReadIndex,
       missingSlices,
+      wrongClocks: () => internalsOfStore(server).clock.wrongClocks(),
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
       condition: () => ({

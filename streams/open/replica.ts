@@ -82,6 +82,8 @@ interface Made<S> {
   readonly readIndex?: Piloted['readIndex']
   /** The slices in its state that its code lacks. */
   readonly missingSlices?: Piloted['missingSlices']
+  /** The voters whose clocks keep them from leading. */
+  readonly wrongClocks?: Piloted['wrongClocks']
   /** The part of its health that its state machine knows. */
   readonly condition?: () => Partial<ReplicaHealth>
   /** The metrics of its state machine. */
@@ -106,8 +108,8 @@ export const openReplica = async <S extends { start(): void }>(
   const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { network, storage, autopilot } = runtime
   const made = make({ id, network, storage }, events)
-  const { server, raft, contents, families, answers, condition, missingSlices, readIndex = () => raft.readIndex() } = made
-  autopilot.steer({ ...raft, readIndex, missingSlices })
+  const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
+  autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })
   rewordRejections(raft, autopilot)
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))

@@ -14,7 +14,7 @@ import { keptMs, warnAfterMs } from './timing.js'
  * circle. A slice that all voters lack was deleted from the application.
  */
 export const yieldLead: Rule = (state) => {
-  const { phase, server, missingSlices = [], now } = state
+  const { phase, server, missingSlices = [], wrongClocks = [], now } = state
   if (phase._tag !== 'Leading' || missingSlices.length === 0) return [state, []]
   const self = statusOf(state)
   const better = heardInCluster(state, keptMs)
@@ -24,7 +24,7 @@ export const yieldLead: Rule = (state) => {
   const message =
     `${self.id} leads, and its code lacks slices of the state (${namesText(missingSlices)}), so their commands are refused. ` +
     'It hands over as soon as it can. If it belongs to a second service, give it `mayVote: false`.'
-  const able = answering(server, now).filter(({ id }) => better.some((other) => other.id === id))
+  const able = answering(server, now).filter(({ id }) => !wrongClocks.includes(id) && better.some((other) => other.id === id))
   // Not always the same one, which may have a reason of its own to hand back.
   const to = able[Math.floor(now) % able.length]?.id
   const warning = warn('Notice', message, 0)

@@ -34,6 +34,8 @@ export interface Sample {
   /** The others reach it there. */
   readonly address: Address
   readonly run: Run | undefined
+  /** The voters of a store whose clocks keep them from leading. */
+  readonly wrongClocks?: ReadonlyArray<string> | undefined
   /** The slices in the state of a store that its code lacks. */
   readonly missingSlices?: ReadonlyArray<string> | undefined
 }

@@ -36,6 +36,7 @@ export interface AutopilotOptions extends AutopilotSettings {
 /** The server that the autopilot steers. */
 export type Piloted = Drivers['raft'] & {
   readonly state$: Observable<Server>
+  readonly wrongClocks?: (() => ReadonlyArray<string>) | undefined
   readonly missingSlices?: (() => ReadonlyArray<string>) | undefined
 }
 
@@ -72,6 +73,7 @@ export class Autopilot {
           address: port.address(),
           run: user?.run?.(),
           missingSlices: raft.missingSlices?.(),
+          wrongClocks: raft.wrongClocks?.(),
         })
         const state$: BehaviorSubject<AutopilotState> = new BehaviorSubject(initialState(start, sample()))
         this.current = () => ({ ...state$.value, ...sample() })

@@ -4,7 +4,7 @@ import { messageSeq, type NodeId, term } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { type ClockOffset, type ClockVerdict, isUsable, judgeClock } from '../../../src/store/lead/clockVerdict.js'
+import { type ClockOffset, type ClockVerdict, isUsable, judgeClock, maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Beside } from '../../raft/loop/sources.js'
@@ -43,6 +43,8 @@ export class ClockCheck implements Beside {
   /** Emits once, as soon as reducers and jobs may act on the clock. That is usually at once. */
   readonly usable$: Observable<unknown> = defer(() => this.until(isUsable))
   private readonly samples = new Map<NodeId, Sample>()
+  /** The senders whose last question had a time far from this clock. */
+  private readonly farAskers = new Set<NodeId>()
   private readonly wallNow: () => number
   private round = 0
   private firstRoundAt = Infinity
@@ -67,6 +69,11 @@ export class ClockCheck implements Beside {
     return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.firstRoundAt + startMs)
   }
 
+  /** The voters that may hand the lead back. Each asks before it judges itself, so this list is up to date. */
+  wrongClocks(): ReadonlyArray<NodeId> {
+    return this.farAskers.size > 0 && this.verdict()._tag === 'Confirmed' ? [...this.farAskers] : []
+  }
+
   /** Emits the first verdict that passes the test. */
   until(test: (verdict: ClockVerdict) => boolean): Observable<ClockVerdict> {
     return defer(() => of(this.verdict())).pipe(repeatAfter(retryMs, this.scheduler), first(test))
@@ -81,7 +88,7 @@ export class ClockCheck implements Beside {
     }
     const [, askedAt, answeredAt] = message.commands.map((bytes) => Number(decodeUtf8(bytes)))
     if (askedAt === undefined || !isMember(this.server(), message.from, incarnation)) return true
-    if (answeredAt === undefined) this.send(message.from, [askedAt, this.wallNow()])
+    if (answeredAt === undefined) this.answer(message.from, askedAt)
     else this.record(message.from, askedAt, answeredAt)
     return true
   }
@@ -105,7 +112,16 @@ export class ClockCheck implements Beside {
     this.lastRoundAt = now
     const voters = new Set(voterSets(server.log.configuration).flat())
     for (const [id, { round }] of this.samples) if (!voters.has(id) || this.round > round + maxSilentRounds) this.samples.delete(id)
+    for (const id of this.farAskers) if (!voters.has(id)) this.farAskers.delete(id)
     for (const id of voters) if (id !== server.id) this.send(id, [this.wallNow()])
+  }
+
+  private answer(to: NodeId, askedAt: number): void {
+    const now = this.wallNow()
+    // The margin covers the delay of the question, and the error of its sender's own measurement.
+    if (Math.abs(now - askedAt) > maxClockSkewMs - maxRoundTripMs) this.farAskers.add(to)
+    else this.farAskers.delete(to)
+    this.send(to, [askedAt, now])
   }
 
   private record(voter: NodeId, askedAt: number, answeredAt: number): void {
