@@ -163,22 +163,26 @@ describe('close()', () => {
   })
 
   it('finishes the write in flight, closes the storage, and then emits the reason', () => {
+    const quick = { heartbeatMs: 10, electionTimeoutMs: { min: 35, max: 50 } }
     const events: string[] = []
-    const { lead, run, disk, server } = alone({ server: ({ disk, scheduler }) => ({ storage: slow(disk, scheduler, 30, events) }) })
+    const { lead, run, disk, server } = alone({
+      server: ({ disk, scheduler }) => ({ storage: slow(disk, scheduler, 30, events), ...quick }),
+    })
     const watched = streamsOf(server).map((stream$) => seen(stream$))
     lead()
+    server.propose('before')
+    run(5)
     const reported = story(server.propose('in flight'))
-    run(10)
-    events.length = 0
     const closed = seen(server.close())
-    expect([reported, closed, events]).toEqual([['Appended 2', 'Indeterminate 2', '|'], [], []])
-    run(20)
+    run(50) // It waits no longer for the second proposal.
+    expect([reported, closed, events.splice(0).at(-1)]).toEqual([['Appended 3', 'Indeterminate 3', '|'], [], 'written 3'])
+    run(5)
     expect([closed, events]).toEqual([
       [{ _tag: 'Closed' }, '|'],
-      ['written 3', 'closed'],
+      ['written 4', 'closed'],
     ])
     expect(ends(watched, server)).toEqual(allComplete)
-    expect(disk.stored().log.lastIndex).toBe(2)
+    expect(disk.stored().log.lastIndex).toBe(3)
   })
 
   it('can be called more than once, and starts nothing', () => {

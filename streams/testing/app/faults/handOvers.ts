@@ -4,7 +4,7 @@ import type { Dispatched } from '../../../store/dispatch/dispatch.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { AppMachine } from '../cluster/machine.js'
 import type { StoreFault } from './fault.js'
-import { ask, downMs, tell } from './handling.js'
+import { ask, close, downMs, tell } from './handling.js'
 
 /* Acts of the operator in a healthy cluster, at the worst moment. No other fault excuses a loss. */
 
@@ -28,11 +28,17 @@ const cleanStop: StoreFault['act'] = async ({ cluster }, random, forMs) => {
     const machine = cluster.servers.find(({ running }) => running?.store.id === id)
     if (machine !== undefined) stop(machine, dispatched)
   })
-  const hadEffect = await operator.until(() => watching.closed, forMs)
+  const isStopping = await operator.until(() => watching.closed, forMs)
   watching.unsubscribe()
-  await cluster.waitFor(() => (hadEffect && stopped.length === 0 ? ['`close()` does not end.'] : []))
+  if (isStopping) await cluster.waitFor(() => (stopped.length === 0 ? ['`close()` does not end.'] : []))
+  else {
+    // Only pages dispatch, and they must go on at another replica.
+    const machine = oneOf(random, cluster.servers)
+    tell(cluster, `restarts ${machine.id}`)
+    await close(cluster, machine, whole(random, downMs))
+  }
   await cluster.allReady()
-  return hadEffect
+  return true
 }
 
 /** A follower stores each entry, and applies none. Then the leader hands over, and must choose another one. */
