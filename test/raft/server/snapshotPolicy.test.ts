@@ -14,11 +14,12 @@ const takes = (
   options: SnapshotOptions,
   { entries, bytes, size }: { entries: number; bytes: number; size: number },
   id = 'n1',
+  role: object = { _tag: 'Follower' },
 ): boolean => {
   const scheduler = new VirtualScheduler()
   const snapshots = { taking: null, restoring: null, current: { ref: 1, size } }
   const log = { base: { index: logIndex(0) }, bytes, bytesFrom: () => 0, configuration: votersOnly(ids.map(nodeId)) }
-  const state = { id, log, lastApplied: entries, applyingIndex: entries, snapshots } as unknown as Server
+  const state = { id, role, log, lastApplied: entries, applyingIndex: entries, snapshots } as unknown as Server
   let taken = false
   const take = () => {
     taken = true
@@ -46,4 +47,14 @@ it('by default, the members take their snapshots at different lengths of the log
   const takers = (entries: number, options = {}) => ids.filter((id) => takes(options, { entries, bytes: MiB, size: 0 }, id))
   expect([60_000, 70_000, 90_000, 100_000].map((entries) => takers(entries).length)).toEqual([0, 1, 2, 3])
   expect(takers(90_000, { everyEntries: 100_000 })).toEqual([])
+})
+
+it.each([
+  { what: 'within the bounds', entries: 200_000, bytes: 130 * MiB, silentHeartbeats: 100, is: false },
+  { what: 'with too many bytes', entries: 200_000, bytes: 138 * MiB, silentHeartbeats: 0, is: true },
+  { what: 'with too many entries', entries: 600_000, bytes: 10 * MiB, silentHeartbeats: 0, is: true },
+  { what: 'after a long silence', entries: 200_000, bytes: 10 * MiB, silentHeartbeats: 101, is: true },
+])('while a follower gets a snapshot, $what: the next one is taken: $is', ({ entries, bytes, silentHeartbeats, is }) => {
+  const role = { _tag: 'Leader', sendings: [{ to: 'n2', offset: 1 }], follower: () => ({ nextIndex: 1, silentHeartbeats }) }
+  expect(takes({}, { entries, bytes, size: 10 * MiB }, 'n1', role)).toBe(is)
 })
