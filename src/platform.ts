@@ -20,6 +20,7 @@ interface Platform {
   readonly TextDecoder?: new (label: string, options: { readonly ignoreBOM: boolean }) => { decode(bytes: Uint8Array): string }
   readonly atob: (base64: string) => string
   readonly btoa: (binary: string) => string
+  readonly structuredClone: (value: unknown, options?: object) => unknown
 }
 
 const platform = globalThis as unknown as Platform
@@ -62,3 +63,14 @@ export const isBuffer = (bytes: Uint8Array): boolean => buffers?.isBuffer(bytes)
 
 /** Zeros in a `Buffer`, or in a `Uint8Array` where there are no buffers. */
 export const newBuffer = (length: number): Uint8Array => buffers?.alloc(length) ?? new Uint8Array(length)
+
+/** Until `run` returns, `structuredClone` passes its input through `prepare`. */
+export const withCloneInput = <T>(prepare: (value: unknown) => unknown, run: () => T): T => {
+  const clone = platform.structuredClone
+  Reflect.set(platform, 'structuredClone', (value: unknown, options?: object) => clone(prepare(value), options))
+  try {
+    return run()
+  } finally {
+    Reflect.set(platform, 'structuredClone', clone)
+  }
+}

@@ -67,6 +67,7 @@ export {
   type ReducerFor,
   type ReducerOptions,
 } from '../src/store/reduce/reducer.js'
+export { readSlice } from '../src/store/reduce/readSlice.js'
 export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions, type StateOf } from './store/define/slice.js'
 export { filterRows, mapRows, tableFrom } from '../src/store/table/derived.js'
 export { table } from '../src/store/table/table.js'

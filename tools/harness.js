@@ -28,6 +28,7 @@ const harnesses = {
   package: { file: 'tools/checkPackage.js', needsBuild, does: 'uses the packed package in every supported way' },
   pages: { file: 'test/store/serve/main.ts', does: 'runs pages over real sockets' },
   'record-alerts': { file: 'test/alerts/main.ts', needsBuild, does: 'records outages for the tests of the alert rules' },
+  reducers: { file: 'test/store/reduce/oracle/main.ts', does: 'compares random reducers with plain JavaScript, with fresh seeds' },
   replicas: { file: 'test/raft/autopilot/main.ts', does: 'simulates replicas that bootstrap and heal their cluster' },
   search: { file: 'bench/search.ts', does: 'searches the states of a small cluster' },
   'shards-compare': { file: 'test/shards/compare/main.ts', does: 'compares a store with shards and one without' },

@@ -7,7 +7,7 @@ import { countCopiedBytes, type SliceEdit } from './copiedBytes.js'
 import { isDecided, lastSplitOf } from '../log/batches.js'
 import { encodeResult, type LoggedResult } from '../changes/body.js'
 import { computeEdit } from '../changes/edits.js'
-import { decodeRequest, encodeChanges, encodeEntry } from '../log/entry.js'
+import { encodeChanges, encodeEntry } from '../log/entry.js'
 import type { LoggedCommand } from '../format/command.js'
 import { findMarker, isPoison, makeMarkerEntries, type MarkerEntry, mustMarkEachCommand, poisonProblem } from '../log/attempts.js'
 import type { AppliedResult, ReplicaState } from '../log/replica.js'
@@ -15,7 +15,7 @@ import { type CommandCode, convertCommand } from '../reduce/conversions.js'
 import { type RootReducer, sliceOf } from '../reduce/rootReducer.js'
 import type { State } from '../values/state.js'
 import { measureIfNewSliced } from '../values/measure.js'
-import { clonePlain, joinIntoChunks } from '../values/json.js'
+import { joinIntoChunks } from '../values/json.js'
 import type { InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
 import { noPatches } from '../changes/patches.js'
 
@@ -126,7 +126,7 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
   let footprint = 0
   let speculative = base
   let lengthLeft = Math.max(minChangesLimit, 2 * (base.maxStateBytes ?? 0))
-  for (const [at, dispatched] of decodeRequest(text)!.commands.entries()) {
+  for (const [at, dispatched] of batch.commands.entries()) {
     if (footprint >= budget) return skipBatch(leader, request, base, { _tag: 'Split', at })
     if (marksEachCommand) yield { ...marker, at }
     // A slow command has used up its grace period.
@@ -134,7 +134,7 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
     yield* measureIfNewSliced(speculative.state[sliceOf(dispatched.type)])
     const mustSkip = marksEachCommand && isPoison(findMarker(replica().attemptMarkers, batch), at)
     const run = mustSkip ? failedRun(poisonProblem) : runReducer(leader, speculative, dispatched, now, lengthLeft)
-    const { converted = batch.commands[at]!, problem, reply, growth, edit } = run.result
+    const { converted = dispatched, problem, reply, growth, edit } = run.result
     results.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: run.patches })
     if (edit !== null) edits.push([sliceOf(converted.type), edit])
     footprint += run.patches.footprint + footprintOfValue(reply?.value)
@@ -184,10 +184,9 @@ const runReducer = (
   const isInForce =
     (leader.rootReducer.reducerOf(command.type)?.since ?? Infinity) <= speculative.version && Object.hasOwn(speculative.state, name)
   if (!isInForce) return failedRun(missingReducerProblem(leader.id, command.type), converted)
-  // A reducer may change its payload, and the log gets a converted command as it was.
   const reduced = leader.reduce(
     speculative.state,
-    converted === undefined ? command : clonePlain(converted),
+    command,
     speculative.version,
     guardForeignFields(leader.rootReducer.initial, speculative, command),
     now,

@@ -1,4 +1,5 @@
 import { supports } from '../format/formats.js'
+import type { State } from '../values/state.js'
 import type { ReducerContext } from './reducer.js'
 
 /** The problem of a command without a time, whose reducer reads `now`. */
@@ -26,4 +27,38 @@ interface ContextFields {
   readonly version: number
   readonly user: string | undefined
   readonly now: number | undefined
+}
+
+/** What `readSlice` needs of a running command. */
+export interface Transaction {
+  /** The slice that the command changes. */
+  readonly name: string
+  readonly state: State
+  readonly initial: State
+  /** A prediction has `received`: the slices as a server has sent them. */
+  readonly rules: { readonly logFormat: number; readonly received?: State | undefined }
+  /** Set by a read that has failed. */
+  refusal?: Error
+}
+
+const transactionsKey: unique symbol = Symbol.for('rxraft.transactions')
+
+/**
+ * A reducer may store or spread its context, so that has no field for this. All copies of this package share the map,
+ * because slices may be bundled with their own.
+ */
+const shared: object & { [transactionsKey]?: WeakMap<object, Transaction> } = globalThis
+const transactions = (shared[transactionsKey] ??= new WeakMap<object, Transaction>())
+
+export const transactionOf = (context: ReducerContext): Transaction | undefined => transactions.get(context)
+
+export const runInTransaction = (context: ReducerContext, transaction: Transaction, recipe: () => unknown): unknown => {
+  transactions.set(context, transaction)
+  try {
+    const returned = recipe()
+    if (transaction.refusal !== undefined) throw transaction.refusal
+    return returned
+  } finally {
+    transactions.delete(context)
+  }
 }

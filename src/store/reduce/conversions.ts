@@ -1,5 +1,6 @@
 import type { Conversions } from '../format/versioned.js'
 import type { LoggedCommand, StoreCommand } from '../format/command.js'
+import { clonePlain } from '../values/json.js'
 import { findFlaw } from '../values/plain.js'
 import { CannotApply } from '../format/cannotApply.js'
 import { frozenCopy, type RootReducer } from './rootReducer.js'
@@ -63,7 +64,8 @@ export const convertCommand = (
       `The log has a command of version ${version}, and the code of this server lacks commandMigrations[${missing}]: put it back. Nothing is lost.`,
     )
   try {
-    let command: StoreCommand | null = given
+    // A conversion may change its command, and the leader may convert that again.
+    let command: StoreCommand | null = supports(inForce, 'changes') ? clonePlain(given) : given
     for (const to of steps) command &&= ignoreRejection(commandMigrations[to]!(command)) ?? null
     if (command === null || (rootReducer.reducerOf(command.type)?.since ?? Infinity) > active) return null
     const { type, payload } = command

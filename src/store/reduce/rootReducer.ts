@@ -15,7 +15,8 @@ import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
 import { validated } from '../../options/standardSchema.js'
-import { makeReducerContext } from './context.js'
+import { mutableCopy } from '../values/mutableCopy.js'
+import { makeReducerContext, runInTransaction, type Transaction } from './context.js'
 import type { AnyReducer } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
@@ -150,21 +151,23 @@ export class RootReducer {
     state: State,
     { type, payload, user }: LoggedCommand,
     version: number,
-    rules = newestRules,
+    rules: LogRules & Transaction['rules'] = newestRules,
     now?: number,
     onVersion?: () => void,
   ): ReduceResult => {
     const { codec, recipe } = this.reducerOf(type)!
     const name = sliceOf(type)
-    const failed = (problem: string): ReduceResult => ({ state, problem: problem.slice(0, maxProblemLength) })
     let replied: Pick<ReduceResult, 'reply'> = {}
     try {
-      const decoded = codec.decode(payload)
-      if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const runRecipe = (draft: unknown): unknown => {
+        replied = {}
+        // A reducer may change its payload. That must reach neither the command nor another run.
+        const decoded = codec.decode(supports(rules, 'changes') ? mutableCopy(payload) : payload)
+        if (decoded._tag === 'Left') throw new Error(explain(decoded.left))
         const context = makeReducerContext(rules, { version, user, now })
         if (onVersion !== undefined) Object.defineProperty(context, 'version', { get: () => (onVersion(), version) })
-        const run = (): unknown => ignoreRejection(recipe(draft, decoded.right, context))
+        const transaction = { name, state, initial: this.initial, rules }
+        const run = (): unknown => runInTransaction(context, transaction, () => ignoreRejection(recipe(draft, decoded.right, context)))
         const returned = rethrowAsProblem(
           () => withoutPollution(() => runUnderFormat(rules, run), supports(rules, 'strictReducers')),
           rules,
@@ -180,7 +183,8 @@ export class RootReducer {
         ...replied,
       }
     } catch (error) {
-      return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
+      const problem = problemOf(error).slice(0, maxProblemLength)
+      return { state, problem, ...(problem === declinedProblem && replied) }
     }
   }
 }

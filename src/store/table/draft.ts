@@ -1,11 +1,12 @@
 import { freeze, isDraft, isDraftable } from 'immer'
 import { atOnce } from '../../service/timeSlices.js'
 import { supports } from '../format/formats.js'
+import { copyOfBytes } from '../values/json.js'
 import { isBytes, minJsonLength } from '../values/plain.js'
 import { stateIsFull } from '../format/size.js'
 import { buildIndexes, bytesOfContents, type Contents, growthBy, withoutRows, withRow } from '../rows/contents.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
-import { draftGiven, freezeGiven } from './givenRow.js'
+import type { Runs } from './reruns.js'
 import type { TableRun } from '../values/tableInternals.js'
 import { LooseRows, type Peek } from './looseRows.js'
 import { checkRow } from './oversized.js'
@@ -23,7 +24,7 @@ const maxLightLength = 1_000
 /** A row that a reducer has accessed. */
 type OpenRow =
   /** `source` is the object that it was set to, if it was. */
-  | ({ readonly _tag: 'Drafted'; readonly source?: unknown } & RowDraft)
+  | { readonly _tag: 'Drafted'; readonly row: object; readonly draft: RowDraft; readonly source?: unknown }
   /** The reducer has set it, and may still change it. */
   | { readonly _tag: 'Given'; readonly row: unknown }
   /** It cannot change, and the contents have it. */
@@ -39,6 +40,9 @@ export class DraftedTable extends Searchable {
   readonly #bytesBefore: number
   readonly #path: string
   readonly #run: TableRun
+  readonly #runs: Runs
+  /** The drafts of rows that were replaced or deleted. The slice may still have them. */
+  readonly #dropped: RowDraft[] = []
   /** By their heads. */
   readonly #open = new Map<string, OpenRow>()
   readonly #used = new Set<string>()
@@ -51,15 +55,16 @@ export class DraftedTable extends Searchable {
   readonly #isPlain: boolean
   #isCleared = false
 
-  constructor(contents: Contents, path: string, run: TableRun, room: () => number) {
+  constructor(contents: Contents, path: string, run: TableRun, runs: Runs, room: () => number) {
     super()
     this.#contents = contents
     this.#bytesBefore = bytesOfContents(contents)
     this.#path = path
     this.#run = run
+    this.#runs = runs
     this.#room = room
     this.#isPlain = supports(run, 'plainDrafts')
-    this.#loose = new LooseRows(this.#isPlain ? contents.indexes.flatMap(({ fields }) => fields) : [])
+    this.#loose = new LooseRows(this.#isPlain ? contents.indexes.flatMap(({ fields }) => fields) : [], path, runs)
   }
 
   has(key: string): boolean {
@@ -74,7 +79,12 @@ export class DraftedTable extends Searchable {
 
   set(key: string, row: unknown): void {
     const head = headOf(key)
-    this.#loose.written(head, null)
+    const open = this.#open.get(head)
+    if (this.#isPlain && isSource(row) && !Object.isFrozen(row)) {
+      const isKept = this.#runs.openGiven().add(this, head, row, open?._tag === 'Drafted' ? open.draft : undefined)
+      if (isKept) return this.#use(head)
+    }
+    this.#drop(head)
     // A frozen row is written at once. So `get` makes a draft of it, which the reducer can change.
     if (!Object.isFrozen(row)) return void this.#hold(head, { _tag: 'Given', row })
     this.#write(head, row)
@@ -82,35 +92,45 @@ export class DraftedTable extends Searchable {
   }
 
   delete(key: string): boolean {
-    const had = this.has(key)
-    if (had) this.#hold(headOf(key), { _tag: 'Deleted' })
-    return had
+    if (!this.has(key)) return false
+    const head = headOf(key)
+    this.#drop(head)
+    this.#hold(head, { _tag: 'Deleted' })
+    return true
   }
 
   clear(): void {
+    for (const head of this.#open.keys()) this.#drop(head)
     this.#open.clear()
     this.#used.clear()
-    this.#loose.clear()
     this.#heavy.clear()
     this.#heavyGrowth = 0
     this.#isCleared = true
     this.#contents = withoutRows(this.#contents)
   }
 
-  /** The contents at the end of the reducer. A row that it has set is frozen, as immer would. */
+  /** Asks for another run if a search may have missed a change. */
+  static checkSearches(table: DraftedTable): void {
+    table.#loose.checkAll()
+  }
+
+  /** The contents at the end of the reducer. */
   static finish(table: DraftedTable): Contents {
-    for (const [head, open] of table.#open) {
-      if (!table.#used.has(head) && table.#loose.wasMissed(head))
-        throw new Error(`A search may have missed a change of ${table.#nameOf(head)}. Among so many rows, change one only through \`get\`.`)
-      table.#writeOpen(head, open)
-    }
+    for (const [head, open] of table.#open) table.#writeOpen(head, open, table.#isPlain)
+    for (const draft of table.#dropped) draft.changed(true)
     if (table.#heavyGrowth > 0 && table.#growth() > table.#room()) throw new Error(stateIsFull)
     table.#writeHeavy()
-    for (const open of table.#open.values()) {
-      if (table.#isPlain) release(open)
-      else if (open._tag === 'Given') freeze(open.row, true)
-    }
+    if (!table.#isPlain) for (const open of table.#open.values()) if (open._tag === 'Given') freeze(open.row, true)
     return table.#contents
+  }
+
+  /** Hands over the objects that the reducer has put into rows, to be frozen. */
+  static release(table: DraftedTable): void {
+    for (const open of table.#open.values()) {
+      if (open._tag === 'Given') table.#runs.openGiven().store(open.row)
+      if (open._tag === 'Drafted' && (open.source !== undefined || open.draft.given.length > 0))
+        table.#runs.openGiven().store([open.source, ...open.draft.given])
+    }
   }
 
   /** The heads of all rows that may have changed. Null after `clear()`. */
@@ -136,10 +156,13 @@ export class DraftedTable extends Searchable {
 
   #rowOf(head: string): unknown {
     const open = this.#open.get(head)
-    const onAccess = (): void => void this.#used.add(head)
-    if (open?._tag === 'Given' && this.#isPlain && (isDraftable(open.row) || isBytes(open.row)) && !isDraft(open.row)) {
-      const draft = draftGiven(this.#run.immer, open.row as object, (row) => this.#jsonOf(head, row), onAccess)
-      return this.#hold(head, { _tag: 'Drafted', source: open.row, ...draft }).row
+    const { immer } = this.#run
+    const onAccess = (): void => this.#use(head)
+    if (open?._tag === 'Given' && this.#isPlain && isSource(open.row)) {
+      const draft = isBytes(open.row)
+        ? draftWithBytes(immer, copyOfBytes(open.row), onAccess)
+        : this.#runs.openGiven().draft(open.row, { immer, jsonOf: (row) => this.#jsonOf(head, row), onAccess })
+      return this.#hold(head, { _tag: 'Drafted', row: draft.row, draft, source: open.row }).row
     }
     if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row
     if (this.#heavy.has(head)) this.#writeHeavy()
@@ -148,20 +171,35 @@ export class DraftedTable extends Searchable {
     const base = rowOfLine(line)
     const hasBytes = this.#isPlain && line.includes('{"$bytes":')
     if (!isDraftable(base) && !(hasBytes && isBytes(base))) return base
-    return this.#hold(head, { _tag: 'Drafted', ...(hasBytes ? draftWithBytes : draftRow)(this.#run.immer, base as object, onAccess) }).row
+    const draft = (hasBytes ? draftWithBytes : draftRow)(immer, base as object, onAccess)
+    return this.#hold(head, { _tag: 'Drafted', row: draft.row, draft }).row
+  }
+
+  /** The row is about to be replaced or deleted. */
+  #drop(head: string): void {
+    const open = this.#open.get(head)
+    if (open?.row === undefined || !this.#isPlain) return
+    if (open._tag === 'Drafted' && this.#dropped.length < maxRowsPerCommand) this.#dropped.push(open.draft)
+    this.#loose.check(head)
+    this.#loose.written(head, null)
+  }
+
+  #use(head: string): void {
+    this.#loose.check(head)
+    this.#used.add(head)
   }
 
   #hold(head: string, open: OpenRow): OpenRow {
     this.#open.set(head, open)
-    this.#used.add(head)
+    this.#use(head)
     if (this.#open.size <= maxRowsPerCommand) return open
     throw new Error(`A command may use ${maxRowsPerCommand} rows of ${this.#path}: find them with an index, or dispatch several commands.`)
   }
 
-  #writeOpen(head: string, open: OpenRow | undefined): void {
+  #writeOpen(head: string, open: OpenRow | undefined, isLast = false): void {
     if (open === undefined || open._tag === 'Written') return
     if (open._tag === 'Deleted') return this.#put(head, undefined)
-    const row = open._tag === 'Given' ? open.row : open.changed()
+    const row = open._tag === 'Given' ? open.row : open.draft.changed(isLast)
     if (open._tag === 'Given' || row !== undefined) this.#write(head, row)
   }
 
@@ -198,23 +236,14 @@ export class DraftedTable extends Searchable {
     if (this.#isPlain && exceeds(maxGrowth) && exceeds(lineAt(this.#contents.rows, head)?.length ?? 0)) throw new Error(stateIsFull)
     return jsonOfRow(this.#path, keyOfHead(head), row, supports(this.#run, 'jsonValues'))
   }
-
-  #nameOf(head: string): string {
-    return `${this.#path}[${JSON.stringify(keyOfHead(head))}]`
-  }
 }
 
 /** Null for a row whose changes are all noted. */
 const peekOf = (open: OpenRow | undefined): Peek | null => {
-  if (open?._tag === 'Drafted') return open.isFlat() ? null : open.peek
+  if (open?._tag === 'Drafted') return open.draft.isFlat() ? null : open.draft.peek
   const { row } = open ?? {}
   return typeof row === 'object' && row !== null ? (field): unknown => Reflect.get(row, field) : null
 }
 
-/** Ends the reducer's hold on a row. The slice may have its draft, which must outlive the drafts of the slice in it. */
-const release = (open: OpenRow): void => {
-  if (open._tag === 'Given') freezeGiven(open.row)
-  if (open._tag !== 'Drafted' || (open.source === undefined && open.given.length === 0)) return
-  const given = [open.source, ...open.given]
-  if (!freezeGiven(given)) Object.assign(open.row, open.changed())
-}
+/** True for a given row that `get` must copy. */
+const isSource = (row: unknown): row is object => (isDraftable(row) || isBytes(row)) && !isDraft(row)

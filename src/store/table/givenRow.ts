@@ -1,67 +1,179 @@
-import { type Immer, isDraft } from 'immer'
-import { isBytes } from '../values/plain.js'
+import { current, freeze, type Immer, isDraft, original } from 'immer'
 import { fromJson, stateToJson } from '../values/json.js'
-import { draftWithBytes, type RowDraft } from './rowDraft.js'
+import { type Access, type AccessListener, draftWithBytes, type RowDraft } from './rowDraft.js'
+import { type FieldListener, WatchedObject } from './watchedObject.js'
 
 /*
- * Rows that a reducer passes to `table.set`. The table must not mutate such an object, which may be a constant of its
- * module.
+ * The source of a row is the object that a reducer has passed to `set`. It may be a constant of a module, so `get`
+ * drafts a copy. It may also be a new row, which the reducer goes on using. So the two are linked, field by field:
+ *
+ *   the source is changed:   the draft takes the value over, when it is next used
+ *   the draft is changed:    a read of the source is forwarded to the draft, and the source stays as it is
+ *
+ * givenRows.ts decides whether forwarding was right.
  */
 
-type MutableRecord = Record<PropertyKey, unknown>
+/** What the reducer has done with a source since `get`. Only a forwarded read counts as `Read`. */
+export type SourceUse = 'None' | 'Read' | 'Written'
 
-const textOfField = (row: object, key: PropertyKey): string | undefined => stateToJson((row as MutableRecord)[key])
+export interface GivenRowOptions {
+  readonly immer: Immer
+  /** Throws for a value that no row may have. */
+  readonly jsonOf: (row: unknown) => string
+  readonly onAccess: () => void
+}
 
-/**
- * Drafts a copy of an object that was given to `set`, so no change through `get` reaches that object. The reducer may
- * still change the object itself, and the draft follows. `check` throws for a value that no row may have.
- */
-export const draftGiven = (immer: Immer, given: object, check: (row: unknown) => string, onAccess: () => void): RowDraft => {
-  const base = fromJson(check(given)) as object
-  if (isBytes(base)) return draftWithBytes(immer, base, onAccess)
-  /** The fields of the object that the draft has taken over. */
-  const taken = new Map<PropertyKey, string | undefined>()
-  const follow = (key: PropertyKey): void => {
-    if (typeof key === 'symbol' || !(Object.hasOwn(given, key) || Object.hasOwn(base, key) || taken.has(key))) return
-    if (!taken.has(key)) taken.set(key, textOfField(base, key))
-    const before = taken.get(key)
-    const now = textOfField(given, key)
-    if (now === before) return
-    check(given)
-    taken.set(key, now)
-    if (textOfField(draft.row, key) !== before)
-      throw new Error(
-        `The field ${key} of a row was changed both through \`get\` and through the object given to \`set\`: use one of them.`,
-      )
-    if (now === undefined) Reflect.deleteProperty(draft.row, key)
-    else Reflect.set(draft.row, key, fromJson(now))
+/** The draft of a row that the running reducer has set. */
+export class GivenRow implements RowDraft {
+  readonly row: object
+  readonly given: ReadonlyArray<unknown>
+  use: SourceUse = 'None'
+  readonly #base: object
+  readonly #draft: RowDraft
+  readonly #watched: WatchedObject
+  readonly #jsonOf: GivenRowOptions['jsonOf']
+  /** The JSON of each used field, when the source and the draft last agreed. */
+  readonly #agreed = new Map<string, string | undefined>()
+  /** The fields of the source that were assigned since. */
+  readonly #assigned = new Set<string>()
+  /** The fields whose reads go to the draft, whatever their JSON is. */
+  readonly #forwarded = new Set<string>()
+  /** Parts of the draft that those of the source have replaced. The reducer may still hold them. */
+  readonly #replaced: Array<readonly [key: string, part: unknown, json: string | undefined]> = []
+  /** Null after the reducer, when the source may have revoked drafts. */
+  #onUse: AccessListener | null = (key, access) => this.#prepare(key, access)
+
+  /** Without `onForward`, no read is forwarded. */
+  constructor(
+    readonly source: object,
+    { immer, jsonOf, onAccess }: GivenRowOptions,
+    onForward?: () => void,
+  ) {
+    this.#jsonOf = jsonOf
+    this.#base = fromJson(jsonOf(source)) as object
+    this.#draft = draftWithBytes(immer, this.#base, (key, access) => {
+      onAccess()
+      this.#onUse?.(key, access)
+    })
+    this.row = this.#draft.row
+    this.given = this.#draft.given
+    this.#watched = new WatchedObject(source, onForward === undefined ? null : this.#listen(onForward))
   }
-  const draft = draftWithBytes(immer, base, (key) => {
-    onAccess()
-    follow(key)
-  })
-  return {
-    ...draft,
-    peek: (key) => (follow(key), draft.peek(key)),
-    isFlat: () => false,
-    changed: () => {
-      for (const key of new Set([...Object.keys(base), ...Object.keys(given), ...taken.keys()])) follow(key)
-      return draft.changed()
-    },
+
+  readonly isFlat = (): boolean => false
+
+  readonly peek = (key: string): unknown => {
+    this.#follow(key)
+    return this.#draft.peek(key)
+  }
+
+  readonly changed = (isLast = false): unknown => {
+    this.#followAll()
+    if (!isLast) return this.#draft.changed()
+    this.#onUse = null
+    for (const [key, part, json] of this.#replaced) if (stateToJson(part) !== json) throw changedBothWays(key)
+    return this.#draft.changed(true)
+  }
+
+  /** The fields that were changed through the draft, with their JSON. */
+  changes(): FieldChanges {
+    for (const key of this.#agreed.keys()) this.#watched.noticeDeletion(key)
+    return [...this.#agreed.keys()].filter((key) => this.#isAhead(key)).map((key) => [key, stateToJson(this.#draft.peek(key))])
+  }
+
+  /** True if `other` has a value that was forwarded, in the same field. */
+  sharesChangeWith(other: object): boolean {
+    return [...this.#forwarded].some((key) => this.#draft.peek(key) === Object.getOwnPropertyDescriptor(other, key)?.value)
+  }
+
+  /** Gives the source an `undefined` field, which a spread takes along, and JSON does not. */
+  mark(key: string): void {
+    this.#watched.watch(key)
+  }
+
+  /** Ends the forwarding. */
+  unlink(): void {
+    this.#watched.restore()
+  }
+
+  #listen(onForward: () => void): FieldListener {
+    return {
+      onRead: (key, value) => {
+        if (!this.#isAhead(key)) return value
+        if (this.use === 'None') this.use = 'Read'
+        this.#forwarded.add(key)
+        onForward()
+        return Reflect.get(this.row, key) as unknown
+      },
+      onWrite: (key) => {
+        this.use = 'Written'
+        this.#assigned.add(key)
+      },
+    }
+  }
+
+  #prepare(key: PropertyKey | null, access: Access): void {
+    if (key === null) return this.#followAll()
+    if (typeof key !== 'string') return
+    this.#follow(key)
+    if (access === 'Write' && !this.#agreed.has(key)) this.#agreed.set(key, undefined)
+    if (access === 'Write' && typeof this.#watched.peek(key) === 'object') this.#forwarded.add(key)
+    if (access === 'Write' || Object.hasOwn(this.source, key)) this.#watched.watch(key)
+  }
+
+  /** True if the draft has a newer value of this field than the source. */
+  #isAhead(key: string): boolean {
+    if (!this.#agreed.has(key) || this.#assigned.has(key)) return false
+    return this.#forwarded.has(key) || this.#hasChanged(key)
+  }
+
+  #hasChanged(key: string): boolean {
+    const part = this.#draft.peek(key)
+    const agreed = this.#agreed.get(key)
+    const isUntouched = isDraft(part) && original(part) === Reflect.get(this.#base, key) && current(part) === original(part)
+    // No draft notices a write into bytes.
+    return (!isUntouched || agreed?.includes('$bytes') === true) && stateToJson(part) !== agreed
+  }
+
+  #followAll(): void {
+    for (const key of new Set([...Object.keys(this.#base), ...Object.keys(this.source), ...this.#agreed.keys()])) this.#follow(key)
+  }
+
+  /** Brings a change of the source into the draft. */
+  #follow(key: string): void {
+    if (!this.#agreed.has(key)) {
+      if (!Object.hasOwn(this.source, key) && !Object.hasOwn(this.#base, key)) return
+      this.#agreed.set(key, stateToJson(Reflect.get(this.#base, key)))
+    }
+    this.#watched.noticeDeletion(key)
+    const value = this.#watched.peek(key)
+    const json = stateToJson(value)
+    const isAssigned = this.#assigned.delete(key)
+    if (!isAssigned && json === this.#agreed.get(key)) return
+    this.#jsonOf({ [key]: value })
+    const isSamePart = typeof value === 'object' && value === this.#draft.peek(key)
+    if (!isAssigned && !isSamePart) this.#retire(key)
+    this.#agreed.set(key, json)
+    if (value === undefined) Reflect.deleteProperty(this.row, key)
+    else if (!isSamePart) Reflect.set(this.row, key, fromJson(json))
+    this.#forwarded.delete(key)
+  }
+
+  /** A part of the draft is about to be replaced. No change of it may be lost, neither a past nor a later one. */
+  #retire(key: string): void {
+    if (this.#isAhead(key)) throw changedBothWays(key)
+    const part = this.#draft.peek(key)
+    if (typeof part !== 'object') return
+    if (this.#replaced.length < maxReplaced || isDraft(part)) this.#replaced.push([key, part, this.#agreed.get(key)])
+    else freeze(part, true)
   }
 }
 
-/**
- * Freezes what a reducer has put into a row, as immer does, so that no later command changes it unnoticed. An object
- * with a draft in it is new, and immer may still have to replace that draft. Returns true if the value has none.
- */
-export const freezeGiven = (value: unknown, seen = new Map<object, boolean>()): boolean => {
-  if (typeof value !== 'object' || value === null || isBytes(value)) return true
-  if (isDraft(value)) return false
-  if (!seen.has(value)) {
-    seen.set(value, true)
-    const isPlain = Object.values(value).reduce((all: boolean, part) => freezeGiven(part, seen) && all, true)
-    seen.set(isPlain ? Object.freeze(value) : value, isPlain)
-  }
-  return seen.get(value)!
-}
+/** Further replaced parts are frozen, which takes no memory, but gives a less helpful error. */
+const maxReplaced = 16
+
+/** The JSON of a deleted field is undefined. */
+export type FieldChanges = ReadonlyArray<readonly [key: string, json: string | undefined]>
+
+const changedBothWays = (key: string): Error =>
+  new Error(`The field ${key} of a row was changed both through \`get\` and through the object given to \`set\`: use one of them.`)

@@ -7,8 +7,22 @@ export type Peek = (field: string) => unknown
 const maxRows = 1_000
 const newestRows = 16
 
+/** The searches of a run may look at suspects this often. */
+const maxLooks = 5_000_000
+
+/** The rows whose change a search may have missed in an earlier run. They go by serials, since keys may be random. */
+export class Suspects {
+  /** By the number of a search: the rows that were found changed after it. Most changed only then. */
+  readonly at = new Map<number, Set<number>>()
+  /** The rows that had changed before that search. Every search looks at them. */
+  readonly always = new Set<number>()
+
+  constructor(readonly onMiss: () => void) {}
+}
+
 interface Loose {
   readonly head: string
+  readonly serial: number
   readonly peek: Peek
   readonly values: ReadonlyArray<unknown>
   /** The count of `partialSearches` when it was last written or looked at. */
@@ -23,15 +37,23 @@ export class LooseRows {
   private readonly rows = new Map<string, Loose>()
   /** The same in the order in which they were last written, with former ones in between. */
   private readonly newest: Loose[] = []
+  /** The heads by their serials. */
+  private readonly heads: string[] = []
   /** The searches that have not looked at all rows. */
   private partialSearches = 0
+  private looks = 0
 
-  constructor(private readonly fields: ReadonlyArray<string>) {}
+  constructor(
+    private readonly fields: ReadonlyArray<string>,
+    private readonly table: string,
+    private readonly runs: { suspectsIn(table: string): Suspects },
+  ) {}
 
   /** Notes that a row was written. Null: it is not loose. */
   written(head: string, peek: Peek | null): void {
     if (peek === null || this.fields.length === 0) return void this.rows.delete(head)
-    const loose = { head, peek, values: this.valuesOf(peek), searchesBefore: this.partialSearches }
+    const serial = this.rows.get(head)?.serial ?? this.heads.push(head) - 1
+    const loose = { head, serial, peek, values: this.valuesOf(peek), searchesBefore: this.partialSearches }
     this.rows.set(head, loose)
     if (this.newest.push(loose) > newestRows) this.newest.shift()
   }
@@ -39,20 +61,45 @@ export class LooseRows {
   /** The heads of the rows that a search must write again. */
   changed(): ReadonlyArray<string> {
     const isPartial = this.rows.size > maxRows
-    if (isPartial) this.partialSearches++
-    const rows = isPartial ? this.newest.filter((loose) => this.rows.get(loose.head) === loose) : [...this.rows.values()]
+    if (!isPartial) this.checkAll()
+    const rows = isPartial ? this.pickRows() : [...this.rows.values()]
     for (const loose of rows) loose.searchesBefore = this.partialSearches
     return rows.filter((loose) => this.hasChanged(loose)).map(({ head }) => head)
   }
 
-  /** True if a search may have missed a change of this row, which is about to be written. */
-  wasMissed(head: string): boolean {
+  /** Asks for another run if a search may have missed a change of this row. */
+  check(head: string): void {
     const loose = this.rows.get(head)
-    return loose !== undefined && loose.searchesBefore < this.partialSearches && this.hasChanged(loose)
+    if (loose === undefined || !this.wasMissed(loose)) return
+    const { at, onMiss } = this.runs.suspectsIn(this.table)
+    at.set(this.partialSearches, (at.get(this.partialSearches) ?? new Set<number>()).add(loose.serial))
+    onMiss()
   }
 
-  clear(): void {
-    this.rows.clear()
+  checkAll(): void {
+    if (this.partialSearches > 0) for (const head of this.rows.keys()) this.check(head)
+  }
+
+  /** Begins a search that cannot look at all rows. */
+  private pickRows(): ReadonlyArray<Loose> {
+    const { at, always, onMiss } = this.runs.suspectsIn(this.table)
+    if ((this.looks += always.size) > maxLooks)
+      throw new Error(`A search may have missed a change in ${this.table}. Among so many rows, call \`get\` for each change.`)
+    const serials = [...this.newest.map(({ serial }) => serial), ...always, ...(at.get(this.partialSearches + 1) ?? [])]
+    const rows = serials.map((serial) => this.rows.get(this.heads[serial] ?? '')).filter((loose) => loose !== undefined)
+    for (const { serial } of rows.filter((loose) => this.wasMissed(loose))) {
+      always.add(serial)
+      onMiss()
+    }
+    this.partialSearches++
+    return rows
+  }
+
+  /** Looks at a row that the last search has skipped. True if it has changed. */
+  private wasMissed(loose: Loose): boolean {
+    const wasSkipped = loose.searchesBefore < this.partialSearches
+    loose.searchesBefore = this.partialSearches
+    return wasSkipped && this.hasChanged(loose)
   }
 
   private hasChanged({ peek, values }: Loose): boolean {

@@ -7,6 +7,7 @@ import { DraftedTable } from './draft.js'
 import { type AnyTable, internals, isTable, type TableRun } from '../values/tableInternals.js'
 import { partAt, type State, tablesOfSlice, withPartAt } from '../values/state.js'
 import { refuseRecordAccess } from './recordGuard.js'
+import { Runs } from './reruns.js'
 import { checkRows } from './oversized.js'
 
 /**
@@ -14,22 +15,37 @@ import { checkRows } from './oversized.js'
  * hands each `DraftedTable` through. Only a migration may add a table or remove one.
  */
 export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
+  const runs = new Runs()
+  return supports(run, 'plainDrafts') ? runs.settle(() => produceOnce(slice, run, runs)) : produceOnce(slice, run, runs)
+}
+
+const produceOnce = (slice: unknown, run: TableRun, runs: Runs): unknown => {
   const { immer, name, recipe } = run
+  run.usedRows.clear()
   const tables = tablesOfSlice(name, slice).map(({ path, table }) => {
     // The reducer may delete all the rest of its slice.
     const room = (): number => Math.max(0, run.room) + measureOf(slice).bytes - table[internals].bytes
-    const drafted = new DraftedTable(table[internals].contents, path.join('.'), run, room)
+    const drafted = new DraftedTable(table[internals].contents, path.join('.'), run, runs, room)
     return { path, table, drafted, draft: supports(run, 'plainDrafts') ? refuseRecordAccess(drafted, path.join('.')) : drafted }
   })
   const base = tables.reduce((state: State, { path, draft }) => withPartAt(state, path, draft), { [name]: slice })[name]
   const finished = new Map<unknown, Contents>()
   const reduce = (draft: unknown): unknown => {
-    const returned = recipe(draft)
-    // A row may have parts of the slice's draft, which ends with this function.
-    for (const one of tables) finished.set(one.draft, DraftedTable.finish(one.drafted))
+    let returned: unknown
+    try {
+      returned = recipe(draft)
+      // A row may have parts of the slice's draft, which ends with this function.
+      for (const one of tables) finished.set(one.draft, DraftedTable.finish(one.drafted))
+      runs.given?.collectChanges()
+    } finally {
+      runs.given?.unlink()
+      for (const { drafted } of tables) DraftedTable.checkSearches(drafted)
+    }
+    for (const { drafted } of tables) DraftedTable.release(drafted)
     return returned
   }
   const produced = isTable(slice) ? orElse(reduce(base), base) : immer.produce(base, reduce)
+  if (produced !== base) runs.given?.noteSourcesIn(produced)
   if (produced === base && tables.every(({ table, draft }) => finished.get(draft)!.rows === table[internals].contents.rows)) return slice
   return tables.reduce(
     (state: State, { path, table, draft, drafted }) => {

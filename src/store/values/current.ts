@@ -1,8 +1,11 @@
 import { current, isDraft } from 'immer'
 import { isBytes } from './plain.js'
 
-/** Immer's `current`, which would take minutes after `list[1e9] = item`. Throws for such a list. */
-export const currentOf = (draft: object): unknown => {
+/**
+ * Immer's `current`, which would take minutes after `list[1e9] = item`. Throws for such a list. `onDraft` is called for
+ * each draft inside of it.
+ */
+export const currentOf = (draft: object, onDraft?: (parent: object, key: PropertyKey, part: object) => void): unknown => {
   const open = [draft]
   const seen = new Set<unknown>()
   for (let value = open.pop(); value !== undefined; value = open.pop()) {
@@ -13,6 +16,7 @@ export const currentOf = (draft: object): unknown => {
       const part: unknown = isProxy ? Reflect.getOwnPropertyDescriptor(value, key)?.value : Reflect.get(value, key)
       if (part === undefined && typeof key === 'number' && ++holes > maxHoles)
         throw new TypeError('A list has holes, which cannot be replicated: is an index far beyond its end?')
+      if (isDraft(part)) onDraft?.(value, key, part as object)
       if (typeof part !== 'object' || part === null || isBytes(part) || (!isDraft(part) && Object.isFrozen(part)) || seen.has(part))
         continue
       seen.add(part)

@@ -6,6 +6,8 @@ import { clonePlain } from '../../../src/store/values/json.js'
 /** The committed state, and the context in which commands are reduced on it. */
 interface Base {
   readonly state: State
+  /** The part of the state that a server has sent. */
+  readonly received?: State
   readonly version: number
   readonly user: string | null
   /** A page does not know it, and takes the newest. */
@@ -22,8 +24,8 @@ export const createPredictor = (
 ): ((base: Base, pending: (skipped: number) => ReadonlyArray<PendingCommand>) => State) => {
   let cache: { readonly base: Base; readonly state: State; readonly count: number; readonly last: PendingCommand | undefined } | undefined
   return (base, pending) => {
-    const { version, user, logFormat = newestRules.logFormat } = base
-    const rules = { ...newestRules, logFormat }
+    const { version, user, received, logFormat = newestRules.logFormat } = base
+    const rules = { ...newestRules, logFormat, received }
     const isSameBase = cache?.base.state === base.state && cache.base.version === version && cache.base.user === user
     // Commands keep their order. So if the last one is where it was, none before it has gone.
     const isValid = isSameBase && (cache!.count === 0 || pending(cache!.count - 1)[0] === cache!.last)
@@ -32,7 +34,7 @@ export const createPredictor = (
     let { state } = from
     for (const { command, version: madeFor = version } of added) {
       if (command === null || madeFor !== version) continue
-      // A reducer may change its payload. That must reach neither the command that is sent, nor the next prediction.
+      // Under a former format, a reducer gets the payload itself, and may change it.
       const copy = clonePlain(user === null ? command : { ...command, user })
       state = rootReducer.reduce(state, copy, Math.max(1, version), rules, wallNow()).state
     }

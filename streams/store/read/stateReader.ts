@@ -74,6 +74,8 @@ export interface StateReader<S> extends ExternalStore<S> {
 
 export interface StateReaderOptions<R> {
   readonly store$: BehaviorSubject<R>
+  /** The same without the rows of queries, at a page. */
+  readonly received$?: BehaviorSubject<R>
   readonly stopped$: Observable<unknown>
   readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unapplied'>
   readonly rootReducer: RootReducer
@@ -95,6 +97,7 @@ interface VersionedState {
 
 export const createStateReader = <R extends VersionedState>({
   store$,
+  received$ = store$,
   stopped$,
   outbox,
   rootReducer,
@@ -114,7 +117,8 @@ export const createStateReader = <R extends VersionedState>({
     const { user = null } = replica
     const version = builtFor ?? replica.version
     const logFormat = version > 0 ? replica.logFormat : undefined
-    return predict({ state: complete(replica), version, user, logFormat }, (skipped) => outbox.unapplied(replica, skipped))
+    const received = replica.version > 0 ? received$.value.state : {}
+    return predict({ state: complete(replica), received, version, user, logFormat }, (skipped) => outbox.unapplied(replica, skipped))
   }
   // `store$` comes last, because it emits at once, and its subscriber may dispatch.
   const optimistic$ = merge(outbox.changed$, store$).pipe(map(getOptimistic), distinctUntilChanged())

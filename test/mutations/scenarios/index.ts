@@ -25,6 +25,7 @@ import { lostPromotion } from './lostPromotion.js'
 import { marbles } from './marbles.js'
 import { olderCopy } from './olderCopy.js'
 import { realDisk } from './realDisk.js'
+import { reducers } from './reducers.js'
 import { removals } from './removals.js'
 import { replicatedScan } from './replicatedScan.js'
 import type { Scenario } from './scenario.js'
@@ -93,6 +94,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageDatabases,
   dueRows,
   poisonRows,
+  reducers,
   activation,
   commandLine,
   ...applications,

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
+import { current } from 'immer'
 import { z } from 'zod'
 import { type LogRules, newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { measureOf } from '../../../src/store/values/measure.js'
@@ -72,10 +73,65 @@ describe('an object that is given to `set`', () => {
     const { problem } = after(({ rows }) => {
       const own = row()
       rows.set('a', own)
-      rows.get('a')!.n += 5
-      own.n += 5
+      const { tags } = own
+      rows.get('a')!.tags.push('x')
+      tags.push('y')
     })
     expect(problem).toContain('both through `get`')
+  })
+
+  it('shows the changes through `get`, and takes more', () => {
+    const end = after(({ rows, recent }) => {
+      const own = row()
+      rows.set('a', own)
+      recent.push(own)
+      rows.get('a')!.n += 5
+      own.n += 5
+      rows.get('a')!.note = 'new'
+      return answer([own, structuredClone(rows.get('a')), current(rows.get('a'))])
+    })
+    const expected = { ...row(10), note: 'new' }
+    expect([end.answer, end.recent, end.rows['a']]).toEqual([Array(3).fill(expected), [expected], expected])
+  })
+
+  const promoting =
+    (template: () => Row, again: (row: Row) => Row) =>
+    ({ rows }: Shop) => {
+      const member = template()
+      rows.set('owner', member)
+      rows.get('owner')!.note = 'admin'
+      rows.set('guest', again(member))
+    }
+
+  it.each([(one: Row) => one, (one: Row) => ({ ...one })])('passes no change on if it is a constant (%#)', (again) => {
+    const constant = row()
+    const { rows } = after(promoting(() => constant, again))
+    expect([rows['owner']!.note, rows['guest'], Object.keys(constant)]).toEqual(['admin', row(), ['n', 'tags']])
+  })
+
+  it('fails its command if it may be meant as a row or as a template', () =>
+    expect(after(promoting(row, (one) => ({ ...one }))).problem).toContain('went into `set` again'))
+
+  it('is not taken for the template of a row that only has the same value', () =>
+    expect(after(promoting(row, (one) => ({ ...row(), note: one.note }))).rows['guest']!.note).toBe('admin'))
+
+  it('makes the reducer run again only if that reads a changed field of it', () => {
+    const runsOf = (field: keyof Row, rules = {}) => {
+      const recipe = jest.fn(({ rows }: Shop) => {
+        const own = row()
+        rows.set('a', own)
+        rows.get('a')!.n++
+        return answer(own[field])
+      })
+      after(recipe, rules)
+      return recipe.mock.calls.length
+    }
+    expect([runsOf('tags'), runsOf('n'), runsOf('n', former)]).toEqual([1, 2, 1])
+  })
+
+  it('leaves `structuredClone` as it was', () => {
+    const clone = structuredClone
+    expect([after(({ rows }) => answer(structuredClone([rows.get('old')]))).answer, structuredClone]).toEqual([[row(1)], clone])
   })
 
   it('is frozen at the end, and so is one that is assigned to a field', () => {
@@ -163,7 +219,7 @@ describe('a search', () => {
     ])
   })
 
-  it('among thousands of given rows sees the newest, and is refused if it may have missed an older one', () => {
+  it('among thousands of given rows sees a change of the newest and of the oldest', () => {
     const changing = (at: number) => (draft: Shop) => {
       const own = Array.from({ length: 1_100 }, (_, i) => row(i))
       own.forEach((one, i) => draft.rows.set(`r${i}`, one))
@@ -171,7 +227,24 @@ describe('a search', () => {
       own.at(at)!.n = -1
       return answer(draft.rows.by('n', -1).size)
     }
-    expect([after(changing(-1)).answer, after(changing(0)).problem]).toEqual([1, expect.stringContaining('may have missed')])
+    expect([after(changing(-1)).answer, after(changing(0)).answer]).toEqual([1, 1])
+  })
+
+  const importing = (rows: Shop['rows'], length: number) =>
+    Array.from({ length }, (_, i) => {
+      const own = row(-1 - i)
+      if (rows.by('n', own.n).size === 0) rows.set(`r${i}`, own)
+      return own
+    })
+
+  it('lets an import number its rows afterwards', () => {
+    const end = after(({ rows }) => importing(rows, 1_200).forEach((own, i) => (own.n = i)))
+    expect([end.problem, [...end.shop.rows.by('n', 7).keys()]]).toEqual([null, ['r7']])
+  })
+
+  it('is refused if thousands of searches would each have to look at thousands of rows', () => {
+    const { problem } = after(({ rows }) => importing(rows, 2_500).forEach((own) => (own.n = rows.by('n', 0).size)))
+    expect(problem).toContain('may have missed')
   })
 })
 

@@ -56,10 +56,9 @@ export class PreviousReducerCheck {
     const process = new Process('a reducer', this.run, { start: index })
     let after = before
     process.enter(() => {
-      const { command: copy } = structuredClone({ command })
       after = rootReducer.reduce(
         atOnce(buildOwnIndexes(rootReducer, before)),
-        copy,
+        command,
         version,
         newestRules,
         process.scheduler.wallNow(),

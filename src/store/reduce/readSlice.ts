@@ -1,0 +1,65 @@
+import { supports } from '../format/formats.js'
+import { copyOfBytes } from '../values/json.js'
+import { measureOf } from '../values/measure.js'
+import { isBytes } from '../values/plain.js'
+import { copyOf, isRecord, partAt } from '../values/state.js'
+import { type Transaction, transactionOf } from './context.js'
+import { type AnySlice, definition } from './definition.js'
+import type { ReducerContext } from './reducer.js'
+
+/**
+ * In a reducer: the frozen state of another slice, after all commands before this one. A page that has not received
+ * what is read makes no prediction for the command.
+ *
+ * @example
+ * const billing = slice({ name: 'billing', initial: { seats: 5 }, reducers: {} })
+ * const invited = reducer(t.string, (members: string[], name, context) =>
+ *   members.length < readSlice(context, billing).seats ? void members.push(name) : decline('full'),
+ * )
+ */
+export function readSlice<S extends AnySlice>(context: ReducerContext, slice: S): Readonly<S[typeof definition]['initial']>
+export function readSlice(context: ReducerContext, slice?: Partial<AnySlice>): unknown {
+  const transaction = transactionOf(context)
+  const name = slice?.[definition]?.name
+  if (transaction === undefined || name === undefined)
+    throw new TypeError('`readSlice` takes the third argument of a reducer, uncopied, and a slice. In a test, use `pureStore`.')
+  const { state, initial, rules } = transaction
+  if (name === transaction.name) return refuse(transaction, `A reducer of ${name} reads that slice through its draft.`)
+  if (!supports(rules, 'changes')) return refuse(transaction, 'Reducers cannot read other slices until rxraft is upgraded on every server.')
+  if (!Object.hasOwn(initial, name)) return refuse(transaction, `The store has no slice ${name}: add it to \`slices\`.`)
+  if (!Object.hasOwn(rules.received ?? state, name))
+    return refuse(transaction, `The slice ${name} is not in the state yet: read it only from the \`version\` on that brings it.`)
+  return guardMissingFields(protectBytes(state[name]), name, transaction)
+}
+
+/** The command fails even if its reducer catches this. */
+const refuse = (transaction: Transaction, problem: string): never => {
+  transaction.refusal = new Error(problem)
+  throw transaction.refusal
+}
+
+/** A view may leave fields out, and a query brings only some rows of a table. */
+const guardMissingFields = (slice: unknown, name: string, transaction: Transaction): unknown => {
+  const { received } = transaction.rules
+  const initial = transaction.initial[name]
+  if (received === undefined || !isRecord(slice) || !isRecord(initial)) return slice
+  const missing = Object.keys(initial).filter((field) => partAt(received, [name, field]) === undefined)
+  return missing.length === 0 ? slice : withGetters(copyOf(slice), missing, (field) => refuse(transaction, `This page lacks ${field}.`))
+}
+
+/** Bytes cannot be frozen, so the reducer gets a copy of those that it reaches. */
+const protectBytes = (value: unknown): unknown => {
+  if (isBytes(value)) return copyOfBytes(value)
+  if (!(isRecord(value) || Array.isArray(value)) || !measureOf(value).hasBytes) return value
+  if (Array.isArray(value)) return Object.freeze(value.map(protectBytes))
+  const keys = Object.keys(value).filter((key) => measureOf(value[key]).hasBytes)
+  return withGetters(copyOf(value), keys, (key) => protectBytes(value[key]))
+}
+
+const withGetters = (record: object, keys: ReadonlyArray<string>, compute: (key: string) => unknown): object => {
+  for (const key of keys) {
+    let value: unknown
+    Object.defineProperty(record, key, { enumerable: true, get: () => (value ??= compute(key)) })
+  }
+  return Object.freeze(record)
+}

@@ -1,0 +1,14 @@
+import { seededRandom } from '../../kvService/cluster.js'
+import { findDifference, inPureStore } from '../../store/reduce/oracle/oracle.js'
+import { randomProgram } from '../../store/reduce/oracle/program.js'
+import type { Scenario } from './scenario.js'
+
+/** Random reducers, beside the same on plain objects and a `Map`. */
+export const reducers: Scenario = {
+  name: 'reducers',
+  checks: ['plain JavaScript'],
+  run: (seed) => {
+    const why = findDifference(randomProgram(seededRandom(seed)), inPureStore)
+    return why === null ? [] : [{ check: 'plain JavaScript', why }]
+  },
+}
