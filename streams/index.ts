@@ -19,7 +19,8 @@ export type { Membership, MovedServer, ServerToAdd } from './raft/server/members
 export type { StopReason } from './raft/server/stopReason.js'
 
 // A replicated scan, and operators.
-export { type ScanMachine, scanMachine } from './raft/scan/scanMachine.js'
+export type { ScanMachine } from './raft/scan/definition.js'
+export { scanMachine } from './raft/scan/scanMachine.js'
 export { ReducerError } from './raft/scan/scanProposal.js'
 export type { ScanRaft } from './raft/scan/scanServer.js'
 export { concatMapWithBackpressure } from './base/rx/concatMapWithBackpressure.js'

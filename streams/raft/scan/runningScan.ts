@@ -2,7 +2,7 @@ import { defer, identity, map, type Observable, of, ReplaySubject } from 'rxjs'
 import { type Either, isLeft, left, right, tryCatch } from '../../../src/either.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Applied, ApplyMsg, Snapshot, StateMachine } from '../stateMachine/stateMachine.js'
-import type { ScanMachine } from './scanMachine.js'
+import type { ScanMachine } from './definition.js'
 
 /** The command is in the log, but its reducer threw `error`. It has changed nothing. */
 export interface Threw {

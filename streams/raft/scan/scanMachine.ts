@@ -7,8 +7,10 @@ import { withoutPollution } from '../../../src/pollution.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json } from '../wire/codec.js'
+import type { ScanMachine } from './definition.js'
 import { copyMutableParts, isMutable } from './mutableParts.js'
 import { type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
+import { createScanServer, type ScanServerFactory } from './scanServer.js'
 
 /** The options of `scanMachine`. */
 export interface ScanOptions<C, S, R> {
@@ -19,17 +21,6 @@ export interface ScanOptions<C, S, R> {
   readonly codec?: Codec<S> | IoTsCodec<S>
   /** Selects what the proposer of a command gets. Default: the state after the command. */
   readonly result?: (state: S, command: C, previous: S) => R
-}
-
-/** The definition of a replicated `scan`. It holds no state, so several servers can share it. */
-export interface ScanMachine<C, S, R = S> {
-  readonly _tag: 'ScanMachine'
-  /** Makes the state before the first command. */
-  readonly seed: () => S
-  /** Computes the next state, and the proposer's result. Throws if the command fails. */
-  readonly reduce: (state: S, command: C) => { readonly state: S; readonly result: R }
-  /** The codec of its snapshots. `decode` reads the `data` of a `State` in `changes()`. */
-  readonly codec: Codec<S>
 }
 
 /**
@@ -60,7 +51,7 @@ export function scanMachine<S, C>(
   reducer: (draft: never, command: C) => unknown,
   seed: S,
   options: ScanOptions<C, S, unknown> = {},
-): ScanMachine<C, S, unknown> {
+): ScanMachine<C, S, unknown> & ScanServerFactory {
   checkArguments(reducer, options)
   const { result = (state: S): S => state } = options
   const codec = codecOf(options.codec)
@@ -81,12 +72,8 @@ export function scanMachine<S, C>(
     const state = freeze(roundTrip(produced, previous), true)
     return { state, result: result(state, command, previous) }
   }
-  return { _tag: 'ScanMachine', seed: () => codec.decode(seedBytes), reduce, codec }
+  return { _tag: 'ScanMachine', seed: () => codec.decode(seedBytes), reduce, codec, createServer: createScanServer }
 }
-
-/** True for the definition of a replicated `scan`. */
-export const isScanMachine = (value: unknown): value is ScanMachine<unknown, unknown, unknown> =>
-  typeof value === 'object' && value !== null && '_tag' in value && value._tag === 'ScanMachine'
 
 const usePrefix = 'Give the keys that users choose a prefix.'
 const notAsync = 'must not be async: wait before you propose, and put what you get into the command'

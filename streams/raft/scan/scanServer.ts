@@ -19,7 +19,7 @@ import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import type { Applied, Snapshot } from '../stateMachine/stateMachine.js'
 import { type Codec, json } from '../wire/codec.js'
 import { RunningScan, type Threw } from './runningScan.js'
-import type { ScanMachine } from './scanMachine.js'
+import type { ScanMachine } from './definition.js'
 import { ScanProposal } from './scanProposal.js'
 
 /** The options of a server with a `scanMachine`. */
@@ -54,6 +54,11 @@ export type InputOf<C, Input> = unknown extends Input ? C : Input
 const maxApplyMsPerTurn = 8
 const maxReplayMs = 5_000
 const maxLoggedErrors = 16
+
+/** A `scanMachine` brings the code of its server, so that a bundle without one has none of it. */
+export interface ScanServerFactory {
+  readonly createServer: typeof createScanServer
+}
 
 /** Makes the server of a `scanMachine` from a plain one. */
 export const createScanServer = <C, S, R>(

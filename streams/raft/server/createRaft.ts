@@ -8,8 +8,8 @@ import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
 import { type States, throughImmer } from '../loop/throughImmer.js'
-import { isScanMachine } from '../scan/scanMachine.js'
-import { createScanServer, type InputOf, type ScanRaft, type ScanRaftOptions } from '../scan/scanServer.js'
+import { isScanMachine } from '../scan/definition.js'
+import type { InputOf, ScanRaft, ScanRaftOptions, ScanServerFactory } from '../scan/scanServer.js'
 import { applied, type AppliedSink } from '../sinks/applied.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { flush } from '../sinks/flush.js'
@@ -85,7 +85,10 @@ export function createRaft<C, S, R, Input>(options: ScanRaftOptions<C, S, R, Inp
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R> | ScanRaftOptions<C, unknown, R>): Raft<C, R> | NeedsCodec {
   record('options', options)
-  return hasScanMachine(options) ? createScanServer<C, unknown, R>(options, createPlainServer) : createPlainServer(options)
+  if (!hasScanMachine(options)) return createPlainServer(options)
+  const { stateMachine }: { readonly stateMachine: object & Partial<ScanServerFactory> } = options
+  if (stateMachine.createServer === undefined) throw new InvalidOption('stateMachine', 'must be made by scanMachine')
+  return stateMachine.createServer<C, unknown, R>(options, createPlainServer)
 }
 
 const hasScanMachine = <C, R>(options: RaftOptions<C, R> | ScanRaftOptions<C, unknown, R>): options is ScanRaftOptions<C, unknown, R> =>

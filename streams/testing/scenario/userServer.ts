@@ -1,6 +1,7 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
-import { isScanMachine, scanMachine } from '../../raft/scan/scanMachine.js'
+import { isScanMachine } from '../../raft/scan/definition.js'
+import { scanMachine } from '../../raft/scan/scanMachine.js'
 import type { ScanRaft } from '../../raft/scan/scanServer.js'
 import { json } from '../../raft/wire/codec.js'
 import { createRaft } from '../../raft/server/createRaft.js'
