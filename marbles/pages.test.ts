@@ -117,6 +117,7 @@ describe("a page's end of a connection", () => {
           rootReducer,
           scheduler,
           inherits: false,
+          countPending: () => 0,
           onOtherUser: () => undefined,
           persistBatch: () => timer(0),
         },
