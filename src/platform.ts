@@ -20,7 +20,6 @@ interface Platform {
   readonly TextDecoder?: new (label: string, options: { readonly ignoreBOM: boolean }) => { decode(bytes: Uint8Array): string }
   readonly atob: (base64: string) => string
   readonly btoa: (binary: string) => string
-  readonly structuredClone: (value: unknown, options?: object) => unknown
 }
 
 const platform = globalThis as unknown as Platform
@@ -64,13 +63,8 @@ export const isBuffer = (bytes: Uint8Array): boolean => buffers?.isBuffer(bytes)
 /** Zeros in a `Buffer`, or in a `Uint8Array` where there are no buffers. */
 export const newBuffer = (length: number): Uint8Array => buffers?.alloc(length) ?? new Uint8Array(length)
 
-/** Until `run` returns, `structuredClone` passes its input through `prepare`. */
-export const withCloneInput = <T>(prepare: (value: unknown) => unknown, run: () => T): T => {
-  const clone = platform.structuredClone
-  Reflect.set(platform, 'structuredClone', (value: unknown, options?: object) => clone(prepare(value), options))
-  try {
-    return run()
-  } finally {
-    Reflect.set(platform, 'structuredClone', clone)
-  }
+/** A map that all copies of this package in a process share. */
+export const shareWeakMap = <Value>(name: string): WeakMap<object, Value> => {
+  const shared = globalThis as Record<symbol, WeakMap<object, Value> | undefined>
+  return (shared[Symbol.for(name)] ??= new WeakMap<object, Value>())
 }

@@ -1,3 +1,4 @@
+import { shareWeakMap } from '../../platform.js'
 import { supports } from '../format/formats.js'
 import type { State } from '../values/state.js'
 import type { ReducerContext } from './reducer.js'
@@ -41,14 +42,11 @@ export interface Transaction {
   refusal?: Error
 }
 
-const transactionsKey: unique symbol = Symbol.for('rxraft.transactions')
-
 /**
  * A reducer may store or spread its context, so that has no field for this. All copies of this package share the map,
  * because slices may be bundled with their own.
  */
-const shared: object & { [transactionsKey]?: WeakMap<object, Transaction> } = globalThis
-const transactions = (shared[transactionsKey] ??= new WeakMap<object, Transaction>())
+const transactions = shareWeakMap<Transaction>('rxraft.transactions')
 
 export const transactionOf = (context: ReducerContext): Transaction | undefined => transactions.get(context)
 

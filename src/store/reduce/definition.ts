@@ -1,3 +1,4 @@
+import type { WithCloneInput } from '../values/tableInternals.js'
 import type { AnyReducer } from './reducer.js'
 
 /** The key of a slice's definition. Its other keys are the names of reducers. */
@@ -8,6 +9,7 @@ export interface SliceDefinition<S> {
   readonly name: string
   readonly initial: S
   readonly reducers: Readonly<Record<string, AnyReducer>>
+  readonly withCloneInput?: WithCloneInput
 }
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- slices of any state, side by side

@@ -178,7 +178,7 @@ export class RootReducer {
         return returned.state
       }
       return {
-        ...produceSlice(state, name, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules),
+        ...produceSlice(state, this.slices.get(name)!, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules),
         problem: null,
         ...replied,
       }
@@ -193,7 +193,12 @@ export class RootReducer {
 export type SliceRecipe = (draft: unknown) => unknown
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
-const produceSlice = (state: State, name: string, given: SliceRecipe, rules: LogRules): Omit<ReduceResult, 'problem'> => {
+const produceSlice = (
+  state: State,
+  { name, withCloneInput }: SliceDefinition<unknown>,
+  given: SliceRecipe,
+  rules: LogRules,
+): Omit<ReduceResult, 'problem'> => {
   const { logFormat, stateBytes } = rules
   const before = state[name]
   const limit = rules.maxStateBytes ?? Infinity
@@ -205,7 +210,16 @@ const produceSlice = (state: State, name: string, given: SliceRecipe, rules: Log
   const next =
     table === undefined
       ? produceWithoutTables(immer, before, recipe)
-      : table[internals].produce(before, { immer, name, recipe, maxGrowth: limit, room: limit - stateBytes, logFormat, usedRows })
+      : table[internals].produce(before, {
+          immer,
+          name,
+          recipe,
+          maxGrowth: limit,
+          room: limit - stateBytes,
+          logFormat,
+          usedRows,
+          withCloneInput,
+        })
   if (Object.is(next, before) && before !== undefined) return { state }
   const checked = checkReplicable(before, next, { name, logFormat })
   if ('what' in checked) throw new Error(describeFlaw(checked))

@@ -83,7 +83,8 @@ export class GivenRow implements RowDraft {
 
   /** True if `other` has a value that was forwarded, in the same field. */
   sharesChangeWith(other: object): boolean {
-    return [...this.#forwarded].some((key) => this.#draft.peek(key) === Object.getOwnPropertyDescriptor(other, key)?.value)
+    const jsonIn = (key: string): string => stateToJson(Object.getOwnPropertyDescriptor(other, key)?.value)
+    return [...this.#forwarded].some((key) => stateToJson(this.#draft.peek(key)) === jsonIn(key))
   }
 
   /** Gives the source an `undefined` field, which a spread takes along, and JSON does not. */

@@ -1,4 +1,5 @@
-import { hashOfLine } from '../rows/contents.js'
+import { hashOfLine, jsonOfLine } from '../rows/contents.js'
+import { stateToJson } from '../values/json.js'
 import { frozenRowOfLine } from './rowText.js'
 
 /*
@@ -20,7 +21,7 @@ export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
   const key = keyOf(line)
   const found = held.get(key)
   const known = found?.line === line ? found.row.deref() : undefined
-  if (known !== undefined) return known
+  if (known !== undefined && isIntact(known, line)) return known
   const row = frozenRowOfLine(line)
   if (!isKept || typeof row !== 'object' || row === null) return row
   held.set(key, { line, row: new WeakRef(row) })
@@ -28,6 +29,9 @@ export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
   sweep()
   return row
 }
+
+/** Bytes cannot be frozen, and one reader's write must not reach the next. */
+const isIntact = (row: object, line: string): boolean => !line.includes('{"$bytes":') || stateToJson(row) === jsonOfLine(line)
 
 /** A long line goes by its beginning, which has the key of its row. Further versions of that row go by their hashes. */
 const keyOf = (line: string): string | number => {

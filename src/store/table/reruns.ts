@@ -1,6 +1,7 @@
 import * as either from '../../either.js'
 import { isCloneError } from '../values/cloneAdvice.js'
-import { withCloneOfDrafts } from './cloneDrafts.js'
+import type { WithCloneInput } from '../values/tableInternals.js'
+import { withoutDrafts } from './withoutDrafts.js'
 import { GivenRows, type RunPurpose } from './givenRows.js'
 import { Suspects } from './looseRows.js'
 
@@ -40,11 +41,12 @@ export class Runs {
   }
 
   /** Repeats a run until its end can be trusted. Returns or throws as that run has. */
-  settle(once: () => unknown): unknown {
+  settle(once: () => unknown, withCloneInput?: WithCloneInput): unknown {
     let run = once
     for (let count = 0; count < maxRuns; count++) {
       const end = this.#attempt(run)
-      if (run === once && either.isLeft(end) && isCloneError(end.left)) run = () => withCloneOfDrafts(once)
+      if (withCloneInput !== undefined && run === once && either.isLeft(end) && isCloneError(end.left))
+        run = () => withCloneInput(withoutDrafts, once)
       else if (this.#confirmSources() && this.#misses === 0) return this.#accept(end, run)
     }
     throw new Error(`The reducer has not settled after ${maxRuns} runs: after \`set\`, use a row only through \`get\`.`)

@@ -40,6 +40,9 @@ export interface RowChange {
   readonly after: unknown
 }
 
+/** Until `run` returns, `structuredClone` passes its input through `prepare`. The core touches no global itself. */
+export type WithCloneInput = (prepare: (value: unknown) => unknown, run: () => unknown) => unknown
+
 /** A reducer's run on a slice with tables. */
 export interface TableRun {
   readonly immer: Immer
@@ -51,6 +54,7 @@ export interface TableRun {
   /** By how much the slice may have grown at the end. */
   readonly room: number
   readonly logFormat: number
+  readonly withCloneInput?: WithCloneInput | undefined
   /** The run fills it. */
   readonly usedRows: UsedRows
 }

@@ -10,6 +10,7 @@ import type { AnswerOf, ReasonOf } from '../../../src/store/reduce/reply.js'
 import { tablesOfSlice, withPartAt } from '../../../src/store/values/state.js'
 import type { HasTable, SliceDraft } from '../../../src/store/values/tableTypes.js'
 import { type AnySlice, definition, type SliceDefinition } from '../../../src/store/reduce/definition.js'
+import { withCloneInput } from './cloneInput.js'
 
 /**
  * A reducer for this draft. It says nothing about the arguments of the command, so that `reducer` finds them in its own
@@ -113,7 +114,7 @@ export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
   const flaw = findFlaw(withoutTables[name], 'initial', true)
   if (flaw !== null) throw new InvalidOption('initial', `${flaw.path} is ${flaw.what}: a state has JSON values and Uint8Arrays`)
   const commands = reducers.map(([key, { prepare }]) => [key, commandsOf(`${name}/${key}`, prepare)] as const)
-  return { ...Object.fromEntries(commands), [definition]: { name, initial, reducers: Object.fromEntries(reducers) } }
+  return { ...Object.fromEntries(commands), [definition]: { name, initial, reducers: Object.fromEntries(reducers), withCloneInput } }
 }
 
 /** A command without a payload has no field for it: JSON knows no `undefined`. */

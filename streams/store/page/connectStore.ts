@@ -114,15 +114,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     maxCommandBytes,
     tooLong: () => connection.tooLong,
   })
-  const reader = createStateReader({
-    store$: queries?.page$ ?? page$,
-    received$: page$,
-    stopped$,
-    outbox,
-    rootReducer,
-    scheduler,
-    builtFor,
-  })
+  const reader = createStateReader({ ...page, store$: queries?.page$ ?? page$, received$: page$, stopped$, outbox })
   const status = statusOf({ page$, outbox, builtFor, unsaved$: journal?.unsaved$ })
   const ready$: Observable<unknown> = journal?.ready$ ?? of(null)
   const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }

@@ -5,7 +5,7 @@ import { ids, storeCluster } from '../cluster.js'
 
 const billing = slice({
   name: 'billing',
-  initial: { seats: 5, plans: tableFrom({ pro: { cents: 9 } }), keys: [{ bits: Uint8Array.of(1) }] },
+  initial: { seats: 5, plans: tableFrom({ pro: { cents: 9, logo: Uint8Array.of(1) } }), keys: [{ bits: Uint8Array.of(1) }] },
   reducers: (reducer) => ({ bought: reducer((draft) => void draft.seats++) }),
 })
 const work = slice({
@@ -43,6 +43,11 @@ it('lets no write through', () => {
   expect(run((context) => readSlice(context, billing).plans.get('pro')!.cents++).problem).toContain('read only')
   const { state } = run((context) => readSlice(context, billing).keys[0]!.bits.fill(0))
   expect(state).toMatchObject({ billing: { keys: [{ bits: Uint8Array.of(1) }] } })
+})
+
+it('shows no later reader a write into the bytes of a row', () => {
+  const writing = (context: ReducerContext) => readSlice(context, billing).plans.get('pro')!.logo[0]!++
+  expect([run(writing).reply?.value, run(writing).reply?.value]).toEqual([1, 1])
 })
 
 it('leaves the context as it was', () => expect(run(Reflect.ownKeys).reply?.value).toEqual(['version', 'user', 'now']))

@@ -112,6 +112,16 @@ describe('an object that is given to `set`', () => {
   it('fails its command if it may be meant as a row or as a template', () =>
     expect(after(promoting(row, (one) => ({ ...one }))).problem).toContain('went into `set` again'))
 
+  it('fails its command too if a clone takes a changed list along', () => {
+    const { problem } = after(({ rows }) => {
+      const member = row()
+      rows.set('owner', member)
+      rows.get('owner')!.tags.push('admin')
+      rows.set('guest', structuredClone(member))
+    })
+    expect(problem).toContain('went into `set` again')
+  })
+
   it('is not taken for the template of a row that only has the same value', () =>
     expect(after(promoting(row, (one) => ({ ...row(), note: one.note }))).rows['guest']!.note).toBe('admin'))
 
