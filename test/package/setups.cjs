@@ -67,6 +67,34 @@ exports.setups = ({ describe, it, expect, beforeEach, afterEach, timers }, { rxr
       it('another cluster commits', () => inFakeTime(commitCommand))
     })
 
+  describe.each([
+    ['server', createRaft, { codec: json() }, (server) => server.propose({ text })],
+    ['store', stores.createStore, { slices: { notes } }, (store) => store.dispatch(notes.added())],
+  ])('with fake timers that stand still, a %s closes with a command in flight', (_, create, options, send) => {
+    const raftOf = (server) => server.raft ?? server
+    const closeBusy = async (server) => {
+      send(server)
+      expect(await firstValueFrom(server.close())).toEqual({ _tag: 'Closed' })
+    }
+    beforeEach(() => void timers.useFakeTimers())
+    afterEach(endings['closed when the timers are real again'])
+
+    it('alone', async () => {
+      const server = create({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), ...options })
+      server.start()
+      await inFakeTime(() => firstValueFrom(leaderAmong([raftOf(server)])))
+      await closeBusy(server)
+    })
+
+    it('as a follower', async () => {
+      const servers = startCluster(create, options)
+      const elected = firstValueFrom(leaderAmong(servers.map(raftOf)))
+      await inFakeTime(() => elected)
+      const leader = await elected
+      await closeBusy(servers.find(({ id }) => id !== leader.id))
+    })
+  })
+
   describe('with real timers after that', () => {
     afterEach(closeAll)
     it('a cluster commits', commitCommand)

@@ -149,7 +149,7 @@ export const createClock = (host: ClockHost): SchedulerLike => {
 }
 
 /** The fakes of sinon, and so those of jest and vitest, have their clock as a field. */
-const isFake = (timer: object): boolean => 'clock' in timer
+export const isFake = (timer: object): boolean => 'clock' in timer
 
 /** `setImmediate` in Node; in a browser, a message to itself. Fake timers ignore messages, and jsdom has none. */
 const soon = (task: () => void): void => {

@@ -1,5 +1,5 @@
 import { ReplaySubject, type SchedulerLike } from 'rxjs'
-import { endTimeSlice, realClock, wallNowOf } from './clock.js'
+import { endTimeSlice, isFake, realClock, wallNowOf } from './clock.js'
 import { TestClock, type TestScheduler } from './testClock.js'
 
 /** The clock of RxJS, which has no export. Within `TestScheduler.run`, its delegate is that scheduler. */
@@ -39,3 +39,7 @@ const switching: SchedulerLike & { readonly wallNow: () => number; readonly endT
  * console.log(defaultClock.now()) // whole milliseconds, which never go back
  */
 export const defaultClock: SchedulerLike = switching
+
+/** True if this is the machine's clock, and a test has replaced its timers. Its time may then never move again. */
+export const runsOnFakeTimers = (scheduler: SchedulerLike): boolean =>
+  (scheduler === defaultClock ? clockInForce() : scheduler) === realClock && isFake(setTimeout)

@@ -1,5 +1,6 @@
 import { concat, defer, EMPTY, interval, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
 import { leads, type Server } from '../../../src/raft/state/server.js'
+import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import type { TransfersSink } from '../sinks/transfer.js'
 import type { Lifecycle } from './lifecycle.js'
 
@@ -23,9 +24,12 @@ export interface Closing {
 
 const pollMs = 2
 
-/** Completes as soon as `isBusy` is false, perhaps at once. Polling costs the path of a command nothing. */
+/**
+ * Completes as soon as `isBusy` is false, perhaps at once. Polling costs the path of a command nothing.
+ * It does not wait on fake timers, because nothing advances them while `afterEach` awaits `close()`.
+ */
 export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> =>
-  defer(() => (isBusy() ? interval(pollMs, scheduler).pipe(takeWhile(isBusy)) : EMPTY))
+  defer(() => (isBusy() && !runsOnFakeTimers(scheduler) ? interval(pollMs, scheduler).pipe(takeWhile(isBusy)) : EMPTY))
 
 /**
  * Closes a server in good order. First the calls in flight end. Then a leader hands over (thesis §3.10), so that the
