@@ -89,8 +89,12 @@ export class ServerConnection {
   private readonly timer$ = new Subject<ArmTimer>()
   private readonly woken$ = new Subject<void>()
   private readonly renewed$ = new BehaviorSubject(null)
-  /** The last token that was found. */
+  /** The token of the present connection. */
   private lastToken: string | null = null
+  /** The token with which a server has last named the page's user. */
+  private knownToken: string | null | undefined
+  /** The first token or a renewed one, until a server names its user. New commands belong to that user. */
+  private newToken: string | null | undefined
   private login: Login = 0
   private state = initialClientState
   private urlIndex: number
@@ -224,12 +228,18 @@ export class ServerConnection {
     const { page$, rootReducer, onOtherUser, countPending, token, queries } = this.options
     const known = page$.value
     const lacksFirstToken = known.phase === 'Unidentified' && token !== null && this.lastToken === null
-    if (user === null && awaitsUser(this.login, { ...known, lacksFirstToken, pending: countPending() })) {
+    if (
+      user === null &&
+      this.lastToken !== this.newToken &&
+      awaitsUser(this.login, { ...known, lacksFirstToken, pending: countPending() })
+    ) {
       this.login++
       throw new ConnectionLost('The token names no user.')
     }
     if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
     this.login = 0
+    this.knownToken = this.lastToken
+    this.newToken = undefined
     this.maxCommandBytes = maxCommandBytes
     this.tooLong = tooLong
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loadingState(rootReducer.initial, user))
@@ -257,10 +267,13 @@ export class ServerConnection {
 
   /** If no server has named the user of the former token, the page must assume that a renewal brings another one. */
   private takeToken(token: string | null): void {
-    const { page$, onOtherUser } = this.options
-    const isReplaced = this.login === 'Renewed' && token !== (this.lastToken ?? token)
-    if (isReplaced && page$.value.phase === 'Unidentified') onOtherUser(null)
-    this.lastToken = token ?? this.lastToken
+    const { page$, onOtherUser, inherits } = this.options
+    if (this.login === 'Renewed') {
+      // A page with offline storage has one user for all its life.
+      if (!inherits && this.newToken !== undefined && token !== this.newToken) onOtherUser(null)
+      this.newToken = token === this.knownToken ? undefined : token
+    } else if (token !== null && page$.value.phase === 'Unidentified') this.newToken ??= token
+    this.lastToken = token
     this.login = noteToken(this.login, token)
   }
 

@@ -103,6 +103,47 @@ export const loginStories: Readonly<Record<string, Story>> = {
     equal([page.endings, writers], [{ 'of ann': 'Refused' }, []])
   },
 
+  'a renewal with the token of a visitor is a logout': async (site) => {
+    const { renew } = await logIn(site)
+    equal(await renew('expired'), ['Following', null])
+  },
+
+  'a command is refused if the token stays missing': async (site) => {
+    const { page, writers, cut } = await logIn(site)
+    await cut(null, 100)
+    page.add('a')
+    await site.run(200_000)
+    equal([page.endings, writers, page.status.getState().user], [{ a: 'Refused' }, [], null])
+  },
+
+  'a command of a user whom no server has seen does not go out as the former user': async (site) => {
+    const { writers } = await logIn(site)
+    const tokens = ['ann', 'ben', 'ann']
+    const page = site.open(['n1'], { token: () => tokens.shift() })
+    await page.settle()
+    page.link.isDeaf = true
+    void page.renewToken()
+    await site.run(500)
+    page.add('of ben')
+    page.link.isDeaf = false
+    await Promise.all([page.renewToken(), page.settle()])
+    page.add('of ann')
+    await page.settle()
+    equal([page.endings, writers], [{ 'of ben': 'Refused', 'of ann': 'Reduced' }, ['ann']])
+  },
+
+  'a renewal refuses the commands of the first token, though a retry has found the next one already': async (site) => {
+    const { writers } = await logIn(site)
+    const tokens = ['ann']
+    const page = site.open(['n1'], { token: () => tokens.shift() ?? 'ben' })
+    page.link.isDeaf = true
+    page.add('of ann')
+    await site.run(30_000)
+    page.link.isDeaf = false
+    await Promise.all([page.renewToken(), page.settle()])
+    equal([page.endings, writers], [{ 'of ann': 'Refused' }, []])
+  },
+
   'a tab that wakes up keeps a sound socket, and replaces a dead one after one heartbeat': async (site) => {
     const dispatch = actAsWindow(site)
     const { page } = await logIn(site)
