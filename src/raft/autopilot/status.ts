@@ -25,7 +25,7 @@ export const Founding = t.type({
 export type Founding = t.TypeOf<typeof Founding>
 
 /**
- * Whether healing will promote a learner. `Certain` does not depend on any other learner. `Likely` holds if the other
+ * The chance that a learner is promoted. `Certain` does not depend on any other learner. `Likely` holds if the other
  * learners keep up too.
  */
 export const Prospect = t.keyof({ Certain: null, Likely: null, None: null })

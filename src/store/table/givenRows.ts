@@ -6,7 +6,7 @@ import { isRecord } from '../values/state.js'
 import { type FieldChanges, GivenRow, type GivenRowOptions } from './givenRow.js'
 
 /*
- * Whether a source (givenRow.ts) shows the changes that were made through `get`:
+ * Does a source (givenRow.ts) show the changes that were made through `get`?
  *
  *   the reducer assigns to it            yes: it is not a constant
  *   it is set under several keys         no: it is a template

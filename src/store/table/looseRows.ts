@@ -84,7 +84,7 @@ export class LooseRows {
   private pickRows(): ReadonlyArray<Loose> {
     const { at, always, onMiss } = this.runs.suspectsIn(this.table)
     if ((this.looks += always.size) > maxLooks)
-      throw new Error(`A search may have missed a change in ${this.table}. Among so many rows, call \`get\` for each change.`)
+      throw new Error(`A search may have missed a change in ${this.table}. In a large import, call \`get\` for each change.`)
     const serials = [...this.newest.map(({ serial }) => serial), ...always, ...(at.get(this.partialSearches + 1) ?? [])]
     const rows = serials.map((serial) => this.rows.get(this.heads[serial] ?? '')).filter((loose) => loose !== undefined)
     for (const { serial } of rows.filter((loose) => this.wasMissed(loose))) {

@@ -31,7 +31,7 @@ export const findMatches = (former: Leaf, next: Leaf): ReadonlyArray<Match> => {
     const block = findBlock(hash)
     if (block === null) continue
     const moved = matchAround(former, next, block + blockLength - 1, last, done)
-    // Of equal blocks, as in a sparse bitmap, the index has only the first.
+    // The index keeps only the first of equal blocks, as in a sparse bitmap.
     const inPlace = matchAround(former, next, last, last, done)
     const match = moved.length > inPlace.length ? moved : inPlace
     if (match.length < blockLength) continue

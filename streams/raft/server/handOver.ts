@@ -19,7 +19,7 @@ import type { HandOverOf } from './hooks.js'
 
 const unasked = messageSeq(0)
 const fitnessBytes = 24
-/** A report counts for so many heartbeats. A follower that says nothing for so long is fit, or silent. */
+/** The lifetime of a report, in heartbeats. A follower without a newer one is fit, or silent. */
 const reportHeartbeats = 5
 
 export interface HandOverOptions {

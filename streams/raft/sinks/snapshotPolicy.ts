@@ -126,7 +126,7 @@ const bulkyBytes = 16 << 20
 /** A snapshot is stored later, so it is copied. A copy of a longer one would delay heartbeats. */
 const copiedBytes = 16 << 20
 
-/** A follower may block while it loads a snapshot. After so many heartbeats without an answer it counts as down. */
+/** A follower may block while it loads a snapshot. It counts as down after this many unanswered heartbeats. */
 const maxLoadingHeartbeats = 100
 
 /** The most entries beyond `everyEntries` that the log keeps for such a follower. */
