@@ -1,6 +1,8 @@
-import { fstatSync, type Stats } from 'node:fs'
+import { existsSync, fstatSync, type Stats } from 'node:fs'
 import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { inFile, type LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
+import { randomHex } from '../../streams/raft/storage/disk/randomHex.js'
 import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
 import type { Command, CommandCall } from '../command.js'
 import { behindLinks } from '../links.js'
@@ -12,10 +14,12 @@ import { messageOf } from './backupFile.js'
 export const backupMs = 3_600_000
 
 /** A backup that is complete and checked, and what the command says about it. */
-interface Checked {
+export interface Checked {
   readonly pieces: Iterable<Uint8Array>
   readonly details: Details
   readonly text: string
+  /** False if the older file of that name must be kept. */
+  readonly mayReplace?: (older: LargeBytes) => boolean
 }
 
 /** Gets a backup for the file `name`, and passes it to `use`. `folder` has room for temporary files. */
@@ -57,9 +61,12 @@ const save = async (withBackup: WithBackup, call: CommandCall, name: string): Pr
       await writeFile(handle, backup.pieces)
       await handle.sync()
       await handle.close()
+      const kept = await setAside(file, backup)
       await rename(part, file)
       await syncDirectory(dirname(file))
-      return saved(name, backup)
+      if (kept === null) return saved(name, backup)
+      await print(call.io.stderr, `rxraft: ${name} held a backup of another history, or of a later moment. It is now ${kept}.\n`)
+      return saved(name, { ...backup, details: { ...backup.details, kept } })
     }
     return await withBackup(call, name, write, dirname(file)).finally(() => handle.close().then(() => rm(part, { force: true })))
   } catch (error) {
@@ -68,4 +75,21 @@ const save = async (withBackup: WithBackup, call: CommandCall, name: string): Pr
       `There is no new backup (${messageOf(error)}). Any older ${name} is as it was. Check that its directory exists, and has room.`,
     )
   }
+}
+
+/**
+ * Renames a file that the backup must not replace, and returns its new name. A cluster that has lost its disks may
+ * begin again without data, and its schedule would destroy the only copy.
+ */
+const setAside = async (file: string, { mayReplace }: Checked): Promise<string | null> => {
+  if (mayReplace === undefined || !existsSync(file)) return null
+  const handle = await open(file)
+  try {
+    if (mayReplace(inFile(handle.fd))) return null
+  } finally {
+    await handle.close()
+  }
+  const kept = `${file}.kept-${randomHex(8)}`
+  await rename(file, kept)
+  return kept
 }

@@ -1,10 +1,10 @@
 import * as t from 'io-ts'
-import { contentsIn, maxBackupBytes, summaryOf, tooLarge } from '../../streams/open/backup/format.js'
-import { inMemory, inPieces } from '../../streams/raft/storage/disk/largeBytes.js'
+import { maxBackupBytes, tooLarge } from '../../streams/open/backup/format.js'
+import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
 import { backupCommand, backupMs } from '../client/savingBackup.js'
 import { refusedBy } from '../commandError.js'
 import { done, type Outcome } from '../outcome.js'
-import { described, refusing } from '../server/replicaBackup.js'
+import { checkReplicaBackup, refusing } from '../server/replicaBackup.js'
 import { ask, type Question } from './ask.js'
 import { type Cluster, withCluster } from './cluster.js'
 import { followersFirst } from './status.js'
@@ -19,9 +19,7 @@ export const backup = backupCommand((call, name, use) => {
   }
   const take = (cluster: Cluster): Promise<Outcome> => {
     const onResult = async (): Promise<Outcome> => {
-      const file = inMemory(Buffer.concat(pieces.splice(0)))
-      const summary = summaryOf(contentsIn(file))
-      const outcome = await use({ pieces: inPieces(file), details: { ...summary, bytes }, text: described(name, summary) })
+      const outcome = await use(checkReplicaBackup(name, inMemory(Buffer.concat(pieces.splice(0)))))
       // The backup is good without this report. A replica of an older release does not know it.
       if (outcome._tag === 'Done') await ask(cluster, saved)
       return outcome

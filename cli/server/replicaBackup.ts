@@ -1,9 +1,10 @@
 import { BackupError, type BackupSummary, contentsIn, summaryOf } from '../../streams/open/backup/format.js'
 import { restoreFrom } from '../../streams/open/backup/restore.js'
-import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
+import { inPieces, type LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
+import type { Checked } from '../client/savingBackup.js'
 import type { Settings } from '../config/settings.js'
-import { done, type Outcome, refused } from '../outcome.js'
-import { count } from '../view/format.js'
+import { type Details, done, type Outcome, refused } from '../outcome.js'
+import { count, timeWithZone } from '../view/format.js'
 import { directoryOf, unnamed } from './member.js'
 
 /* `verify` and `restore` for the backup of `openStore` or `openRaft`. */
@@ -11,7 +12,7 @@ import { directoryOf, unnamed } from './member.js'
 export const verifyReplicaBackup = (name: string, file: LargeBytes): Promise<Outcome> =>
   refusing(name, () => {
     const summary = summaryOf(contentsIn(file))
-    return done({ ...summary }, `${described(name, summary)} Its checksum is right.\n`)
+    return done(detailsOf(summary), `${described(name, summary)} Its checksum is right.\n`)
   })
 
 export const restoreReplicaBackup = (name: string, file: LargeBytes, { id, data }: Settings): Promise<Outcome> =>
@@ -20,11 +21,43 @@ export const restoreReplicaBackup = (name: string, file: LargeBytes, { id, data 
     const directory = directoryOf(id, data)
     const summary = await restoreFrom(file, { id, data: directory })
     const next = `${directory} is ${id} of a new cluster. Start it, and the other replicas with empty directories: they join.\nRestore no other replica: each would be a cluster of its own.`
-    return done({ id, directory, ...summary }, `${described(name, summary)}\n${next}\n`)
+    return done({ id, directory, ...detailsOf(summary) }, `${described(name, summary)}\n${next}\n`)
   })
 
-export const described = (name: string, { cluster, index }: BackupSummary): string =>
-  `${name} is the backup of a replica of ${cluster}, up to entry ${count(index)}.`
+export const described = (name: string, { cluster, index, history, now }: BackupSummary): string =>
+  [
+    `${name} is the backup of a replica of ${cluster}, up to entry ${count(index)}.`,
+    ...(now === undefined ? [] : [`Its time is ${timeWithZone(now)}.`]),
+    ...(history === undefined ? [] : [`Its history is ${history}.`]),
+  ].join(' ')
+
+export const detailsOf = ({ history, now, ...summary }: BackupSummary): Details => ({
+  ...summary,
+  history: history ?? null,
+  now: now ?? null,
+})
+
+/** A backup that is ready to be saved. Throws `BackupError`. */
+export const checkReplicaBackup = (name: string, file: LargeBytes): Checked => {
+  const summary = summaryOf(contentsIn(file))
+  return {
+    pieces: inPieces(file),
+    details: { ...detailsOf(summary), bytes: file.size },
+    text: described(name, summary),
+    mayReplace: (older) => continues(summary, older),
+  }
+}
+
+/** False if the file is a good backup of another history, or of a later moment. */
+const continues = ({ history, index }: BackupSummary, file: LargeBytes): boolean => {
+  try {
+    const older = summaryOf(contentsIn(file))
+    return older.index <= index && (history === undefined || older.history === undefined || older.history === history)
+  } catch (error) {
+    if (error instanceof BackupError) return true
+    throw error
+  }
+}
 
 /** Turns a `BackupError` into a refusal that names the file. */
 export const refusing = async (name: string, work: () => Outcome | Promise<Outcome>): Promise<Outcome> => {

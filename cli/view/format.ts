@@ -8,6 +8,13 @@ export const clock = (at: number): string => {
   return [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':')
 }
 
+/** A time in the zone of this machine, as the command line reads it again: `2026-12-24T14:03:07.250+01:00`. */
+export const timeWithZone = (at: number): string => {
+  const minutes = -new Date(at).getTimezoneOffset()
+  const zone = `${minutes < 0 ? '-' : '+'}${two(Math.floor(Math.abs(minutes) / 60))}:${two(Math.abs(minutes) % 60)}`
+  return Number.isNaN(minutes) ? String(at) : new Date(at + minutes * 60_000).toISOString().replace('Z', zone)
+}
+
 const eighths = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'] as const
 
 /** A row of small bars. The highest bar is the highest value; zero is a blank of the same width. */

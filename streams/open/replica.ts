@@ -4,8 +4,9 @@ import type { NodeId } from '../../src/raft/ids.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { printable } from '../base/text/printable.js'
+import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
-import type { Piloted } from '../raft/autopilot/autopilot.js'
+import type { Autopilot, Piloted } from '../raft/autopilot/autopilot.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { Events } from '../raft/autopilot/events.js'
 import type { Network } from '../raft/network/network.js'
@@ -25,7 +26,7 @@ import { serveAdmin } from './admin/serve.js'
 import { rejectionText, rewordRejections } from './advice.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { countedBackups } from './backup/counted.js'
-import { backupStream, type Contents } from './backup/format.js'
+import { type Backup, backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
@@ -115,7 +116,7 @@ export const openReplica = async <S extends { start(): void }>(
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   recorded(raft, recordingIn(data, recorderBytes)).subscribe(events.notice)
   const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
-  const backups = countedBackups((how) => backupStream(tuned.cluster, contents, signalIn(how)))
+  const backups = countedBackups((how) => backupStream(withOrigin(contents, tuned, autopilot), signalIn(how)))
   const admitAdmin: AdmitAdmin = serveAdmin({
     welcome: { id, cluster: tuned.cluster },
     access: () => accessOf(tuned, health()),
@@ -153,6 +154,13 @@ export const openReplica = async <S extends { start(): void }>(
   const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup: backups.counted, ...probes })
 }
+
+const withOrigin =
+  (contents: Made<unknown>['contents'], { cluster, scheduler = defaultClock }: TunedReplica, autopilot: Autopilot) =>
+  async (options: WaitOptions): Promise<Backup> => {
+    const now = wallNowOf(scheduler)()
+    return { ...(await contents(options)), cluster, history: autopilot.history() ?? undefined, now }
+  }
 
 const shownOptions = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
   listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }

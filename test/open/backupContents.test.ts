@@ -30,9 +30,9 @@ it('the backup fails if the server stops before that', async () => {
 })
 
 it('a large backup lets other work run, also if its reader never waits', async () => {
-  const contents = { base: log.base, snapshot: new Uint8Array(32 << 20), entries, stateMachineVersion: 1 }
+  const contents = { cluster: 'shop', base: log.base, snapshot: new Uint8Array(32 << 20), entries, stateMachineVersion: 1 }
   let [inThisTurn, most] = [0, 0]
-  for await (const piece of backupStream('shop', () => Promise.resolve(contents), undefined) as AsyncIterable<Uint8Array>) {
+  for await (const piece of backupStream(() => Promise.resolve(contents), undefined) as AsyncIterable<Uint8Array>) {
     most = Math.max(most, (inThisTurn += piece.length))
     setImmediate(() => (inThisTurn = 0))
   }

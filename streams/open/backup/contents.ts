@@ -19,13 +19,19 @@ import { BackupError, type Contents } from './format.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 
-/**
- * The present state of a store. Sessions are named by indexes, which a restored cluster uses again. So the backup has
- * none, and not the key that signs those of pages.
- */
+/** The present state of a store. */
 export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
   const { replica$, scheduler } = internalsOfStore(store)
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
+  const snapshot = await snapshotForBackup(replica, scheduler)
+  return contentsOf(log, snapshot, snapshot.index)
+}
+
+/**
+ * Sessions are named by indexes, which a restored cluster uses again. So a backup has none, and not the key that signs
+ * those of pages.
+ */
+export const snapshotForBackup = (replica: ReplicaState, scheduler: SchedulerLike): Promise<Snapshot> => {
   const kept: ReplicaState = {
     ...replica,
     clients: emptyClients(),
@@ -36,8 +42,7 @@ export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>
     pendingParts: null,
     attemptMarkers: [],
   }
-  const snapshot = await firstValueFrom(snapshotOf(kept, scheduler))
-  return contentsOf(log, snapshot, snapshot.index)
+  return firstValueFrom(snapshotOf(kept, scheduler))
 }
 
 /** The state may be replaced by a newer one while it is read. */

@@ -21,7 +21,15 @@ const [frameBytes, hashBytes, maxHeaderBytes] = [12, 32, 1_024]
 /** A backup is read into the memory. */
 export const maxBackupBytes = 2 ** 32 - 1
 
-export interface Contents {
+/** Where a backup comes from. Those of releases before 0.5.0 do not say. */
+interface Origin {
+  /** The name of the cluster's history, which each founding, restore and recovery renews. */
+  readonly history?: string | undefined
+  /** The time of its state, in milliseconds since 1970. */
+  readonly now?: number | undefined
+}
+
+export interface Contents extends Origin {
   /** The last entry that the snapshot includes. Index 0: there is no snapshot. */
   readonly base: { readonly index: LogIndex; readonly term: Term }
   readonly snapshot: Uint8Array
@@ -29,19 +37,29 @@ export interface Contents {
   readonly stateMachineVersion: number
 }
 
-const Header = t.type({ cluster: t.string, index: LogIndex, term: Term, snapshotBytes: t.number, stateMachineVersion: t.number })
+const Header = t.intersection([
+  t.type({ cluster: t.string, index: LogIndex, term: Term, snapshotBytes: t.number, stateMachineVersion: t.number }),
+  t.partial({ history: t.string, now: t.number }),
+])
+
+/** The contents of a backup, with the option `cluster` of its replica. */
+export interface Backup extends Contents {
+  readonly cluster: string
+}
 
 /** The facts about a backup. */
-export interface BackupSummary {
+export interface BackupSummary extends Origin {
   /** The option `cluster` of the replica that made it. */
   readonly cluster: string
   /** It has the log up to this index. */
   readonly index: number
 }
 
-export const summaryOf = ({ cluster, base, entries }: Contents & { readonly cluster: string }): BackupSummary => ({
+export const summaryOf = ({ cluster, base, entries, history, now }: Backup): BackupSummary => ({
   cluster,
   index: base.index + entries.length,
+  ...(history !== undefined && { history }),
+  ...(now !== undefined && { now }),
 })
 
 /**
@@ -57,15 +75,11 @@ export class BackupError extends Error {
 export const tooLarge = (): BackupError => new BackupError('A backup has less than 4 GiB. Copy the directory of a stopped replica instead.')
 
 /** The contents are asked for when the stream is first read. */
-export const backupStream = (
-  cluster: string,
-  contents: (options: WaitOptions) => Promise<Contents>,
-  signal: Signal | undefined,
-): Readable => {
+export const backupStream = (contents: (options: WaitOptions) => Promise<Backup>, signal: Signal | undefined): Readable => {
   async function* pieces(): AsyncGenerator<Uint8Array, void> {
     const hash = createHash('sha256')
     let size = hashBytes
-    for (const piece of piecesOf(cluster, await contents({ signal }))) {
+    for (const piece of piecesOf(await contents({ signal }))) {
       if (signal?.aborted === true) throw new BackupError('Aborted: the backup is not complete.', { cause: signal.reason })
       if ((size += piece.length) > maxBackupBytes) throw tooLarge()
       hash.update(piece)
@@ -80,8 +94,8 @@ export const backupStream = (
 
 const entriesPerPiece = 256
 
-function* piecesOf(cluster: string, { base, snapshot, entries, stateMachineVersion }: Contents): Generator<Uint8Array, void> {
-  const header = { cluster, index: base.index, term: base.term, snapshotBytes: snapshot.length, stateMachineVersion }
+function* piecesOf({ cluster, base, snapshot, entries, stateMachineVersion, history, now }: Backup): Generator<Uint8Array, void> {
+  const header = { cluster, index: base.index, term: base.term, snapshotBytes: snapshot.length, stateMachineVersion, history, now }
   yield Buffer.concat([magic, Buffer.from(`${JSON.stringify(header)}\n`)])
   yield* inPieces(inMemory(snapshot))
   for (let i = 0; i < entries.length; i += entriesPerPiece) yield Buffer.concat(entries.slice(i, i + entriesPerPiece).flatMap(framed))
@@ -98,7 +112,7 @@ const framed = (entry: Entry): ReadonlyArray<Uint8Array> => {
 export const isReplicaBackup = (file: LargeBytes): boolean => file.size >= kind.length && file.read(0, kind.length).toString() === kind
 
 /** Checks and reads a backup. Throws `BackupError`. */
-export const contentsIn = (file: LargeBytes): Contents & { readonly cluster: string } => {
+export const contentsIn = (file: LargeBytes): Backup => {
   if (!isReplicaBackup(file)) throw new BackupError('This is not a backup of a replica: give the bytes of `backup()`.')
   const end = file.size - hashBytes
   if (end < magic.length || !hashOf(rangeOf(file, 0, end)).equals(file.read(end, file.size))) throw damaged()
@@ -107,7 +121,7 @@ export const contentsIn = (file: LargeBytes): Contents & { readonly cluster: str
   const line = file.read(magic.length, Math.min(end, maxHeaderBytes))
   const header: unknown = JSON.parse(line.subarray(0, line.indexOf('\n')).toString())
   if (!Header.is(header)) throw damaged()
-  const { cluster, snapshotBytes, stateMachineVersion, ...base } = header
+  const { cluster, snapshotBytes, stateMachineVersion, history, now } = header
   let at = magic.length + line.indexOf('\n') + 1
   const take = (bytes: number): Buffer => {
     if (at + bytes > end) throw damaged()
@@ -120,7 +134,7 @@ export const contentsIn = (file: LargeBytes): Contents & { readonly cluster: str
     const [itsTerm, length] = [term(frame.readDoubleBE()), frame.readInt32BE(8)]
     entries.push(length < 0 ? noopEntry(itsTerm) : commandEntry(itsTerm, take(length)))
   }
-  return { cluster, base, snapshot, entries, stateMachineVersion }
+  return { cluster, base: { index: header.index, term: header.term }, snapshot, entries, stateMachineVersion, history, now }
 }
 
 const hashOf = (bytes: LargeBytes): Buffer => {

@@ -99,6 +99,11 @@ export class Autopilot {
     return state === null ? 0 : knownTolerance(state)
   }
 
+  /** The name that each founding, restore and recovery renews. Null until this replica has a cluster. */
+  history(): string | null {
+    return this.current()?.record.founding?.clusterId ?? null
+  }
+
   get heals(): boolean {
     const state = this.current()
     return state !== null && heals(state)

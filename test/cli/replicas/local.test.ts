@@ -49,3 +49,17 @@ it('rxraft state takes digits that a number would round for a text, and repeats 
   expect(await search(`[${owner}]`)).toMatchObject({ ok: false, message: expect.stringContaining(`"${owner}"`) })
   expect(await search('1.50')).toMatchObject({ count: 0, err: expect.stringContaining(`'"1.50"'`) })
 })
+
+it('a backup names its time and its history, and keeps a file of another history', async () => {
+  const file = join(site.root, 'hourly')
+  const [lost, empty] = [await opened('lost'), await opened('empty')]
+  await lost.store.dispatch(box.noted('precious')).result()
+  await lost.rxraft(`backup ${file}`)
+  const again = await lost.rxraft(`backup ${file}`)
+  expect(again).toMatchObject({ now: expect.closeTo(Date.now(), -6), history: expect.stringMatching(/^rxraft-/), err: '' })
+  expect(again.out).toMatch(/Its time is \S+[+-]\d\d:\d\d\. Its history is rxraft-/)
+  for (let i = 0; i < 20; i++) await empty.store.dispatch(box.noted(i)).result()
+  const kept = /It is now (\S+)\./.exec((await empty.rxraft(`backup ${file}`)).err)?.[1]
+  expect(await start({}, `state box note --backup ${kept}`).ended).toMatchObject({ value: 'precious' })
+  expect(await start({}, `state box note --backup ${file}`).ended).toMatchObject({ value: 19 })
+})

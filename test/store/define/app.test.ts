@@ -18,7 +18,9 @@ it('a migration is tried on a backup', async () => {
   await store.dispatch(command).result()
   // @ts-expect-error -- the application has no such command
   expect(() => store.dispatch({ type: 'till/emptied' })).toThrow('no slice')
-  const backup = Buffer.concat(await backupStream('shop', (how) => storeContents(store, how), undefined).toArray())
+  const backup = Buffer.concat(
+    await backupStream(async (how) => ({ ...(await storeContents(store, how)), cluster: 'shop' }), undefined).toArray(),
+  )
   store.kill()
 
   expect((await tryMigration(backup, present)).till.cents).toBe(300)
