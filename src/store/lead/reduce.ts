@@ -151,7 +151,7 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
     body.push(encodeUtf8(piece))
     if (body.length > 1) yield
   }
-  const chunks = encodeChanges({ id, base: base.stateId }, body, leader.maxCommandBytes)
+  const chunks = encodeChanges({ id, base: base.stateId, now }, body, leader.maxCommandBytes)
   footprint += footprintOfValue(request) + countCopiedBytes(speculative.state, edits)
   return { request, id, chunks, reduced: { batch, results, state: speculative.state }, after: speculative, footprint }
 }

@@ -44,7 +44,7 @@ export function* applyChanges(
   const decided = deduplicateBatch(draft, msg.index, batch)
   if (decided !== null) return finishBatch(draft, batch, decided)
 
-  const position = { index: msg.index, term: msg.term, checksum: crc32(msg.command) }
+  const position = { index: msg.index, term: msg.term, checksum: crc32(msg.command), now: entry.now ?? null }
   const results: AppliedResult[] = []
   const buffer = new EditBuffer(draft.state)
   for (const [at, command] of batch.commands.entries()) {

@@ -84,7 +84,7 @@ export const keepReceipt =
 export const recordCommand = (
   { heap, rootReducer }: MachineConfig,
   draft: ReplicaDraft,
-  { index, term, checksum }: Pick<ReplicaChange, 'index' | 'term' | 'checksum'>,
+  { index, term, checksum, now }: Pick<ReplicaChange, 'index' | 'term' | 'checksum' | 'now'>,
   { session, serial: first, commands }: LoggedReduce,
   at: number,
   { command, problem, reply, patches, growth, isEdit }: AppliedResult,
@@ -94,7 +94,7 @@ export const recordCommand = (
   draft.stateBytes += growth
   heap?.checkRoom(rootReducer.tables, draft)
   const footprint = itemBytes + footprintOfValue(command.payload) + footprintOfValue(reply?.value) + patches.footprint
-  draft.changes.push({ index, part, term, checksum, command, session, serial: first + at, patches, problem, footprint })
+  draft.changes.push({ index, part, term, checksum, now, command, session, serial: first + at, patches, problem, footprint })
 }
 
 /** The answers of all sessions may take an eighth of `maxStateBytes`. This rule is part of the format. */

@@ -84,9 +84,13 @@ export type BatchRequest = t.TypeOf<typeof BatchRequest>
 /**
  * The changes that the leader has made of a batch. This is the entry's first line, and its body follows
  * (changes/body.ts). It was made on the state `base`, and names the next one `id`. A body that is too large for one
- * entry begins in `Part`s. `part` counts those that came before.
+ * entry begins in `Part`s. `part` counts those that came before. `now` is the time that the reducers got; leaders
+ * before 0.5.0 leave it out.
  */
-const ChangesHead = t.type({ _tag: t.keyof({ Changes: null, Part: null }), id: t.string, base: t.string, part: t.number })
+const ChangesHead = t.intersection([
+  t.type({ _tag: t.keyof({ Changes: null, Part: null }), id: t.string, base: t.string, part: t.number }),
+  t.partial({ now: t.number }),
+])
 export type ChangesEntry = t.TypeOf<typeof ChangesHead> & { readonly body: Uint8Array }
 
 const Paths = t.readonlyArray(t.string)
@@ -103,7 +107,7 @@ export const StoreEntry = t.union([
   /** Begins the state: later servers may have other initial values. The first one counts. */
   t.intersection([t.type({ _tag: t.literal('Begin') }), VersionSpec]),
   /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
-  t.intersection([t.type({ _tag: t.literal('Raise') }), VersionSpec, t.partial({ since: t.number, hash: t.number })]),
+  t.intersection([t.type({ _tag: t.literal('Raise') }), VersionSpec, t.partial({ since: t.number, hash: t.number, now: t.number })]),
   /**
    * Raises the format. The first limit of size is this one, or twice the size of the state if that is more. `paths` are
    * those of `initial` with which the state began. A log of format 4 or later takes only `logFormat`.
@@ -152,7 +156,7 @@ export const encodeEntry = (entry: StoreEntry): Uint8Array => encodeUtf8('tables
  * Splits a body into entries of at most `maxBytes`: any number of `Part`s, and then the `Changes` that applies them.
  */
 export const encodeChanges = (
-  names: Pick<ChangesEntry, 'id' | 'base'>,
+  names: Pick<ChangesEntry, 'id' | 'base' | 'now'>,
   body: ReadonlyArray<Uint8Array>,
   maxBytes: number,
 ): ReadonlyArray<Uint8Array> => {

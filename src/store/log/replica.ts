@@ -34,6 +34,7 @@ export interface ReplicaChange extends Pick<AppliedResult, 'patches' | 'problem'
   readonly term: number | null
   /** The checksum of the entry. Null where the whole state was replaced. */
   readonly checksum: number | null
+  readonly now: number | null
   readonly command: LoggedCommand | null
   readonly session: number | null
   readonly serial: number | null
@@ -205,6 +206,7 @@ export const wholeStateChange = (index: number, term: number | null, state: Stat
   part: Infinity,
   term,
   checksum: null,
+  now: null,
   command: null,
   session: null,
   serial: null,

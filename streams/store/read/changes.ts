@@ -30,6 +30,8 @@ export type StateChange<S> = { readonly position: string; readonly index: number
       readonly command: StoreCommand
       /** The id of the user who dispatched it; null if there is none. */
       readonly user: string | null
+      /** The time that its reducer got, in milliseconds since 1970. Null if an older release has left it out. */
+      readonly now: number | null
       /** Only `Reduced` can change the state. */
       readonly outcome: 'Reduced' | 'Declined' | 'Threw'
       /** Immer's patches: with `applyPatches` on the state before, they give `state`. */
@@ -116,7 +118,7 @@ const replayChanges =
 function* changesIn({ changes, state: last }: ReplicaState, before: State, from: number): Generator<StateChange<State>, void> {
   let state = before
   for (const change of changes) {
-    const { index, command, problem } = change
+    const { index, command, now, problem } = change
     if (index < from) continue
     const position = positionText(change)
     const patches = change.patches()
@@ -125,7 +127,7 @@ function* changesIn({ changes, state: last }: ReplicaState, before: State, from:
     else {
       const { user = null, version: _, ...dispatched } = command
       const outcome = outcomeOf(problem)
-      yield { _tag: 'Command', position, index, command: dispatched, user, outcome, patches, state }
+      yield { _tag: 'Command', position, index, command: dispatched, user, now, outcome, patches, state }
     }
   }
 }

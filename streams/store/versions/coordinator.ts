@@ -5,6 +5,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../../../src/raft/state/version.js'
 import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
 import { mayRaiseFormat, nextMove } from '../../../src/store/versions/rollout.js'
+import { wallNowOf } from '../../base/time/clock.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
 import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
@@ -90,9 +91,10 @@ const proposeNextMove = (context: VersionContext, members: ReadonlyArray<MemberS
     triers: hasTrials ? members.map(({ id }) => id) : [raft.id],
   })
   if (move === null) return null
+  const now = Math.floor(wallNowOf(context.scheduler)())
   const entry =
     move._tag === 'Raise'
-      ? { ...move, ...makeVersionSpec(rootReducer, move.version, supports(store$.value, 'tables')), ...conversionsOf(context) }
+      ? { ...move, now, ...makeVersionSpec(rootReducer, move.version, supports(store$.value, 'tables')), ...conversionsOf(context) }
       : rolloutEntry(move)
   return defer(() => raft.propose(encodeEntry(entry)))
 }

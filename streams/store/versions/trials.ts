@@ -84,7 +84,7 @@ const trialOf = (context: VersionContext, before: ReplicaState, version: number)
   if (version > context.version) throw new Error(`Its code has version ${context.version}.`)
   const target = makeVersionSpec(context.rootReducer, version, supports(before, 'tables'))
   const longest = Number.MAX_SAFE_INTEGER
-  const { length } = encodeEntry({ _tag: 'Raise', since: longest, hash: longest, ...target, ...conversionsOf(context) })
+  const { length } = encodeEntry({ _tag: 'Raise', since: longest, hash: longest, now: longest, ...target, ...conversionsOf(context) })
   if (length > context.maxCommandBytes) throw new Error(initialTooLarge(length))
   return { code: context, before, target, maxBytes: limitOfMigration(before) }
 }

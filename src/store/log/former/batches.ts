@@ -50,7 +50,7 @@ export function* reduceFormerBatch(
     const problemOn: Replay['problemOn'] = (other) => config.rootReducer.reduce(other, command, draft.version, draft, now).problem
     watchCodeSkew(config, draft, { index, command, before: draft.state, after: state, problem, problemOn })
     draft.state = state
-    recordCommand(config, draft, { index, term: msg.term, checksum }, batch, at, result)
+    recordCommand(config, draft, { index, term: msg.term, checksum, now: now ?? null }, batch, at, result)
     results.push(result)
     yield
   }
