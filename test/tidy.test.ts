@@ -94,7 +94,21 @@ describe('imports go one way', () => {
 
 describe('the rooms of src/store', () => {
   /** Each may import those before it. */
-  const order = ['format', 'rows', 'values', 'table', 'reduce', 'changes', 'versions', 'log', 'dispatch', 'lead', 'query', 'page']
+  const order = [
+    'format',
+    'rows',
+    'values',
+    'table',
+    'reduce',
+    'changes',
+    'versions',
+    'log',
+    'dispatch',
+    'lead',
+    'query',
+    'page',
+    'archive',
+  ]
   const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `src/store/${name}`))
   const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
 

@@ -112,7 +112,7 @@ function* encodeInPieces(texts: Iterable<string | null>): Generator<Uint8Array, 
   yield piece.subarray(0, length)
 }
 
-const inPieces = (replica: ReplicaState): StateInPieces => ({
+export const inPieces = (replica: ReplicaState): StateInPieces => ({
   index: replica.appliedIndex,
   bytes: replica.stateBytes,
   *pieces() {
