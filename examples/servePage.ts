@@ -11,6 +11,7 @@ const scriptOf = (file: string, constants: Constants): string => {
     entryPoints: [file],
     tsconfigRaw: {},
     define,
+    conditions: ['es2015', 'module'], // RxJS with native classes is smaller.
     bundle: true,
     minify: true,
     format: 'esm',

@@ -18,6 +18,7 @@ export const bundlePage = async (name, to) => {
     format: 'iife',
     platform: 'browser',
     target: 'es2022',
+    conditions: ['es2015', 'module'], // RxJS with native classes is smaller.
     tsconfig: 'web/tsconfig.json',
     metafile: true,
     logLevel: 'warning',
