@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from './shape.js'
 
 /** A command of a store, as a value: `slice` makes functions that make them. */
 export interface StoreCommand<P = unknown> {
@@ -20,9 +20,9 @@ export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partia
 export type Reply = t.TypeOf<typeof Reply>
 
 /** The codec of a command in the log. */
-export const LoggedCommand: t.Type<LoggedCommand> = t.intersection([
+export const LoggedCommand: t.Shape<LoggedCommand> = t.intersection([
   t.type({ type: t.string }),
-  t.partial({ payload: t.unknown, user: t.union([t.string, t.undefined]), version: t.union([t.number, t.undefined]) }),
+  t.partial({ payload: t.unknown, user: t.optional(t.string), version: t.optional(t.number) }),
 ])
 
 /** The command with its fields in the order of the log, and without those that are undefined. */

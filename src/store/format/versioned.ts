@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from './shape.js'
 
 /* The fields by which an entry describes a version of the application. */
 
@@ -15,7 +15,7 @@ export type Conversions = t.TypeOf<typeof Conversions>
  * tables.
  */
 export const VersionSpec = t.intersection([
-  t.type({ version: t.number, initial: t.UnknownRecord }),
+  t.type({ version: t.number, initial: t.record }),
   t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), indexes: LoggedIndexes, maxStateBytes: t.number }),
   Conversions,
 ])

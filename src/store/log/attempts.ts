@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../format/shape.js'
 import type { Jobs } from './jobs.js'
 
 /*
@@ -28,7 +28,7 @@ export const AttemptMarker = t.type({
   term: t.number,
   terms: t.number,
   /** The position of the command that was marked last. Null if the batch was marked as a whole. */
-  at: t.union([t.number, t.null]),
+  at: t.nullable(t.number),
   /** The position of the command that was running when a leader was lost, for each such term. */
   suspects: t.readonlyArray(t.number),
 })

@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../format/shape.js'
 import type { HashCommand } from '../../service/hashCheck/hashCheck.js'
 import { Saved } from '../versions/formerCode.js'
 import { JobEntry } from './jobs.js'
@@ -32,7 +32,7 @@ export const Reduce = t.type({ _tag: t.literal('Reduce'), session: t.number, ser
 const LoggedReduce = t.intersection([
   t.type({
     ...Reduce.props,
-    _tag: t.keyof({ Reduce: null, ReduceWithUsers: null }),
+    _tag: t.literal('Reduce', 'ReduceWithUsers'),
     commands: t.readonlyArray(LoggedCommand),
   }),
   t.partial({ hash: t.number, now: t.number }),
@@ -40,8 +40,8 @@ const LoggedReduce = t.intersection([
 export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
 
 export const Voters = t.readonlyArray(t.readonlyArray(t.string))
-export const replicaName = { id: t.string, incarnation: t.union([t.string, t.null]) }
-export const Hash = t.union([t.number, t.null])
+export const replicaName = { id: t.string, incarnation: t.nullable(t.string) }
+export const Hash = t.nullable(t.number)
 
 const LoggedHashCommand = t.union([
   t.type({ _tag: t.literal('CheckHashes'), voters: Voters, members: t.readonlyArray(t.type(replicaName)) }),
@@ -88,7 +88,7 @@ export type BatchRequest = t.TypeOf<typeof BatchRequest>
  * before 0.5.0 leave it out.
  */
 const ChangesHead = t.intersection([
-  t.type({ _tag: t.keyof({ Changes: null, Part: null }), id: t.string, base: t.string, part: t.number }),
+  t.type({ _tag: t.literal('Changes', 'Part'), id: t.string, base: t.string, part: t.number }),
   t.partial({ now: t.number }),
 ])
 export type ChangesEntry = t.TypeOf<typeof ChangesHead> & { readonly body: Uint8Array }

@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../format/shape.js'
 
 /* The log's part in jobs that run on one replica: fencing tokens, claims of ticks, and notes of runs (docs/jobs.md). */
 
@@ -14,7 +14,7 @@ export const maxRunNotes = 1_000
 
 /** How often the work of a due row was begun and has not ended. A count of 0 deletes the note. */
 export const RunNote = t.intersection([
-  t.type({ row: t.string, count: t.number, pausedUntil: t.union([t.number, t.null]) }),
+  t.type({ row: t.string, count: t.number, pausedUntil: t.nullable(t.number) }),
   /** Makes the note an attempt marker (attempts.ts). Release 0.4.0 stores it, and does not wait. */
   t.partial({ grace: t.type({ term: t.number, ms: t.number }) }),
 ])
@@ -39,7 +39,7 @@ export const noJobs: Jobs = { token: 0, ticks: [] }
 export const JobEntry = t.union([
   /** `wallMs` keeps tokens rising when a backup or a recovery has lost the last ones. */
   t.type({ _tag: t.literal('Hold'), term: t.number, name: t.string, wallMs: t.number }),
-  t.type({ _tag: t.literal('ClaimTick'), term: t.union([t.number, t.null]), tick: TickClaim }),
+  t.type({ _tag: t.literal('ClaimTick'), term: t.nullable(t.number), tick: TickClaim }),
   t.type({ _tag: t.literal('EndTick'), name: t.string, at: t.number }),
   t.type({ _tag: t.literal('NoteRun'), term: t.number, name: t.string, note: RunNote }),
 ])

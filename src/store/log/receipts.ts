@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../format/shape.js'
 import type { RememberedAnswer } from '../../service/sessions.js'
 import { Reply } from '../format/command.js'
 import { fromJson, toJson } from '../values/json.js'
@@ -29,11 +29,11 @@ const blockLength = 32 << 10
 const maxLineLength = 1 << 20
 
 /** The serial, the hash, the index, and the number of commands. That is null if the other ring has their outcomes. */
-const AppliedBatch = t.tuple([t.number, t.number, t.number, t.union([t.number, t.null])])
+const AppliedBatch = t.tuple([t.number, t.number, t.number, t.nullable(t.number)])
 
 const Outcomes = t.intersection([
-  t.type({ problems: t.readonlyArray(t.union([t.string, t.null])) }),
-  t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])) }),
+  t.type({ problems: t.readonlyArray(t.nullable(t.string)) }),
+  t.partial({ replies: t.readonlyArray(t.nullable(Reply)) }),
 ])
 
 /** The last batch of a session. No batch with a higher serial is applied. */

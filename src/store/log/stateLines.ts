@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../format/shape.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { maxDepth } from '../values/plain.js'
 import { buildContents, jsonOfLine } from '../rows/contents.js'

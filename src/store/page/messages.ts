@@ -1,4 +1,4 @@
-import * as t from './shape.js'
+import * as t from '../format/shape.js'
 import { Reduce, Register } from '../log/entry.js'
 import type { Reply } from '../format/command.js'
 

@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../format/shape.js'
 
 /*
  * An entry that ran code of the application needs that code at each replay, until a snapshot has replaced it. Such are
@@ -16,7 +16,7 @@ export const CodeInLogs = t.type({
   /** True if they include batches of a former format, whose replay runs reducers. */
   reducers: t.boolean,
   /** The members that have their snapshot. Null once all had it: a later member begins with a snapshot. */
-  saved: t.union([Members, t.null]),
+  saved: t.nullable(Members),
 })
 export type CodeInLogs = t.TypeOf<typeof CodeInLogs>
 

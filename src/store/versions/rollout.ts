@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../format/shape.js'
 import { supports } from '../format/formats.js'
 
 /*
@@ -23,7 +23,7 @@ export type Stage =
   | { readonly _tag: 'Failed'; readonly version: number; readonly member: string; readonly problem: string; readonly other?: string }
 
 const ofMembers = { version: t.number, members: t.readonlyArray(t.string) }
-const Stage: t.Type<Stage | null> = t.union([
+const Stage: t.Shape<Stage> = t.union([
   t.type({ _tag: t.literal('Waiting'), ...ofMembers }),
   t.type({ _tag: t.literal('Ready'), version: t.number }),
   t.type({ _tag: t.literal('Trying'), ...ofMembers }),
@@ -32,12 +32,11 @@ const Stage: t.Type<Stage | null> = t.union([
     t.type({ _tag: t.literal('Failed'), version: t.number, member: t.string, problem: t.string }),
     t.partial({ other: t.string }),
   ]),
-  t.null,
 ])
 
 /** The stage, and the index at which it began. `result` is that of the first member that has passed `Migrating`. */
 export const Rollout = t.intersection([
-  t.type({ stage: Stage, since: t.number }),
+  t.type({ stage: t.nullable(Stage), since: t.number }),
   t.partial({ result: t.type({ member: t.string, hash: t.number }) }),
 ])
 export type Rollout = t.TypeOf<typeof Rollout>
@@ -46,7 +45,7 @@ export const noRollout: Rollout = { stage: null, since: 0 }
 
 /** A command may reach the log late, or twice. It counts only during the stage that began at `since`. */
 export const RolloutCommand = t.union([
-  t.type({ _tag: t.literal('Enter'), since: t.number, stage: Stage }),
+  t.type({ _tag: t.literal('Enter'), since: t.number, stage: t.nullable(Stage) }),
   t.intersection([t.type({ _tag: t.literal('Passed'), since: t.number, member: t.string }), t.partial({ hash: t.number })]),
 ])
 export type RolloutCommand = t.TypeOf<typeof RolloutCommand>

@@ -1,8 +1,7 @@
 import { freeze } from 'immer'
-import * as t from 'io-ts'
 import type { Observable, SchedulerLike } from 'rxjs'
 import { encodeUtf8Into } from '../../../src/platform.js'
-import * as either from '../../../src/either.js'
+import * as t from '../../../src/store/format/shape.js'
 import { serial, sessionId } from '../../../src/service/ids.js'
 import { sealClients } from '../../../src/service/sessions.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
@@ -32,11 +31,11 @@ import { base64Of, bytesOfBase64 } from '../../../src/base64.js'
 import { lineFeed } from '../../../src/store/rows/byteLines.js'
 
 const Answer = t.intersection([
-  t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
-  t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])), replyBytes: t.number, splitAt: t.number }),
+  t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.nullable(t.string)) }),
+  t.partial({ replies: t.readonlyArray(t.nullable(Reply)), replyBytes: t.number, splitAt: t.number }),
 ])
 const Session = t.type({ id: t.number, usedAt: t.number, firstUnanswered: t.number, answers: t.array(Answer) })
-const HashStatus = t.keyof({ Sound: null, Differing: null, Outvoted: null })
+const HashStatus = t.literal('Sound', 'Differing', 'Outvoted')
 const CheckedReplica = t.type({ ...replicaName, hasReported: t.boolean, hash: Hash, standing: HashStatus })
 const HashCheck = t.type({ index: t.number, voters: Voters, replicas: t.readonlyArray(CheckedReplica) })
 
@@ -45,34 +44,34 @@ const HashCheck = t.type({ index: t.number, voters: Voters, replicas: t.readonly
  * state too. Format 2 came with format 3 of the log, and the lines of the state follow (`stateLines.ts`).
  */
 const Header = t.type({
-  format: t.union([t.literal(1), t.literal(2)]),
+  format: t.literal(1, 2),
   appliedIndex: t.number,
   version: t.number,
   /** Undefined for format 1 of the log. */
-  logFormat: t.union([t.number, t.undefined]),
-  maxStateBytes: t.union([t.number, t.undefined]),
+  logFormat: t.optional(t.number),
+  maxStateBytes: t.optional(t.number),
   /** The longest unused first. */
   sessions: t.array(Session),
   /** The numbers of their blocks, which follow the parts as lines of JSON. They came with format 5 of the log. */
-  receipts: t.union([t.type({ batches: t.number, outcomes: t.number }), t.undefined]),
+  receipts: t.optional(t.type({ batches: t.number, outcomes: t.number })),
   /** Undefined in a snapshot of an older release. */
-  pagesKey: t.union([t.string, t.null, t.undefined]),
+  pagesKey: t.optional(t.nullable(t.string)),
   /** Undefined before the first job. */
-  jobs: t.union([Jobs, t.undefined]),
-  rollout: t.union([Rollout, t.undefined]),
-  conversions: t.union([t.readonlyArray(t.number), t.undefined]),
-  hashCheck: t.union([HashCheck, t.null, t.undefined]),
+  jobs: t.optional(Jobs),
+  rollout: t.optional(Rollout),
+  conversions: t.optional(t.readonlyArray(t.number)),
+  hashCheck: t.optional(t.nullable(HashCheck)),
   /** True if the state has not changed since that check. */
-  isChecked: t.union([t.boolean, t.undefined]),
+  isChecked: t.optional(t.boolean),
   /**
    * These came with format 4 of the log. The `count` bodies of the parts follow the header, each as a line of base64.
    */
-  stateId: t.union([t.string, t.undefined]),
-  parts: t.union([t.type({ id: t.string, term: t.number, count: t.number }), t.undefined]),
-  codeInLogs: t.union([CodeInLogs, t.undefined]),
-  notes: t.union([t.readonlyArray(AttemptMarker), t.undefined]),
-  paths: t.union([t.readonlyArray(t.string), t.undefined]),
-  state: t.union([t.UnknownRecord, t.undefined]),
+  stateId: t.optional(t.string),
+  parts: t.optional(t.type({ id: t.string, term: t.number, count: t.number })),
+  codeInLogs: t.optional(CodeInLogs),
+  notes: t.optional(t.readonlyArray(AttemptMarker)),
+  paths: t.optional(t.readonlyArray(t.string)),
+  state: t.optional(t.record),
 })
 type Header = t.TypeOf<typeof Header>
 
@@ -228,9 +227,8 @@ export function* parseSnapshot(
     new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
   const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2
   let end = hasLines ? data.indexOf(lineFeed) + 1 : data.length
-  const decoded = Header.decode(tryParse(utf8.decode(data.subarray(0, end))))
-  if (either.isLeft(decoded) || decoded.right.appliedIndex > index) throw unfit()
-  const header = decoded.right
+  const header = tryParse(utf8.decode(data.subarray(0, end)))
+  if (!Header.is(header) || header.appliedIndex > index) throw unfit()
   checkVersion(config, header.version)
   checkFormat(index, header.logFormat)
   function* parseLines<T>(parse: (line: string) => T, count = 0): TimeSliced<ReadonlyArray<T>> {

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import * as s from '../../../src/store/page/shape.js'
+import * as s from '../../../src/store/format/shape.js'
 
 const scalars = [undefined, null, true, 0, 1, '', 'a', 'b', new Uint8Array(1), [], {}]
 const pairs = scalars.flatMap((a) => scalars.flatMap((b) => [[a, b], { a, b }]))
@@ -18,6 +18,11 @@ it.each<[string, s.Shape<unknown>, t.Mixed]>([
     'intersection',
     s.intersection([s.type({ a: s.string }), s.partial({ b: s.number })]),
     t.intersection([t.type({ a: t.string }), t.partial({ b: t.number })]),
+  ],
+  [
+    'intersection of three',
+    s.intersection([s.record, s.partial({ a: s.string }), s.type({ b: s.number })]),
+    t.intersection([t.UnknownRecord, t.partial({ a: t.string }), t.type({ b: t.number })]),
   ],
 ])('the shape `%s` takes the values that io-ts decodes', (_, shape, codec) => {
   expect(values.filter(shape.is)).toEqual(values.filter((value) => codec.decode(value)._tag === 'Right'))

@@ -8,7 +8,7 @@ import {
   timeout,
   timer,
 } from 'rxjs'
-import * as t from '../../../../src/store/page/shape.js'
+import * as t from '../../../../src/store/format/shape.js'
 import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { decodeUtf8, encodeUtf8 } from '../../../../src/platform.js'

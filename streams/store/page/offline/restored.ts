@@ -1,4 +1,4 @@
-import * as t from '../../../../src/store/page/shape.js'
+import * as t from '../../../../src/store/format/shape.js'
 import { normalizeCommand, type StoreCommand } from '../../../../src/store/format/command.js'
 import type { Batch, BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import { encodeUtf8 } from '../../../../src/platform.js'

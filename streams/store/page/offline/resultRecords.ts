@@ -1,7 +1,7 @@
 import { freeze } from 'immer'
 import { firstValueFrom } from 'rxjs'
 import type { PackedResult } from '../../../../src/store/query/results.js'
-import * as t from '../../../../src/store/page/shape.js'
+import * as t from '../../../../src/store/format/shape.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import type { PageState } from '../pageState.js'
 import type { KeptResults } from '../queries/types.js'

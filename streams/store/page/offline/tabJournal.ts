@@ -18,7 +18,7 @@ import {
   takeUntil,
   tap,
 } from 'rxjs'
-import * as t from '../../../../src/store/page/shape.js'
+import * as t from '../../../../src/store/format/shape.js'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
 import { type Batch, type BatchId, indeterminate, type Outcomes, type RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import type { StorageTask } from '../../../../src/store/page/storage.js'

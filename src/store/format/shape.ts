@@ -1,6 +1,7 @@
 /**
- * Type guards for what a page reads, under the names of io-ts. A page only asks whether a value fits. The decoders,
- * encoders and error reports of io-ts would add 3 kB to its bundle. Fields that a shape does not name are allowed.
+ * Type guards for the store's entries, snapshots and messages, under the names of io-ts. Their readers only ask whether
+ * a value fits, so a page need not load the decoders, encoders and error reports of io-ts for them. Fields that a shape
+ * does not name are allowed.
  */
 
 /** A codec of io-ts is a shape too. */
@@ -10,6 +11,8 @@ export interface Shape<A> {
 export type TypeOf<S> = S extends Shape<infer A> ? A : never
 
 type Fields = Readonly<Record<string, Shape<unknown>>>
+type Shapes = ReadonlyArray<Shape<unknown>>
+type AllOf<S> = S extends readonly [infer First, ...infer Rest] ? TypeOf<First> & AllOf<Rest> : unknown
 
 const shape = <A>(fits: (value: unknown) => boolean): Shape<A> => ({ is: (value): value is A => fits(value) })
 
@@ -28,19 +31,19 @@ export const optional = <A>({ is }: Shape<A>): Shape<A | undefined> => shape((va
 export const array = <A>({ is }: Shape<A>): Shape<A[]> => shape((value) => Array.isArray(value) && value.every(is))
 export const readonlyArray: <A>(item: Shape<A>) => Shape<ReadonlyArray<A>> = array
 
-export const tuple = <A, B>([first, second]: readonly [Shape<A>, Shape<B>]): Shape<[A, B]> =>
-  shape((value) => Array.isArray(value) && first.is(value[0]) && second.is(value[1]))
+export const tuple = <S extends Shapes>(items: readonly [...S]): Shape<{ [K in keyof S]: TypeOf<S[K]> }> =>
+  shape((value) => Array.isArray(value) && items.every((item, at) => item.is(value[at])))
 
-export const type = <F extends Fields>(fields: F): Shape<{ [K in keyof F]: TypeOf<F[K]> }> => {
-  const named = Object.entries(fields)
-  return shape((value) => record.is(value) && named.every(([name, field]) => field.is(value[name])))
+export const type = <F extends Fields>(props: F): Shape<{ [K in keyof F]: TypeOf<F[K]> }> & { readonly props: F } => {
+  const fields = Object.entries(props).map(([name, { is }]) => ({ name, is }))
+  return { props, ...shape((value) => record.is(value) && fields.every(({ name, is }) => is(value[name]))) }
 }
 
 export const partial = <F extends Fields>(fields: F): Shape<{ [K in keyof F]?: TypeOf<F[K]> }> =>
   shape(type(Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, optional(field)]))).is)
 
-export const union = <S extends ReadonlyArray<Shape<unknown>>>(members: readonly [...S]): Shape<TypeOf<S[number]>> =>
+export const union = <S extends Shapes>(members: readonly [...S]): Shape<TypeOf<S[number]>> =>
   shape((value) => members.some((member) => member.is(value)))
 
-export const intersection = <A, B>([first, second]: readonly [Shape<A>, Shape<B>]): Shape<A & B> =>
-  shape((value) => first.is(value) && second.is(value))
+export const intersection = <S extends Shapes>(parts: readonly [...S]): Shape<AllOf<S>> =>
+  shape((value) => parts.every((part) => part.is(value)))
