@@ -1,6 +1,7 @@
 /**
- * The end of the gate: the time of each test file with the slowest last, and a last line that says how many tests
- * passed and failed. Its arguments are the exit status of the gate, and the files that `jest --json` has written.
+ * The end of the gate: the time of each test file with the slowest last, the failures, and a last line that says how
+ * many tests passed and failed.
+ * Its arguments are the exit status of the gate, and the files that `jest --json` has written.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { relative } from 'node:path'
@@ -15,6 +16,10 @@ const timings = runs
   .sort((a, b) => a.seconds - b.seconds)
 if (timings.length > 0) console.log('The test files, with the slowest last:')
 for (const { path, seconds } of timings) console.log(`${seconds.toFixed(1).padStart(6)} s  ${path}`)
+
+// A long output is often cut down to its end.
+for (const { name, status, message } of runs.flatMap(({ testResults }) => testResults))
+  if (status === 'failed') console.log(`FAIL ${relative('.', name)}\n${message.slice(0, 1_000)}`)
 
 // A step that fails outside of the tests counts as one failure.
 const failed = Math.max(sum('numFailedTests') + sum('numRuntimeErrorTestSuites'), status === '0' ? 0 : 1)
