@@ -1,5 +1,6 @@
 import type { LoggedCommand } from '../format/command.js'
 import { type LogRules, sliceOf, type SliceRecipe } from '../reduce/rootReducer.js'
+import { warnOnce } from '../table/warnings.js'
 import { foreignFieldsOf, type Paths } from '../values/initialPaths.js'
 import { copyOf, isRecord, partAt, type State } from '../values/state.js'
 import { isTable } from '../values/tableInternals.js'
@@ -7,13 +8,15 @@ import type { SpeculativeState } from './inflight.js'
 
 /*
  * A foreign field came from the `initial` of another release, and this code's `initial` lacks it. A field of a later
- * release must survive a rollback. A seed of an earlier one, such as a demo account, must be deletable. The log cannot
- * tell the two apart. So if a reducer returns a new slice without such a field, its run decides:
+ * release must survive a rollback. A seed of an earlier one, such as a demo account, must be deletable. The log only
+ * knows whether the field came with its slice, or was added. If a reducer returns a new slice without it:
  *
- *   it has read the field, and its command names it     the field is deleted
- *   the new slice is empty, or `initial` is             the field is deleted, because the keys are data
- *   it has not read the field, and nothing names it     the field stays, and so does every table
- *   otherwise                                           the command fails
+ *                                          it came with its slice    it was added
+ *   read, and named by the command         is deleted                the command fails
+ *   the new slice or `initial` is empty    is deleted                stays, with a warning
+ *   only read                              the command fails         stays, with a warning
+ *   only named                             the command fails         stays, with a warning
+ *   none of these, or a table              stays                     stays
  */
 
 /** The rules for the run of a command, with the guard of its slice's foreign fields. */
@@ -25,15 +28,27 @@ export const guardForeignFields = (initial: State, base: SpeculativeState, comma
   if (fields === undefined || fields.length === 0) return base
   const survives: Survives = (field, isRead, returned) => {
     if (isTable(partAt(base.state, [name, field]))) return true
-    if (isEmpty(returned) || isEmpty(initial[name])) return false
-    if (isRead === mentions([command.payload, command.user], field)) return !isRead
-    throw new Error(
-      `The new slice lacks ${name}.${field}, which came from the \`initial\` of another release. ` +
-        'To remove it, use `delete` on the draft. To keep it, spread the draft into the new slice.',
-    )
+    const isNamed = mentions([command.payload, command.user], field)
+    const hasDataKeys = isEmpty(returned) || isEmpty(initial[name])
+    if (!isRead && !isNamed && !hasDataKeys) return true
+    if (!base.addedPaths.has(`${name}/${field}`)) {
+      if (hasDataKeys || (isRead && isNamed)) return false
+      throw unclearRemoval(`${name}.${field}`)
+    }
+    if (isRead && isNamed) throw unclearRemoval(`${name}.${field}`)
+    warnOnce(`${command.type} returns a slice without ${name}.${field}, which another release has added, so that stays. ${howToRemove}`)
+    return true
   }
   return { ...base, wrapRecipe: (recipe) => keepFields(fields, survives, recipe) }
 }
+
+const howToRemove = 'To remove it, use `delete` on the draft.'
+
+const unclearRemoval = (path: string): Error =>
+  new Error(
+    `The new slice lacks ${path}, which came from the \`initial\` of another release. ` +
+      `${howToRemove} To keep it, spread the draft into the new slice.`,
+  )
 
 type Survives = (field: string, isRead: boolean, returned: State) => boolean
 
@@ -47,9 +62,12 @@ const keepFields =
     if (returned === watched) return draft
     if (!isRecord(returned)) return returned
     const lost = fields.filter((field) => Object.hasOwn(draft, field) && !Object.hasOwn(returned, field))
-    const kept = lost.filter((field) => survives(field, read.has(field), returned))
+    const kept = lost.filter((field) => survives(field, read.has(field) || read.has(immerState), returned))
     return kept.length === 0 ? returned : Object.assign(copyOf(returned), Object.fromEntries(kept.map((field) => [field, draft[field]])))
   }
+
+/** `current` and `original` reach all fields through this key. */
+const immerState = Symbol.for('immer-state')
 
 /** A list of the keys counts as a read of each. */
 const watchReads = (draft: State, read: Set<PropertyKey>): State =>

@@ -16,7 +16,7 @@ export interface ReceivedBatch {
  */
 export type SpeculativeState = Pick<
   ReplicaState,
-  'stateId' | 'state' | 'stateBytes' | 'maxStateBytes' | 'version' | 'logFormat' | 'conversions' | 'paths'
+  'stateId' | 'state' | 'stateBytes' | 'maxStateBytes' | 'version' | 'logFormat' | 'conversions' | 'paths' | 'addedPaths'
 >
 
 /** An entry that the leader has made of a batch, and has not applied yet. */

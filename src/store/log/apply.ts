@@ -20,7 +20,7 @@ import { noReceipts } from './receipts.js'
 import { applyChanges, applyRetry, applySplit } from './applyChanges.js'
 import { reduceFormerBatch } from './former/batches.js'
 import { applyMarker, type AttemptMarker } from './attempts.js'
-import { hasPath, initializedPaths, pathsAfterMigration, withInitialAt } from '../values/initialPaths.js'
+import { hasPath, initializedPaths, noPaths, parsePath, pathsAfterMigration, withInitialAt } from '../values/initialPaths.js'
 import {
   type CommittedEntry,
   type MachineConfig,
@@ -207,6 +207,8 @@ function* enterVersion(config: MachineConfig, draft: ReplicaDraft, msg: EntryPos
   if (supports(draft, 'lastingPaths')) draft.paths = pathsAfterMigration(draft.paths, decodeInitial(to), draft.state, state)
   else if (supports(draft, 'changes'))
     draft.paths = new Set([...[...draft.paths].filter((path) => hasPath(state, path)), ...initializedPaths(decodeInitial(to), state)])
+  // No rollback goes back beyond a migration.
+  draft.addedPaths = noPaths
   yield* replaceState(config, draft, msg, state)
 }
 
@@ -220,6 +222,8 @@ function* applyExtend(
   const added = entry.paths.filter((path) => !draft.paths.has(path))
   if (added.length === 0) return
   const state = withInitialAt(draft.state, decodeInitial(entry), added)
+  const addedFields = added.filter((path) => draft.paths.has(parsePath(path)[0]))
+  if (supports(draft, 'lastingPaths')) draft.addedPaths = new Set([...draft.addedPaths, ...addedFields])
   draft.paths = new Set([...draft.paths, ...added])
   if (state === draft.state) invalidateInflight(draft, msg.index)
   else

@@ -100,6 +100,8 @@ export interface ReplicaState extends Omit<LogRules, 'wrapRecipe'> {
   readonly attemptMarkers: ReadonlyArray<AttemptMarker>
   /** The slices and fields of `initial` that the log knows. */
   readonly paths: Paths
+  /** The fields among them that a release has added to an existing slice. */
+  readonly addedPaths: Paths
   readonly clients: Clients<BatchAnswer>
   /** The last batches of the sessions that have ended. */
   readonly receipts: Receipts
@@ -148,6 +150,7 @@ export const emptyReplica = ({ initial: state }: Pick<RootReducer, 'initial'>): 
   pendingParts: null,
   attemptMarkers: [],
   paths: noPaths,
+  addedPaths: noPaths,
   clients: emptyClients(),
   receipts: noReceipts,
   pagesKey: null,

@@ -94,6 +94,8 @@ export class DraftedTable extends Searchable {
   delete(key: string): boolean {
     if (!this.has(key)) return false
     const head = headOf(key)
+    const open = this.#open.get(head)
+    if (open?._tag === 'Drafted') this.#runs.given?.delete(open.draft)
     this.#drop(head)
     this.#hold(head, { _tag: 'Deleted' })
     return true

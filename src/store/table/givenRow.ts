@@ -81,6 +81,11 @@ export class GivenRow implements RowDraft {
     return [...this.#agreed.keys()].filter((key) => this.#isAhead(key)).map((key) => [key, stateToJson(this.#draft.peek(key))])
   }
 
+  /** True if the reducer may have seen a change in the source. No accessor notices a look at its keys. */
+  mayHaveShownChange(): boolean {
+    return this.use === 'Read' || (this.use === 'None' && this.#watched.showedAddedField())
+  }
+
   /** True if `other` has a value that was forwarded, in the same field. */
   sharesChangeWith(other: object): boolean {
     const jsonIn = (key: string): string => stateToJson(Object.getOwnPropertyDescriptor(other, key)?.value)
@@ -142,6 +147,7 @@ export class GivenRow implements RowDraft {
 
   /** Brings a change of the source into the draft. */
   #follow(key: string): void {
+    if (Array.isArray(this.source) && key !== 'length') this.#follow('length')
     if (!this.#agreed.has(key)) {
       if (!Object.hasOwn(this.source, key) && !Object.hasOwn(this.#base, key)) return
       this.#agreed.set(key, stateToJson(Reflect.get(this.#base, key)))
@@ -154,10 +160,19 @@ export class GivenRow implements RowDraft {
     this.#jsonOf({ [key]: value })
     const isSamePart = typeof value === 'object' && value === this.#draft.peek(key)
     if (!isAssigned && !isSamePart) this.#retire(key)
+    if (Array.isArray(this.source) && key === 'length') this.#retireItemsFrom(this.source.length)
     this.#agreed.set(key, json)
     if (value === undefined) Reflect.deleteProperty(this.row, key)
     else if (!isSamePart) Reflect.set(this.row, key, fromJson(json))
     this.#forwarded.delete(key)
+  }
+
+  /** A list that gets shorter loses these items with its new length. */
+  #retireItemsFrom(length: number): void {
+    for (let index = Number(this.#draft.peek('length')) - 1; index >= length; index--) {
+      if (this.#agreed.has(String(index))) this.#retire(String(index))
+      this.#agreed.set(String(index), undefined)
+    }
   }
 
   /** A part of the draft is about to be replaced. No change of it may be lost, neither a past nor a later one. */

@@ -13,6 +13,7 @@ import { type FieldChanges, GivenRow, type GivenRowOptions } from './givenRow.js
  *   a former run has had the same one    no: it is a constant
  *   the reducer only reads it            yes, once a second run has shown that it is new (reruns.ts)
  *   it is read, and set or spread again  the command fails: it may be meant as a row or as a template
+ *   it is set again, its row is deleted  the command fails: that renames the row, and would lose the change
  */
 
 /** A probe marks each source to find its spreads. Its result never counts. */
@@ -35,6 +36,9 @@ export class GivenRows {
   readonly #changes = new Map<object, FieldChanges>()
   /** Sources that were used both as a row and as a template. */
   readonly #ambiguous = new Set<object>()
+  /** A changed row whose source has just gone to another key, without the changes. */
+  #leftBehind: GivenRow | undefined
+  readonly #deleted = new WeakSet<GivenRow>()
   /** True for each object that may be frozen. */
   readonly #stored = new Map<object, boolean>()
   #lastForwarded: GivenRow | undefined
@@ -59,13 +63,22 @@ export class GivenRows {
     if (linked === undefined) return false
     const changes = linked.use === 'Written' ? linked.changes() : []
     if (linked.use === 'Read') this.#ambiguous.add(source)
+    if (linked.use === 'None' && linked.changes().length > 0) this.#leftBehind = linked
+    this.#checkRenaming()
     linked.unlink()
     applyChanges(source, changes)
     this.#linked.delete(source)
     return false
   }
 
+  /** Notes a call of `delete` for the row of this draft. */
+  delete(draft: unknown): void {
+    if (draft instanceof GivenRow) this.#deleted.add(draft)
+    this.#checkRenaming()
+  }
+
   draft(source: object, options: GivenRowOptions): GivenRow {
+    this.#leftBehind = undefined
     if (!isRecord(source) || this.#places.get(source) === null || this.constants.has(source)) return new GivenRow(source, options)
     const row: GivenRow = new GivenRow(source, options, () => (this.#lastForwarded = row))
     this.#linked.set(source, row)
@@ -113,7 +126,7 @@ export class GivenRows {
 
   /** The sources that this run has taken for new ones. If one is a constant, the run is wrong. */
   doubtful(): ReadonlyArray<object> {
-    return [...this.#ambiguous, ...[...this.#linked.values()].filter(({ use }) => use === 'Read').map(({ source }) => source)]
+    return [...this.#ambiguous, ...[...this.#linked.values()].filter((row) => row.mayHaveShownChange()).map(({ source }) => source)]
   }
 
   has(source: object): boolean {
@@ -128,6 +141,10 @@ export class GivenRows {
   commit(): void {
     for (const [source, changes] of this.#changes) if (this.#linked.get(source)?.use !== 'None') applyChanges(source, changes)
     for (const [object, mayFreeze] of this.#stored) if (mayFreeze) Object.freeze(object)
+  }
+
+  #checkRenaming(): void {
+    if (this.#leftBehind !== undefined && this.#deleted.has(this.#leftBehind)) this.#ambiguous.add(this.#leftBehind.source)
   }
 
   #checkSpread(table: object, other: object): void {

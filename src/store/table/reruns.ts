@@ -9,6 +9,7 @@ import { Suspects } from './looseRows.js'
  * A reducer runs once, unless that run may have differed from plain JavaScript:
  *
  *   it read an object whose row it had changed through `get`    the next run shows whether that is a constant
+ *   it added a field to such a row                              the same
  *   a search among thousands of new rows may have missed one    the next run looks at that row
  *   `structuredClone` refused a draft                           the next run clones its current value
  */

@@ -2,7 +2,7 @@
 
 let listener: (warning: string) => void = () => undefined
 
-/** Each names an index of the program, so they are few. */
+/** Each names an index or a field of the program, so they are few. */
 const given = new Set<string>()
 
 export const onTableWarning = (listen: (warning: string) => void): void => void (listener = listen)

@@ -7,8 +7,6 @@ export interface FieldListener {
 interface WatchedField {
   value: unknown
   readonly get: () => unknown
-  /** True if the object lacked it. */
-  readonly isAdded: boolean
 }
 
 /**
@@ -18,12 +16,19 @@ interface WatchedField {
 export class WatchedObject {
   readonly #object: object
   readonly #fields = new Map<string, WatchedField>()
+  /** The watched keys that the object lacked. */
+  readonly #added = new Set<string>()
   #listener: FieldListener | null
 
   constructor(object: object, listener: FieldListener | null) {
     this.#object = object
     this.#listener = listener
     for (const key of Object.keys(object)) this.watch(key)
+  }
+
+  /** True if `in` and `Object.keys` have shown a field that the object lacks. */
+  showedAddedField(): boolean {
+    return this.#added.size > 0
   }
 
   /** The value of a field, without a call of the listener. */
@@ -43,7 +48,8 @@ export class WatchedObject {
       field.value = value
       this.#listener?.onWrite(key)
     }
-    const field: WatchedField = { value: own?.value, get, isAdded: own === undefined }
+    const field: WatchedField = { value: own?.value, get }
+    if (own === undefined) this.#added.add(key)
     if (Reflect.defineProperty(this.#object, key, { get, set, enumerable: true, configurable: true })) this.#fields.set(key, field)
   }
 
@@ -55,9 +61,9 @@ export class WatchedObject {
   /** Makes the fields plain again. They have only what was written to the object itself. */
   restore(): void {
     this.#listener = null
-    for (const [key, { value, isAdded }] of this.#fields) {
+    for (const [key, { value }] of this.#fields) {
       if (this.#fieldAt(key) === undefined) continue
-      if (value === undefined && isAdded) Reflect.deleteProperty(this.#object, key)
+      if (value === undefined && this.#added.has(key)) Reflect.deleteProperty(this.#object, key)
       else Reflect.defineProperty(this.#object, key, { value, writable: true })
     }
     this.#fields.clear()

@@ -71,6 +71,7 @@ const Header = t.type({
   codeInLogs: t.optional(CodeInLogs),
   notes: t.optional(t.readonlyArray(AttemptMarker)),
   paths: t.optional(t.readonlyArray(t.string)),
+  addedPaths: t.optional(t.readonlyArray(t.string)),
   state: t.optional(t.record),
 })
 type Header = t.TypeOf<typeof Header>
@@ -131,7 +132,7 @@ export const inPieces = (replica: ReplicaState): StateInPieces => ({
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
   const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
-  const { receipts, stateId, pendingParts, attemptMarkers, paths, codeInLogs } = replica
+  const { receipts, stateId, pendingParts, attemptMarkers, paths, addedPaths, codeInLogs } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -156,6 +157,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     ...(conversions.length > 0 && { conversions }),
     ...(hashCheck && { hashCheck, isChecked }),
     ...(supports(replica, 'changes') && { stateId, notes: attemptMarkers, paths: [...paths] }),
+    ...(addedPaths.size > 0 && { addedPaths: [...addedPaths] }),
     ...(codeInLogs && { codeInLogs }),
     ...(pendingParts && { parts: { id: pendingParts.id, term: pendingParts.term, count: pendingParts.bodies.length } }),
   }
@@ -199,6 +201,7 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
     attemptMarkers: header.notes ?? [],
     codeInLogs: header.codeInLogs ?? null,
     paths: new Set(header.paths),
+    addedPaths: new Set(header.addedPaths),
     clients: clientsOf(header),
     receipts,
     pagesKey,

@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import * as t from 'io-ts'
 import { decline, slice, type Table, table } from '../../../streams/store.js'
 import type { StoreOptions } from '../../../streams/store/options.js'
@@ -190,13 +190,33 @@ describe('a field that came from the `initial` of another release', () => {
     ['stays if the reducer knows nothing of it', ({ root }) => ({ root: Number(root) + 4 }), '', 'Reduced', { root: 5, demo: 2 }],
     ['stays in a draft that is returned', (draft) => Object.assign(draft, { root: 5 }), '', 'Reduced', { root: 5, demo: 2 }],
     ['fails a reducer that has only read it', (draft) => without(draft, 'demo'), '', 'Threw', both],
-    ['fails a command that only names it', (draft, key) => without(current(draft), key), 'demo', 'Threw', both],
+    ['fails a command that only names it', () => ({ root: 5 }), 'demo', 'Threw', both],
+    ['is deleted by its name from the current value', (draft, key) => without(current(draft), key), 'demo', 'Reduced', { root: 1 }],
+    ['fails a reducer that filters the current value', (draft) => without(current(draft), 'demo'), '', 'Threw', both],
   ])('%s', (_, ran, payload, _tag, shop) => {
     const { endOf, deploy, states } = running({ shop: shopOf(both) })
     deploy({ shop: shopOf({ root: 1 }, { ran }) })
     const message = expect.stringContaining('lacks shop.demo')
     expect(endOf('ran', payload)).toMatchObject({ _tag, ...(_tag === 'Threw' && { message }) })
     expect(states()).toEqual(thrice({ shop }))
+  })
+
+  it.each<[string, Fields, (draft: Fields) => unknown, string, string, Fields]>([
+    ['empties', { root: 1 }, () => ({}), '', 'Reduced', {}],
+    ['replaces', {}, () => ({ root: 5 }), '', 'Reduced', { root: 5 }],
+    ['strips', { root: 1 }, (draft) => without({ ...draft, root: 5 }, 'tax'), '', 'Reduced', { root: 5 }],
+    ['names', { root: 1 }, () => ({ root: 5 }), 'tax', 'Reduced', { root: 5 }],
+    ['stripsAndNames', { root: 1 }, (draft) => without(draft, 'tax'), 'tax', 'Threw', { root: 1 }],
+  ])('survives a snapshot, a rollback and the reducer `%s` if it was added', (name, initial, recipe, payload, _tag, shop) => {
+    const warn = jest.spyOn(console, 'warn').mockReturnValue()
+    const former = { shop: shopOf(initial, { [name]: recipe }) }
+    const { endOf, deploy, states } = running(former, { snapshots: { everyEntries: 1 } })
+    deploy({ shop: shopOf({ ...initial, tax: 19 }) })
+    deploy(former)
+    expect(endOf(name, payload)).toMatchObject({ _tag })
+    expect(states()).toEqual(thrice({ shop: { ...shop, tax: 19 } }))
+    expect(warn.mock.calls).toEqual(_tag === 'Threw' ? [] : [[expect.stringContaining('without shop.tax')]])
+    warn.mockRestore()
   })
 
   it('is a key like any other in a slice that begins empty', () => {

@@ -122,6 +122,43 @@ describe('an object that is given to `set`', () => {
     expect(problem).toContain('went into `set` again')
   })
 
+  it.each(['before', 'after'])('fails a renaming that would lose a change, with the delete %s the set', (when) => {
+    const renaming =
+      (source: () => Row) =>
+      ({ rows }: Shop) => {
+        const own = source()
+        rows.set('a', own)
+        rows.get('a')!.n = 5
+        if (when === 'before') rows.delete('a')
+        rows.set('b', own)
+        rows.delete('a')
+      }
+    const constant = row()
+    expect(after(renaming(row)).problem).toContain('went into `set` again')
+    expect(after(renaming(() => constant)).rows['b']).toEqual(row())
+  })
+
+  it('gains no key if it is a constant', () => {
+    const constant = row()
+    const end = after(({ rows }) => {
+      rows.set('a', constant)
+      rows.get('a')!.note = 'new'
+      return answer(Object.keys(constant))
+    })
+    expect(end.answer).toEqual(['n', 'tags'])
+  })
+
+  it.each(['push', 'pop', 'shift', 'unshift'] as const)('may be a list that gets a %s after `get`', (method) => {
+    const change = ({ rows }: { rows: Map<string, number[]> }) => {
+      const list = [1, 2, 3]
+      rows.set('a', list)
+      const before = [...rows.get('a')!]
+      list[method](4)
+      return [before, [...rows.get('a')!]]
+    }
+    expect(after((draft) => answer(change(draft as never))).answer).toEqual(change({ rows: new Map() }))
+  })
+
   it('is not taken for the template of a row that only has the same value', () =>
     expect(after(promoting(row, (one) => ({ ...row(), note: one.note }))).rows['guest']!.note).toBe('admin'))
 
