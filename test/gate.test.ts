@@ -25,6 +25,12 @@ it('the gate ends with the times of all files of all runs, and their sums', () =
   expect(lines.at(-1)).toBe('10 passed, 3 failed')
 })
 
+it('the gate repeats each failure before its last line', () => {
+  const testResults = [{ name: 'a.test.ts', status: 'failed', message: 'Timeout', startTime: 0, endTime: 0 }]
+  writeFileSync(join(folder, 'failed'), JSON.stringify({ numPassedTests: 0, numFailedTests: 1, numRuntimeErrorTestSuites: 0, testResults }))
+  expect(summary('1', join(folder, 'failed')).slice(-3)).toEqual(['FAIL a.test.ts', 'Timeout', '0 passed, 1 failed'])
+})
+
 it('a step that fails, or a run that leaves no result, counts as one failure', () => {
   expect(summary('0', run('a', 0, [1])).at(-1)).toBe('5 passed, 0 failed')
   expect(summary('124', run('a', 0, [1]), join(folder, 'missing')).at(-1)).toBe('5 passed, 1 failed')

@@ -23,6 +23,7 @@ jobs:
           - lint types site simulation alerts
           - quick computing
           - waiting
+          - loads
           - processes
           - package pages
     steps:

@@ -29,7 +29,9 @@ it('a server joins, catches up and votes; another one is removed, and no reader 
   ]
   const urls = ids.map((_, i) => `http://127.0.0.1:${base + 1 + i}`)
   const first = [place1, place2, place3].join()
-  const serve = (id: string, peers: string): Running => start(['serve', '--id', id, '--peers', peers, '--data', id], { cwd })
+  // A change of the members is not repeated after an election, which a stalled process must not cause here.
+  const env = { RXRAFT_ELECTION_TIMEOUT_MS: '2000-3000' }
+  const serve = (id: string, peers: string): Running => start(['serve', '--id', id, '--peers', peers, '--data', id], { cwd, env })
   const ask = (args: ReadonlyArray<string>, peers: string, stdin = ''): Promise<Ran> =>
     run([...args, '--peers', peers, '--timeout-ms', '20000', '--json'], { cwd, stdin })
 
