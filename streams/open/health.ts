@@ -7,6 +7,7 @@ import type { Autopilot } from '../raft/autopilot/autopilot.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { Activation } from '../store/versions/activation.js'
 import type { FormerCode } from '../store/versions/formerCode.js'
+import type { ArchiveHealth } from './archive/health.js'
 
 /** The condition of a replica, for probes and people. */
 export interface ReplicaHealth {
@@ -28,6 +29,8 @@ export interface ReplicaHealth {
   readonly activation?: Activation | null
   /** The migrations and former reducers of a store that members need to start, or no longer do. */
   readonly formerCode?: FormerCode | null
+  /** The archive of a store that has one. It never affects `isReady`. */
+  readonly archive?: ArchiveHealth
 }
 
 export const healthOf = (autopilot: Autopilot, raft: Pick<Raft, 'id' | 'state$' | 'stopped$'>): ReplicaHealth => {

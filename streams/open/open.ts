@@ -12,11 +12,14 @@ import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
 import { pageFamilies } from '../store/serve/metrics.js'
-import type { StoreOptions } from '../store/options.js'
+import { defaultDrainMs, type StoreOptions } from '../store/options.js'
 import { internalsOfStore, type StoreInternals } from '../store/internals.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
+import { attachArchive } from './archive/attachArchive.js'
+import { archiveFamilies } from './archive/health.js'
+import { type ArchiveOptions, tunedArchive } from './archive/options.js'
 import type { ReplicaHealth } from './health.js'
 import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
@@ -30,6 +33,12 @@ import type { AnySlice } from '../../src/store/reduce/definition.js'
 /** The options that a replica sets by itself. */
 type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
 
+/** The options that `openStore` has beside those of its store. */
+interface OpenStoreOptions extends ReplicaOptions {
+  /** Saves the store continuously, so that any recent moment can be restored. Default: no archive. */
+  readonly archive?: ArchiveOptions | undefined
+}
+
 /**
  * Opens a replica of a store on this machine, with its data on the disk. It is the same call on every replica and at
  * every start: the replica bootstraps the cluster or joins it, and the cluster heals by itself (docs/replicas.md). It
@@ -42,21 +51,25 @@ type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
  * await store.dispatch(counter.added(1)).result() // on the disks of a majority
  */
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
-  options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
+  options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => openStoreOn({ createStore }, options)
 
 /** The same on a given platform: `simulateStore` has its own. */
 export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
   platform: Platform & { readonly createStore: typeof createStore<Slices> },
-  options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
+  options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openReplica(platform, options, (parts, events) => {
+  openReplica(platform, options, (parts, events, origin) => {
+    checkSpelling(options, ['archive'])
+    const archive = options.archive === undefined ? null : tunedArchive(options.archive)
     const others = withDefaults({ onTrouble: events.notice, lingerMs: 2 }, othersIn(options))
     const heap = heapOf(oldSpaceHere())
     const missingSlices = (): ReadonlyArray<string> => missingSlicesOf(internalsOfStore(server))
     const isRestoring = (): boolean => internalsOfStore(server).isRestoring()
     const hooks: ServerHooks = { handOver: createHandOver({ isRestoring, countMissingSlices: () => missingSlices().length }) }
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...hooks, ...parts })
+    const archiveHealth =
+      archive && attachArchive(server, { ...archive, ...origin, drainMs: options.drainMs ?? defaultDrainMs, notice: events.notice })
     return {
       server,
       raft: server.raft,
@@ -69,6 +82,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         version: server.getVersion(),
         activation: server.activation(),
         formerCode: server.formerCode(),
+        ...(archiveHealth && { archive: archiveHealth() }),
         ...closingHealth(server),
       }),
       families: () => [
@@ -77,6 +91,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         clockFamily(internalsOfStore(server).clock.verdict()),
         ...pageFamilies(internalsOfStore(server).pageCounts),
         ...dueFamilies(internalsOfStore(server)),
+        ...(archiveHealth === null ? [] : archiveFamilies(archiveHealth())),
       ],
     }
   })

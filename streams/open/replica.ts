@@ -70,6 +70,12 @@ interface Parts {
   readonly storage: Storage
 }
 
+/** The cluster to which the data of a server belongs. */
+interface Origin {
+  readonly cluster: string
+  readonly history: Autopilot['history']
+}
+
 type AnyRaft = Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
 
 /** A server that is not started yet. */
@@ -92,10 +98,10 @@ interface Made<S> {
 }
 
 /** Makes a server with an autopilot, and starts it. Resolves when its disk is read and its port is open. */
-export const openReplica = async <S extends { start(): void }>(
+export const openReplica = async <S extends { start(): void; readonly stopped$: Observable<StopReason> }>(
   { stall$ = realStall$, ...platform }: Platform,
   options: ReplicaOptions,
-  make: (parts: Parts, events: Events) => Made<S>,
+  make: (parts: Parts, events: Events, origin: Origin) => Made<S>,
 ): Promise<S & Replica> => {
   const tuned = tunedReplica(options)
   const signal = signalIn({ signal: tuned.signal })
@@ -108,7 +114,7 @@ export const openReplica = async <S extends { start(): void }>(
   const disk = { notify, ...platform.disk }
   const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { network, storage, autopilot } = runtime
-  const made = make({ id, network, storage }, events)
+  const made = make({ id, network, storage }, events, { cluster: tuned.cluster, history: () => autopilot.history() })
   const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
   autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })
   rewordRejections(raft, autopilot)
@@ -144,7 +150,7 @@ export const openReplica = async <S extends { start(): void }>(
     raft.kill()
     throw error
   }
-  raft.stopped$.subscribe((reason) => {
+  server.stopped$.subscribe((reason) => {
     if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${describeFailure(reason)}` })
     events.event$.complete()
   })

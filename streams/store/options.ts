@@ -109,6 +109,8 @@ const migrationsOf =
     }
   }
 
+export const defaultDrainMs = 5_000
+
 /** Fills in the defaults and checks the options; `createRaft` checks its own. Throws `InvalidOption`. */
 export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(options: StoreOptions<Slices>) => {
   const defaults = {
@@ -119,7 +121,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     holdsVersion: true,
     maxPending: 1_000,
     lingerMs: 0,
-    drainMs: 5_000,
+    drainMs: defaultDrainMs,
     maxHistory: 100,
     sessionTtlMs: 600_000,
     hashCheckMs: defaultHashCheckMs,

@@ -7,7 +7,8 @@ import { filter, firstValueFrom, interval, lastValueFrom, NEVER } from 'rxjs'
 import { certify, newAuthority } from '../../cli/certificates/certificate.js'
 import { nodeId, votersOnly } from '../../streams/core.js'
 import { utf8 } from '../../streams/index.js'
-import { bootstrap, openRaft, openStore, type Replica, type ReplicaOptions } from '../../streams/node.js'
+import { type ArchiveOptions, bootstrap, openRaft, openStore, type Replica, type ReplicaOptions } from '../../streams/node.js'
+import { memorySink } from '../../streams/open/archive/memorySink.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter } from '../store/cluster.js'
 
@@ -25,7 +26,7 @@ afterEach(() => {
   rmSync(root, { recursive: true, force: true, maxRetries: 10 })
 })
 
-const open = async (id: string, options: Partial<ReplicaOptions>) => {
+const open = async (id: string, options: Partial<ReplicaOptions> & { archive?: ArchiveOptions }) => {
   const store = await openStore({ id, peers: 'local', data: join(root, id), log: null, ...options, slices: { counter } })
   opened.push(store)
   return store
@@ -211,5 +212,38 @@ describe('openStore refuses, and makes no directory', () => {
   it('a misspelt option whose default openRaft sets', async () => {
     const options = { id: 'n1', peers: 'local', data: root, forwardProposal: false }
     await expect(openRaft(options)).rejects.toThrow('did you mean forwardProposals?')
+  })
+})
+
+describe('openStore with an archive', () => {
+  const sink = memorySink()
+
+  it('uploads the last changes when it closes', async () => {
+    const store = await open('n1', { archive: { sink, everyMs: 3_600_000 } })
+    let position = ''
+    store.patches$.subscribe((change) => (position = change.position))
+    await store.dispatch(counter.added(1)).result()
+    await lastValueFrom(store.close())
+    expect(store.health().archive).toEqual({ position, lagMs: 0, problem: null })
+  })
+
+  it('stays ready while the sink fails, and shows that in its log, its health and its metrics', async () => {
+    const store = await open('n1', { archive: { sink: { ...sink, put: () => Promise.reject(new Error('denied')) } } })
+    await eventOf(store, /archive cannot be written: Error: denied/)
+    await store.dispatch(counter.added(1)).result()
+    await until(() => store.health().isReady)
+    expect(store.health().archive).toMatchObject({ position: null, problem: expect.stringContaining('denied') })
+    expect(await store.metrics()).toMatch(/^rxraft_archive_failing 1$/m)
+  })
+
+  it.each([
+    [{ archive: sink }, 'write { sink }'],
+    [{ archive: './archive' }, 'must be an object'],
+    [{ archive: {} }, 'archive.sink'],
+    [{ archive: { sink, keepDays: 30 } }, 'archive.keepDays'],
+    [{ archive: { sink, keepMs: 7 } }, 'archive.keepMs'],
+    [{ archiv: { sink } }, 'did you mean archive'],
+  ])('refuses %j', async (options, message) => {
+    await expect(open('n1', options as never)).rejects.toThrow(message)
   })
 })

@@ -1,5 +1,5 @@
-import * as t from 'io-ts'
 import { decodeUtf8, encodeUtf8 } from '../../platform.js'
+import * as t from '../format/shape.js'
 import { decodeEntry } from '../log/entry.js'
 import type { CommittedEntry } from '../log/replica.js'
 import { lineFeed } from '../rows/byteLines.js'
@@ -13,7 +13,7 @@ import { lineFeed } from '../rows/byteLines.js'
 const format = 1
 
 /** The CRC-32 of an entry. It is null if the writer knew that entry only through a snapshot. */
-const Checksum = t.union([t.number, t.null])
+const Checksum = t.nullable(t.number)
 
 const BaseHeader = t.type({ cluster: t.string, index: t.number, term: t.number, checksum: Checksum })
 export type BaseHeader = t.TypeOf<typeof BaseHeader>
@@ -40,7 +40,7 @@ export function* encodeSegment({ after, afterChecksum, entries }: SegmentContent
   for (const { index, term, command } of entries) yield* [encodeLine([index, term, command.length]), command, separator]
 }
 
-const decodeLine = <T>(codec: t.Type<T>, bytes: Uint8Array): readonly [value: T, rest: Uint8Array] => {
+const decodeLine = <T>(codec: t.Shape<T>, bytes: Uint8Array): readonly [value: T, rest: Uint8Array] => {
   const end = bytes.indexOf(lineFeed) + 1
   const value: unknown = JSON.parse(decodeUtf8(bytes.subarray(0, end)))
   if (!codec.is(value)) throw new Error('it has an invalid header')

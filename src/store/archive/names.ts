@@ -56,6 +56,9 @@ export const segmentPrefix = (history: string): string => `${history}/log/`
 
 const padIndex = (index: number): string => String(index).padStart(16, '0')
 
+/** A listing after this name has exactly the bases from `index` on. */
+export const basesFrom = (history: string, index: number): string => basePrefix(history) + padIndex(index)
+
 /** A listing after this name has exactly the segments that end after `index`. */
 export const segmentsAfter = (history: string, index: number): string => segmentPrefix(history) + padIndex(index + 1)
 

@@ -36,6 +36,17 @@ const started = (options = {}) => {
 }
 
 describe('the changes of a store', () => {
+  it('have the time at which the leader reduced them, at every server', () => {
+    const { store, scheduler, run, read } = started()
+    const dispatchedAt = scheduler.now()
+    store('n1').dispatch(list.added(1))
+    run(100)
+    const times = ids.flatMap((id) => read(id).flatMap((change) => (change._tag === 'Command' ? [change.now] : [])))
+    expect(times).toEqual(ids.map(() => times[0]))
+    expect(times[0]).toBeGreaterThanOrEqual(dispatchedAt)
+    expect(times[0]).toBeLessThan(dispatchedAt + 100)
+  })
+
   it('have each past command with its position, outcome, user, patches and state', () => {
     const { store, run, read } = started()
     const positions: string[] = []

@@ -1,0 +1,73 @@
+import { crc32 } from '../../crc32.js'
+import { enqueue, itemsOf, type Queue, queueOf } from '../dispatch/queue.js'
+import type { CommittedEntry } from '../log/replica.js'
+import type { Segment } from './names.js'
+
+/* The applied entries that a replica has not found in the archive yet. They outlive the compaction of its log. */
+
+/** An entry that another one follows. Its command is null if the replica knows it only through a snapshot. */
+export type Predecessor = Omit<CommittedEntry, 'command'> & { readonly command: Uint8Array | null }
+
+export const checksumOf = ({ command }: Predecessor): number | null => command && crc32(command)
+
+export interface TailEntry extends CommittedEntry {
+  readonly previous: Predecessor
+  /** The application's version after this entry. */
+  readonly version: number
+  readonly commands: number
+  readonly appliedAt: number
+}
+
+/** The entries are in order, and may have gaps. The first one is always in the queue's `front`. */
+export interface Tail {
+  readonly entries: Queue<TailEntry>
+  readonly bytes: number
+}
+
+export const maxTailBytes = 64 << 20
+export const maxSegmentBytes = 4 << 20
+
+/** An estimate of the memory that an entry takes. */
+const addBytes = (sum: number, { command }: TailEntry): number => sum + 384 + command.length
+
+export const tailOf = (entries: ReadonlyArray<TailEntry>): Tail => ({ entries: queueOf(entries), bytes: entries.reduce(addBytes, 0) })
+
+export const oldestOf = ({ entries }: Tail): TailEntry | undefined => entries.front[0]
+
+export const appendEntries = (tail: Tail, added: ReadonlyArray<TailEntry>): Tail =>
+  tail.entries.size === 0 ? tailOf(added) : { entries: added.reduce(enqueue, tail.entries), bytes: added.reduce(addBytes, tail.bytes) }
+
+/** Drops the entries that lie in one of the ranges. */
+export const dropArchived = (tail: Tail, ranges: ReadonlyArray<Pick<Segment, 'after' | 'index'>>): Tail => {
+  const pending = [...ranges].sort((a, b) => b.after - a.after)
+  let end = 0
+  return tailOf(
+    itemsOf(tail.entries).filter(({ index }) => {
+      while ((pending.at(-1)?.after ?? Infinity) < index) end = Math.max(end, pending.pop()!.index)
+      return index > end
+    }),
+  )
+}
+
+/** The oldest entries, up to a gap or the size of a segment. */
+export const nextSegment = (tail: Tail): ReadonlyArray<TailEntry> => {
+  const taken: TailEntry[] = []
+  let bytes = 0
+  for (const entry of itemsOf(tail.entries)) {
+    if (bytes >= maxSegmentBytes || entry.previous.index > (taken.at(-1)?.index ?? Infinity)) break
+    taken.push(entry)
+    bytes = addBytes(bytes, entry)
+  }
+  return taken
+}
+
+/** The segments that end within the tail, but not with one of its entries. `segments` are ordered by index. */
+export const findForks = (tail: Tail, segments: ReadonlyArray<Segment>): ReadonlyArray<Segment> => {
+  const entries = itemsOf(tail.entries)
+  let at = 0
+  return segments.filter(({ index, checksum }) => {
+    while ((entries[at]?.index ?? Infinity) < index) at++
+    const own = entries[at]
+    return own !== undefined && own.previous.index < index && (own.index !== index || checksumOf(own) !== checksum)
+  })
+}

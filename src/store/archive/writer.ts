@@ -1,0 +1,199 @@
+import type { Transition } from '../../transition.js'
+import { supports } from '../format/formats.js'
+import { coverageOf, extendCoverage, isReplayLong, reachOf } from './coverage.js'
+import type { Base, Segment } from './names.js'
+import type { Checkpoint, Progress } from './progress.js'
+import { appendEntries, dropArchived, findForks, maxTailBytes, nextSegment, oldestOf, type TailEntry } from './tail.js'
+import { baseDueAt, baseGraceMs, baseIntervalMs, checkIntervalMs, roundDueAt, segmentDueAt, type WriterState } from './writerState.js'
+
+/*
+ * The writer of an archive. Every replica runs one, and they coordinate only through listings: each uploads what is due
+ * and still missing. Committed entries are equal everywhere, so overlaps are harmless. Guarantees:
+ *
+ *  1. while the sink works, a round for an entry begins within `everyMs`, whatever the leader does;
+ *  2. an entry leaves the tail only when the archive has it, or has let it expire;
+ *  3. where segments cannot lead to the present state, a base follows, and a gap is reported;
+ *  4. nothing waits for the writer. A full tail takes no more entries.
+ */
+
+export type WriterEvent =
+  | ({ readonly _tag: 'Applied' } & Progress)
+  | { readonly _tag: 'RoleChanged'; readonly role: WriterState['role'] }
+  | { readonly _tag: 'TimerFired' }
+  | { readonly _tag: 'BasesListed'; readonly bases: ReadonlyArray<Base> }
+  /** `wallMs` is null while this replica's clock or state may be wrong. It writes no base then. */
+  | { readonly _tag: 'SegmentsListed'; readonly segments: ReadonlyArray<Segment>; readonly wallMs: number | null }
+  | { readonly _tag: 'SegmentWritten'; readonly segment: Segment }
+  | { readonly _tag: 'RoundFailed'; readonly problem: string }
+  | { readonly _tag: 'BaseWritten'; readonly base: Base }
+  | { readonly _tag: 'BaseFailed'; readonly problem: string }
+  | { readonly _tag: 'Pruned'; readonly problem: string | null }
+
+export type WriterEffect =
+  | { readonly _tag: 'ListBases'; readonly from: number }
+  | { readonly _tag: 'ListSegments'; readonly after: number }
+  | { readonly _tag: 'WriteSegment'; readonly entries: ReadonlyArray<TailEntry>; readonly timeMs: number | null }
+  | ({ readonly _tag: 'WriteBase'; readonly timeMs: number } & Checkpoint)
+  | { readonly _tag: 'Warn'; readonly message: string }
+
+type Next = Transition<WriterState, WriterEffect>
+
+export const stepWriter = (state: WriterState, event: WriterEvent, now: number): Next => {
+  switch (event._tag) {
+    case 'Applied':
+      return [follow(state, event, now), []]
+    case 'RoleChanged':
+      return [event.role === 'Closing' ? beginClosing(state, now) : { ...state, role: event.role }, []]
+    case 'TimerFired':
+      return roundDueAt(state) <= now ? beginRound(state, now) : [state, []]
+    case 'BasesListed':
+      return takeBases(state, event.bases)
+    case 'SegmentsListed': {
+      const forks = new Set(findForks(state.tail, event.segments))
+      const own = event.segments.filter((segment) => !forks.has(segment))
+      const [planned, baseEffects] = planBase(takeSegments(noteFork(state, forks), own), own, event.wallMs, now)
+      const [next, effects] = continueRound(planned, now)
+      return [next, [...effects, ...baseEffects]]
+    }
+    case 'SegmentWritten':
+      return continueRound(takeSegments(state, [event.segment]), now)
+    case 'RoundFailed': {
+      const notBefore = now + Math.ceil(state.everyMs / (state.problems.round === null ? 10 : 2))
+      return [{ ...withProblems(state, { round: event.problem }), round: { _tag: 'Idle', notBefore }, checkAt: now }, []]
+    }
+    case 'BaseWritten': {
+      const anchor = state.anchor?.last.index === event.base.index ? null : state.anchor
+      return [{ ...state, anchor, baseTask: { _tag: 'Written' } }, []]
+    }
+    case 'BaseFailed':
+      return [{ ...withProblems(state, { base: event.problem }), baseTask: { _tag: 'Wanted', dueAt: now + baseGraceMs(state) } }, []]
+    case 'Pruned':
+      return [withProblems(state, { retention: event.problem }), []]
+  }
+}
+
+const withProblems = (state: WriterState, changed: Partial<WriterState['problems']>): WriterState => ({
+  ...state,
+  problems: { ...state.problems, ...changed },
+})
+
+/** A full tail keeps its oldest entries, because only they continue the archive. */
+const follow = (state: WriterState, { checkpoint: head, entries }: Progress, now: number): WriterState => {
+  const isKept = entries !== null && state.tail.bytes < maxTailBytes
+  const tail = isKept ? appendEntries(state.tail, entries) : state.tail
+  if (isKept && head.replica.version === state.head?.replica.version)
+    return { ...state, head, tail, anchor: dateAnchor(state.anchor, head) }
+  return { ...state, head, tail, anchor: head, ...(state.baseMissingAt === null && { baseMissingAt: now, checkAt: now }) }
+}
+
+/** A snapshot has no time, but it was still the state when the next change came. */
+const dateAnchor = (anchor: Checkpoint | null, { replica }: Checkpoint): Checkpoint | null =>
+  anchor?.timeMs === null ? { ...anchor, timeMs: replica.changes[0]?.now ?? null } : anchor
+
+/** Ends all pauses. */
+const beginClosing = (state: WriterState, now: number): WriterState => ({
+  ...state,
+  role: 'Closing',
+  checkAt: now,
+  ...(state.round._tag === 'Idle' && { round: { _tag: 'Idle', notBefore: now } }),
+  ...(state.baseTask._tag === 'Wanted' && { baseTask: { _tag: 'Idle' } }),
+})
+
+/** If the listing lacks the base that was just written, the next one waits. So a faulty sink causes no busy loop. */
+const beginRound = (state: WriterState, now: number): Next => [
+  {
+    ...state,
+    round: { _tag: 'Running' },
+    ...(state.baseTask._tag === 'Written' && { baseTask: { _tag: 'Wanted', dueAt: now + Math.ceil(state.everyMs / 4) } }),
+  },
+  [{ _tag: 'ListBases', from: state.coverage?.base.index ?? 0 }],
+]
+
+const appliedIndexOf = ({ head }: WriterState): number => head?.last.index ?? 0
+
+const takeBases = (state: WriterState, listed: ReadonlyArray<Base>): Next => {
+  const known = state.coverage
+  const bases = listed.filter(({ index }) => index <= appliedIndexOf(state))
+  const newest = bases.at(-1) ?? null
+  const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
+  const oldestIndex = known === null ? (bases[0]?.index ?? 0) : state.oldestIndex
+  const after = Math.min(coverage?.index ?? Infinity, oldestOf(state.tail)?.previous.index ?? appliedIndexOf(state))
+  const warnings = known !== null && newest === null ? [warnOfLostBase(known.base)] : []
+  return [{ ...state, coverage, oldestIndex }, [...warnings, { _tag: 'ListSegments', after }]]
+}
+
+/** A segment that is ahead of this replica may belong to a fork, so it takes nothing from the tail. */
+const takeSegments = (state: WriterState, segments: ReadonlyArray<Segment>): WriterState => ({
+  ...state,
+  coverage: state.coverage && extendCoverage(state.coverage, segments),
+  tail: dropArchived(state.tail, [
+    { after: 0, index: state.oldestIndex },
+    ...segments.filter(({ index }) => index <= appliedIndexOf(state)),
+  ]),
+})
+
+/** Uploads the next segment, or ends the round. */
+const continueRound = (state: WriterState, now: number): Next => {
+  const { tail, head } = state
+  const saved = state.baseMissingAt === null ? (oldestOf(tail)?.previous ?? head?.last ?? null) : state.saved
+  if (segmentDueAt(state) > now) return [{ ...withProblems(state, { round: null }), saved, round: { _tag: 'Idle', notBefore: now } }, []]
+  return [{ ...state, saved }, [{ _tag: 'WriteSegment', entries: nextSegment(tail), timeMs: head?.timeMs ?? null }]]
+}
+
+/** Finds out whether the archive leads to the present state, and writes a base if one is due. */
+const planBase = (listed: WriterState, segments: ReadonlyArray<Segment>, wallMs: number | null, now: number): Next => {
+  const { head, coverage, baseTask } = listed
+  if (head === null) return [listed, []]
+  const reach = coverage === null ? 0 : reachOf(coverage, listed.tail, segments)
+  const isMissing = reach < head.last.index || coverage?.base.version !== head.replica.version
+  const state: WriterState = isMissing
+    ? { ...listed, baseMissingAt: listed.baseMissingAt ?? now, checkAt: now + listed.everyMs }
+    : { ...listed, baseMissingAt: null, anchor: null, checkAt: now + checkIntervalMs(listed) }
+  if (baseTask._tag === 'Writing' || baseTask._tag === 'Written') return [state, []]
+  if (wallMs === null || !needsBase(state, head, wallMs))
+    return [{ ...withProblems(state, { base: null }), baseTask: { _tag: 'Idle' } }, []]
+  const wanting: WriterState = baseTask._tag === 'Wanted' ? state : { ...state, baseTask: { _tag: 'Wanted', dueAt: now } }
+  if (baseDueAt(wanting) > now) return [wanting, []]
+
+  const source = state.anchor ?? head
+  const timeMs = state.anchor?.timeMs ?? Math.max(wallMs, source.timeMs ?? 0)
+  const warnings = coverage === null ? [] : warnOfGap(coverage.base, reach, source)
+  return [{ ...state, baseTask: { _tag: 'Writing' } }, [...warnings, { _tag: 'WriteBase', ...source, timeMs }]]
+}
+
+/** Before format 4 only bases can be archived. One is written in this number of intervals. */
+const intervalsPerFormerBase = 30
+
+const needsBase = (state: WriterState, head: Checkpoint, wallMs: number): boolean => {
+  const { coverage, role } = state
+  if (coverage === null) return true
+  const ageMs = wallMs - coverage.base.timeMs
+  if (state.baseMissingAt !== null)
+    return role === 'Closing' || supports(head.replica, 'changes') || ageMs >= intervalsPerFormerBase * state.everyMs
+  if (role === 'Closing' || head.last.index === coverage.base.index) return false
+  return isReplayLong(coverage) || (coverage.commands > 0 && ageMs >= baseIntervalMs(state))
+}
+
+const noteFork = (state: WriterState, [fork]: ReadonlySet<Segment>): WriterState =>
+  fork === undefined || state.problems.fork !== null
+    ? state
+    : withProblems(state, {
+        fork:
+          `The archive has other entries than this cluster in ${fork.name}, so a copy of its disks has run too. ` +
+          'Give this cluster an empty archive of its own.',
+      })
+
+/** Entries are missing, or commands have changed the result of a migration before a base could save it. */
+const warnOfGap = (newest: Base, reach: number, { replica }: Checkpoint): ReadonlyArray<WriterEffect> => {
+  const { appliedIndex, version, stateId } = replica
+  const lacksEntries = reach < appliedIndex
+  const lacksMigration = newest.version < version && !stateId.startsWith('@')
+  if (!supports(replica, 'changes') || !(lacksEntries || lacksMigration)) return []
+  const start = lacksEntries ? `entry ${reach}` : `the migration to version ${version}`
+  return [{ _tag: 'Warn', message: `The archive has a gap after ${start}. It continues with a base at entry ${appliedIndex}.` }]
+}
+
+const warnOfLostBase = ({ name }: Base): WriterEffect => ({
+  _tag: 'Warn',
+  message: `The archive has lost its base ${name}. Make sure that nothing else deletes objects there, such as an expiry rule.`,
+})

@@ -1,0 +1,91 @@
+import type { Coverage } from './coverage.js'
+import type { Checkpoint } from './progress.js'
+import { maxSegmentBytes, maxTailBytes, oldestOf, type Predecessor, type Tail, tailOf } from './tail.js'
+
+/* The state of an archive's writer, and the times at which its work is due. Times named `…At` are monotonic. */
+
+export interface WriterSettings {
+  readonly everyMs: number
+  readonly keepMs: number
+}
+
+/** A round lists the bases, lists the segments, and uploads the entries that are due. */
+type Round = { readonly _tag: 'Idle'; readonly notBefore: number } | { readonly _tag: 'Running' }
+
+/** A base is written beside the rounds, so that a large one delays no segment. */
+type BaseTask =
+  | { readonly _tag: 'Idle' }
+  /** The leader writes it at `dueAt`, if a listing still shows the need. */
+  | { readonly _tag: 'Wanted'; readonly dueAt: number }
+  | { readonly _tag: 'Writing' }
+  /** A round that began earlier may not see it, so only the next round decides again. */
+  | { readonly _tag: 'Written' }
+
+export interface WriterState extends WriterSettings {
+  readonly role: 'Leader' | 'Follower' | 'Closing'
+  readonly round: Round
+  readonly baseTask: BaseTask
+  readonly tail: Tail
+  /** The replica at present. Null before the store has begun. */
+  readonly head: Checkpoint | null
+  /** The replica after the last start, gap or migration. It is kept until the archive is known to reach it. */
+  readonly anchor: Checkpoint | null
+  /** Since this time, segments alone may not lead to the present state. */
+  readonly baseMissingAt: number | null
+  readonly coverage: Coverage | null
+  /** The index of the oldest base. A restart applies expired entries again, and must not bring them back. */
+  readonly oldestIndex: number
+  /** The last entry whose state is known to be restorable. */
+  readonly saved: Predecessor | null
+  /** The time of the next round if nothing else causes one. */
+  readonly checkAt: number
+  readonly problems: Readonly<Record<'fork' | 'round' | 'base' | 'retention', string | null>>
+}
+
+export const initialWriterState = ({ everyMs, keepMs }: WriterSettings): WriterState => ({
+  everyMs,
+  keepMs,
+  role: 'Follower',
+  round: { _tag: 'Idle', notBefore: 0 },
+  baseTask: { _tag: 'Idle' },
+  tail: tailOf([]),
+  head: null,
+  anchor: null,
+  baseMissingAt: null,
+  coverage: null,
+  oldestIndex: 0,
+  saved: null,
+  checkAt: Infinity,
+  problems: { fork: null, round: null, base: null, retention: null },
+})
+
+export const dayMs = 86_400_000
+
+/** A store with changes gets a base at least this often, because only a base lets older data expire. */
+export const baseIntervalMs = ({ keepMs }: WriterSettings): number => Math.min(dayMs, keepMs)
+
+/** An idle store lists its archive this often, to expire data and to notice a deleted base. The default is an hour. */
+export const checkIntervalMs = (settings: WriterSettings): number => Math.max(settings.everyMs, Math.ceil(baseIntervalMs(settings) / 24))
+
+/** The time in which the leader should have written a base, at a megabyte of state a second. */
+export const baseGraceMs = ({ everyMs, head }: WriterState): number => everyMs + Math.floor((head?.replica.stateBytes ?? 0) / 1_000)
+
+/** The leader uploads early, so that followers usually find their entries in the archive. */
+export const segmentDueAt = ({ role, tail, everyMs }: WriterState): number => {
+  const appliedAt = oldestOf(tail)?.appliedAt ?? Infinity
+  if (role === 'Closing' || tail.bytes >= (role === 'Leader' ? maxSegmentBytes : maxTailBytes / 2)) return appliedAt
+  return appliedAt + (role === 'Leader' ? Math.ceil(0.75 * everyMs) : everyMs)
+}
+
+export const baseDueAt = (state: WriterState): number => {
+  const { baseTask, role } = state
+  if (baseTask._tag === 'Wanted') return baseTask.dueAt + (role === 'Follower' ? baseGraceMs(state) : 0)
+  return baseTask._tag === 'Written' ? 0 : Infinity
+}
+
+export const roundDueAt = (state: WriterState): number =>
+  state.round._tag === 'Idle' ? Math.max(state.round.notBefore, Math.min(state.checkAt, segmentDueAt(state), baseDueAt(state))) : Infinity
+
+/** The time of the oldest change that the archive may lack. Infinity if it has all. */
+export const unsavedSince = ({ tail, baseMissingAt }: WriterState): number =>
+  Math.min(oldestOf(tail)?.appliedAt ?? Infinity, baseMissingAt ?? Infinity)

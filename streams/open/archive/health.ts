@@ -1,0 +1,37 @@
+import { checksumOf } from '../../../src/store/archive/tail.js'
+import { unsavedSince, type WriterState } from '../../../src/store/archive/writerState.js'
+import { supports } from '../../../src/store/format/formats.js'
+import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
+import { positionText } from '../../raft/server/position.js'
+
+/** The condition of a store's archive, as one replica knows it. */
+export interface ArchiveHealth {
+  /** The archive can restore the state up to this position of `changes`. Null until that is known. */
+  readonly position: string | null
+  /** The age of the oldest change that the archive may lack; 0 if it has all. */
+  readonly lagMs: number
+  /** Why the archive does not keep its promise; null if it does. */
+  readonly problem: string | null
+}
+
+/** The most serious failure that lasts. */
+export const failureOf = ({ problems: { fork, round, base, retention } }: WriterState): string | null => fork ?? round ?? base ?? retention
+
+const delayOf = ({ head, baseMissingAt, everyMs }: WriterState, lagMs: number): string | null => {
+  if (head !== null && !supports(head.replica, 'changes'))
+    return 'The archive gets only bases until the log holds changes: finish the upgrade of all members.'
+  if (baseMissingAt !== null) return 'The archive waits for a base, without which it cannot restore the latest changes.'
+  return lagMs > everyMs + Math.max(everyMs, 1_000) ? 'The archive is behind, because its sink is slow or does not answer.' : null
+}
+
+export const archiveHealthOf = (state: WriterState, now: number): ArchiveHealth => {
+  const { saved } = state
+  const lagMs = Math.max(0, now - unsavedSince(state))
+  const position = saved && positionText({ ...saved, part: Infinity, checksum: checksumOf(saved) })
+  return { position, lagMs, problem: failureOf(state) ?? delayOf(state, lagMs) }
+}
+
+export const archiveFamilies = ({ lagMs, problem }: ArchiveHealth): ReadonlyArray<MetricFamily> => [
+  gauge('archive_lag_seconds', 'The age of the oldest change that the archive may lack.', lagMs / 1_000),
+  gauge('archive_failing', '1 while the health names a problem of the archive.', Number(problem !== null)),
+]

@@ -1,0 +1,71 @@
+import {
+  BehaviorSubject,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  exhaustMap,
+  filter,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  repeat,
+  Subject,
+  switchMap,
+  takeWhile,
+  timer,
+} from 'rxjs'
+import { stepWriter, type WriterEffect, type WriterEvent } from '../../../src/store/archive/writer.js'
+import {
+  checkIntervalMs,
+  initialWriterState,
+  roundDueAt,
+  unsavedSince,
+  type WriterSettings,
+  type WriterState,
+} from '../../../src/store/archive/writerState.js'
+import { transitions } from '../../base/rx/transitions.js'
+import { performEffect, prune, type TaskContext } from './tasks.js'
+
+/** Retention runs this soon after a start or a failure. */
+const pruneSoonMs = 60_000
+
+/**
+ * Runs the writer's step on the events of a replica, and performs its effects. Emits each state. After the role
+ * `Closing` it completes as soon as the archive has everything. Unsubscribing aborts the calls in flight.
+ */
+export const writeArchive = (input$: Observable<WriterEvent>, context: TaskContext & WriterSettings): Observable<WriterState> =>
+  defer(() => {
+    const { scheduler } = context
+    const state$ = new BehaviorSubject(initialWriterState(context))
+    const effect$ = new Subject<WriterEffect>()
+    const answer$ = effect$.pipe(mergeMap((effect) => performEffect(context, effect)))
+    // The timer repeats until the round begins, in case it has fired early.
+    const timer$ = state$.pipe(
+      map(roundDueAt),
+      distinctUntilChanged(),
+      switchMap((dueAt) => (dueAt === Infinity ? EMPTY : timer(Math.max(0, dueAt - scheduler.now()), 1, scheduler))),
+      map((): WriterEvent => ({ _tag: 'TimerFired' })),
+    )
+    return merge(answer$, timer$, pruneRegularly(state$, context), input$).pipe(
+      transitions((state: WriterState, event: WriterEvent) => stepWriter(state, event, scheduler.now()), state$.value),
+      map(([state, effects]) => {
+        state$.next(state)
+        for (const effect of effects) effect$.next(effect)
+        return state
+      }),
+      takeWhile((state) => state.role !== 'Closing' || unsavedSince(state) < Infinity, true),
+    )
+  })
+
+/** After a fork nothing is deleted, because the newest base may be that of the other cluster. */
+const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskContext & WriterSettings): Observable<WriterEvent> => {
+  const { scheduler, keepMs, mayPrune } = context
+  const intervalMs = checkIntervalMs(context)
+  const soonMs = Math.min(pruneSoonMs, intervalMs)
+  return timer(soonMs, scheduler).pipe(
+    filter(() => state$.value.coverage !== null && state$.value.problems.fork === null && mayPrune()),
+    exhaustMap(() => prune(context, keepMs)),
+    repeat({ delay: () => timer(state$.value.problems.retention === null ? intervalMs - soonMs : 0, scheduler) }),
+  )
+}

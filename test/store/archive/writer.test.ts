@@ -1,0 +1,243 @@
+import { describe, expect, it } from '@jest/globals'
+import { NEVER, of, throwError } from 'rxjs'
+import { timeOfEntry } from '../../../src/store/archive/contents.js'
+import { type Base, isBase, isSegment, parseListing } from '../../../src/store/archive/names.js'
+import { findOldestKept } from '../../../src/store/archive/retention.js'
+import { maxTailBytes } from '../../../src/store/archive/tail.js'
+import { stepWriter } from '../../../src/store/archive/writer.js'
+import { initialWriterState } from '../../../src/store/archive/writerState.js'
+import { emptyReplica } from '../../../src/store/log/replica.js'
+import { present } from '../../../streams/base/rx/present.js'
+import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
+import { type ArchiveHealth, archiveHealthOf } from '../../../streams/open/archive/health.js'
+import { unpackSegment } from '../../../streams/open/archive/objects.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
+import { counter, ids, storeCluster } from '../cluster.js'
+
+/** Three stores in virtual time, with one sink that answers at once. */
+const archived = (keepMs = 86_400_000) => {
+  const cluster = storeCluster({ counter }, { snapshots: { everyEntries: 5 }, onTrouble: () => undefined })
+  const objects = new Map<string, Uint8Array>()
+  const world = { sink: 'works', clock: 'Confirmed', calls: 0 }
+  const notices: string[] = []
+  const healths = new Map<string, () => ArchiveHealth>()
+  const listing = () => [...objects].map(([name, { length }]) => ({ name, bytes: length }))
+  const answer = (act: () => unknown) => {
+    world.calls++
+    if (world.sink === 'hangs') return NEVER
+    return world.sink === 'fails' ? throwError(() => new Error(`request ${world.calls}`)) : of(act())
+  }
+  const sink = {
+    put: (name: string, bytes: Uint8Array) => answer(() => objects.set(name, bytes)),
+    get: (name: string) => answer(() => objects.get(name)),
+    list: (prefix: string, after: string) => answer(() => listing().filter(({ name }) => name.startsWith(prefix) && name > after)),
+    delete: (name: string) => answer(() => objects.delete(name)),
+  } as never
+  const start = (id: string, own = {}) => {
+    const store = cluster.make(id, own)
+    internalsOfStore(store).clock.verdict = () => ({ _tag: world.clock }) as never
+    const notice = (message: string) => void notices.push(message)
+    healths.set(id, attachArchive(store, { sink, everyMs: 1_000, keepMs, drainMs: 500, cluster: 'c', history: () => 'h', notice }))
+    store.start()
+  }
+  const restartAll = (own = {}) => {
+    for (const id of ids) cluster.crash(id)
+    for (const id of ids) start(id, own)
+    cluster.run(4_000)
+  }
+  /** Dispatches a command each half second. */
+  const write = (count: number) => {
+    for (let i = 0; i < count; i++) {
+      cluster.store('n1').dispatch(counter.added(1))
+      cluster.run(500)
+    }
+  }
+  for (const id of ids) start(id)
+  cluster.run(3_000)
+  const bases = () => parseListing(listing()).filter(isBase)
+  const segments = () => parseListing(listing()).filter(isSegment)
+  const commands = () => segments().reduce((sum, segment) => sum + segment.commands, 0)
+  return { ...cluster, objects, world, notices, restartAll, write, bases, segments, commands, health: (id = 'n1') => healths.get(id)!() }
+}
+
+describe('the archive of a cluster', () => {
+  it('has each command once, names the last position, and gets no call while the store is idle', () => {
+    const { store, write, run, health, world, bases, commands, notices } = archived()
+    let position = ''
+    store('n1').patches$.subscribe((change) => (position = change.position))
+    write(12)
+    run(2_000)
+    for (const id of ids) expect(health(id)).toEqual({ position, lagMs: 0, problem: null })
+    const { calls } = world
+    run(10_000)
+    expect([bases().length, commands(), world.calls, notices]).toEqual([1, 12, calls, []])
+  })
+
+  it('is not written again after a restart', () => {
+    const { write, run, restartAll, bases, commands, health } = archived()
+    write(8)
+    run(2_000)
+    restartAll()
+    expect([bases().length, commands(), health().problem]).toEqual([1, 8, null])
+  })
+
+  it('outlasts an outage during which the log is compacted, and reports it once at each replica', () => {
+    const { store, write, run, world, health, bases, commands, notices } = archived()
+    const { position } = health()
+    world.sink = 'fails'
+    write(12)
+    expect(store('n1').getState().counter).toBe(12)
+    expect(health()).toMatchObject({ position, problem: expect.stringContaining('cannot be written: Error: request') })
+    expect(health().lagMs).toBeGreaterThan(5_000)
+    world.sink = 'works'
+    run(2_000)
+    expect([bases().length, health().problem, notices.length]).toEqual([1, null, 6])
+    expect(commands()).toBeGreaterThanOrEqual(12)
+  })
+
+  it('reports the gap if all replicas restart during an outage', () => {
+    const { write, run, world, restartAll, bases, health, notices } = archived()
+    world.sink = 'hangs'
+    write(12)
+    expect(health().problem).toMatch(/slow or does not answer/)
+    restartAll()
+    expect(health().problem).toMatch(/waits for a base/)
+    world.sink = 'works'
+    run(62_000)
+    expect(notices).toContainEqual(expect.stringContaining('has a gap after entry'))
+    expect([bases().length, health().problem]).toEqual([2, null])
+  })
+
+  it('has the time of a migration, and a base of its result', () => {
+    const { write, run, restartAll, bases, segments, objects, notices } = archived()
+    restartAll({ version: 2, migrations: { 2: (state: unknown) => state } })
+    write(2)
+    run(2_000)
+    const entries = segments().flatMap((segment) => unpackSegment(segment, objects.get(segment.name)!).entries)
+    const raise = entries.find(({ command }) => Buffer.from(command).includes('"Raise"'))!
+    expect(timeOfEntry(raise)).toBeGreaterThan(3_000)
+    expect([bases(), notices]).toMatchObject([[{ version: 1 }, { version: 2, index: raise.index }], []])
+  })
+
+  it('gets a new base if the only one is deleted from an idle store', () => {
+    const { run, objects, bases, notices } = archived(24_000)
+    objects.clear()
+    run(3_000)
+    expect(bases()).toHaveLength(1)
+    expect(notices[0]).toMatch(/has lost its base/)
+  })
+
+  it.each([
+    ['has skipped a change', { mismatch: { index: 1, type: 'counter/added' } }],
+    ['is outvoted', { hashCheck: { replicas: ids.map((id) => ({ id, incarnation: null, standing: 'Outvoted' })) } }],
+  ])('gets no base from a replica that %s', (_, flaw) => {
+    const { store, run, objects, bases, health } = archived(24_000)
+    for (const id of ids) Object.assign(internalsOfStore(store(id)).replica$.value, flaw)
+    objects.clear()
+    run(3_000)
+    expect([bases(), health().problem]).toEqual([[], expect.stringContaining('waits for a base')])
+  })
+
+  it('holds up `close` for `drainMs` at most, and `kill` not at all', () => {
+    const { followers, write, run, world, notices } = archived()
+    world.sink = 'hangs'
+    write(1)
+    const closing = followers()
+    const reasons = () => closing.map(({ stopped$ }) => present(stopped$)?._tag)
+    for (const store of closing) store.close()
+    run(400)
+    closing[0]!.kill()
+    expect(reasons()).toEqual(['Closed', undefined])
+    run(200)
+    expect(reasons()).toEqual(['Closed', 'Closed'])
+    expect(notices).toEqual(closing.map(({ id }) => `${id} has closed before the archive had its latest changes.`))
+  })
+})
+
+describe('retention', () => {
+  it('keeps the window and other histories, and leaves one base of an idle store', () => {
+    const { write, run, scheduler, objects, bases, segments, restartAll, commands } = archived(4_000)
+    const [first] = bases()
+    const foreign = [first!.name.replace('h/', 'h2/'), 'h/base/notes.txt']
+    for (const name of [...foreign, first!.name.replace('.gz', '0.gz')]) objects.set(name, Uint8Array.of(1))
+    write(30)
+    expect(bases()[0]!.index).toBeGreaterThan(first!.index)
+    expect(bases()[0]!.timeMs).toBeLessThan(scheduler.now() - 4_000)
+    expect(segments()[0]!.after).toBeLessThanOrEqual(bases()[0]!.index)
+    run(12_000)
+    expect([...objects.keys()]).toEqual([...foreign, bases()[0]!.name])
+    restartAll()
+    expect(commands()).toBe(0)
+  })
+
+  it('deletes nothing without a confirmed clock, or while the base that must stay is damaged', () => {
+    const { write, run, world, objects, bases, health } = archived(4_000)
+    const [first] = bases()
+    world.clock = 'Unknown'
+    write(4)
+    run(12_000)
+    const { name } = bases().at(-1)!
+    objects.get(name)![20]! ^= 1
+    world.clock = 'Confirmed'
+    run(2_000)
+    expect([bases()[0], health().problem]).toEqual([first, expect.stringContaining(`${name} is damaged`)])
+    objects.delete(name)
+    run(12_000)
+    expect([bases().length, health().problem]).toEqual([1, null])
+  })
+
+  it.each([
+    [[], undefined],
+    [[1], undefined],
+    [[1, 20], undefined],
+    [[1, 2, 20], 1],
+    [[1, 2, 3], 2],
+    [[1, 20, 2, 30], undefined],
+  ])('with bases at the times %j and a window from 10, deletes before base %s', (times, index) => {
+    expect(
+      findOldestKept(
+        times.map((timeMs, at) => ({ index: at, timeMs }) as Base),
+        10,
+      )?.index,
+    ).toBe(index)
+  })
+})
+
+describe('the step', () => {
+  const command = new Uint8Array(1 << 20)
+  const applied = (count: number, logFormat: number) => {
+    let [state] = stepWriter(initialWriterState({ everyMs: 10, keepMs: 10_000 }), { _tag: 'RoleChanged', role: 'Leader' }, 0)
+    for (let index = 1; index <= count; index++) {
+      const last = { index, term: 1, command }
+      const replica = { ...emptyReplica({ initial: {} }), appliedIndex: index, version: 1, logFormat }
+      const entry = { ...last, previous: { ...last, index: index - 1 }, version: 1, commands: 1, appliedAt: 0 }
+      const entries = index === 1 || logFormat < 4 ? null : [entry]
+      state = stepWriter(state, { _tag: 'Applied', checkpoint: { replica, last, timeMs: 0 }, entries }, 0)[0]
+    }
+    return stepWriter(state, { _tag: 'BasesListed', bases: [{ index: 1, version: 1, timeMs: 0, bytes: 1 } as Base] }, 0)[0]
+  }
+  const effectsAt = (state: ReturnType<typeof applied>, wallMs: number) =>
+    stepWriter(state, { _tag: 'SegmentsListed', segments: [], wallMs }, 0)[1]
+
+  it('bounds the tail and each segment, and follows an overflow with a warning and a base', () => {
+    const state = applied(1_000, 5)
+    expect(state.tail.bytes).toBeLessThan(maxTailBytes + command.length)
+    expect(effectsAt(state, 0)).toMatchObject([
+      { entries: [2, 3, 4, 5].map((index) => ({ index })) },
+      { message: expect.stringMatching(/gap after entry 65\. .* 1000/) },
+      { _tag: 'WriteBase' },
+    ])
+  })
+
+  it.each([{ commands: 200_000 }, { segments: 1_000 }, { bytes: 64 << 20 }])('writes a base after %j', (counts) => {
+    const state = applied(2, 5)
+    expect(effectsAt(state, 0)).toEqual([])
+    expect(effectsAt({ ...state, coverage: { ...state.coverage!, ...counts } }, 0)).toMatchObject([{ last: { index: 2 } }])
+  })
+
+  it('writes only occasional bases before format 4, and the health says so', () => {
+    const state = applied(3, 3)
+    expect([effectsAt(state, 299), effectsAt(state, 300)]).toMatchObject([[], [{ _tag: 'WriteBase' }]])
+    expect(archiveHealthOf(state, 0).problem).toMatch(/only bases/)
+  })
+})
