@@ -1,8 +1,9 @@
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { lastValueFrom } from 'rxjs'
 import type { StorageError } from '../../../streams/raft/storage/storage.js'
-import { firstDayAndSecond } from './example.js'
+import { createServer, prepare } from './example.js'
 import { temporaryDirectory } from './support.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
@@ -13,8 +14,21 @@ it('the page shows test/raft/storage/example.ts', () => {
   expect(shown).toBe(read('test/raft/storage/example.ts'))
 })
 
-it('and it does what its comments say', async () => {
-  const seen = await firstDayAndSecond(join(temporaryDirectory(), 'n1'))
+it('and its server keeps its log across a restart', async () => {
+  const directory = join(temporaryDirectory(), 'n1')
+  await prepare(directory)
+  const seen: string[] = []
+  for (const day of ['first', 'second']) {
+    const server = createServer(directory)
+    server.start()
+    for await (const role of server.role$) if (role === 'Leader') break
+    server.propose(`the ${day} day`)
+    for await (const { command } of server.applyFrom(1)) {
+      seen.push(command)
+      if (command === `the ${day} day`) break
+    }
+    await lastValueFrom(server.close())
+  }
   expect(seen).toEqual(['the first day', 'the first day', 'the second day'])
 })
 
