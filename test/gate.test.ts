@@ -44,7 +44,7 @@ describe('.ci/run', () => {
       case "$1" in -p) echo 24; exit ;; tools/testSummary.js) exec "${process.execPath}" "$@" ;; esac
       echo "called $*"
       case "$*" in *"${failing}"*) exit 1 ;; esac`
-    for (const name of ['node', 'npm', 'chromium', 'curl', 'promtool']) writeFileSync(join(bin, name), standIn, { mode: 0o755 })
+    for (const name of ['node', 'npm', 'chromium', 'curl', 'promtool', 'rclone']) writeFileSync(join(bin, name), standIn, { mode: 0o755 })
     const env = { PATH: `${bin}:${process.env['PATH']}` }
     const { status, stdout, stderr } = spawnSync('bash', ['.ci/run', ...phases], { encoding: 'utf8', env })
     const results = [...stdout.matchAll(/^Phase (\w+) +(\w+) in +\d+ s$/gm)].map(([, phase, result]) => [phase!, result] as const)

@@ -57,6 +57,7 @@ const importRules = [
     noSchedulers,
   ),
   imports(['streams/shards/recovery', 'streams/node.ts'], onlyPackages(...node), noSchedulers),
+  imports(['streams/open/archive/s3Sink.ts'], onlyPackages(...node, 'aws4fetch'), noSchedulers),
   imports(['streams/kv/gateway'], onlyPackages(...reactive), noSchedulers), // It speaks no protocol.
   imports(['streams/kv/client/http'], onlyPackages(...node, 'rxjs/fetch'), noSchedulers),
   imports(['streams/kv/disk'], onlyPackages(...node, 'lmdb', 'sorted-btree/extended/index.js'), noSchedulers),

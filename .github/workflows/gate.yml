@@ -28,6 +28,7 @@ jobs:
           - package pages
     steps:
       - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2 # for rclone
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run install
       - run: .ci/run ${{ matrix.phases }}

@@ -1,23 +1,25 @@
 import { afterAll, expect, it, jest } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
 import { parseAllDocuments } from 'yaml'
+import { credentials, serveBucket } from './bucket.js'
 import { runbookOf } from './runbook/blocks.js'
 import { Machine } from './runbook/machine.js'
 import { bundled, compilerOutput } from './runbook/service.js'
 import { createSite } from './runbook/site.js'
 
 /*
- * The life of one store, by the blocks of docs/production.md. Each of its replicas runs another HTTP framework.
- * Each test continues the one before, so read the first failure.
+ * The life of one store, by the blocks of docs/production.md and docs/archive.md. Each of its replicas runs another
+ * HTTP framework. Each test continues the one before, so read the first failure.
  */
 
 jest.setTimeout(120_000)
 
-const { block, unusedBlocks } = runbookOf('production')
+const { block, unusedBlocks } = runbookOf('production', 'archive')
 const site = await createSite()
+const bucket = await serveBucket(site.prefix)
 const machine = (id: string): Machine => new Machine(site, id, 'app')
 const [desk, n1, n2, n3] = [machine('desk'), machine('n1'), machine('n2'), machine('n3')]
 const replicas = [n1, n2, n3]
@@ -26,13 +28,27 @@ const onEach = <A>(work: (one: Machine, i: number) => Promise<A>): Promise<Reado
 
 afterAll(async () => {
   await Promise.all([desk, ...replicas].map((one) => one.crash()))
+  await bucket.server.kill('SIGKILL')
   rmSync(site.prefix, { recursive: true })
 })
 
 const setUp = (number: number): string => block('On machines', number)
-const scheduled = (number: number): string => block('Back up on a schedule', number)
 const secret = randomBytes(32).toString('hex')
-const store = { 'store.ts': block('Serve HTTP') }
+const store = {
+  'store.ts': `import { teams } from './teams.ts'\n${block('Serve HTTP').replace('slices: { bank }', 'slices: { bank, teams }')}`,
+  'teams.ts': block('Bring the rows back'),
+}
+const settingsOf = ({ id }: Machine): string =>
+  setUp(2)
+    .replace('ID=n1', `ID=${id}`)
+    .replace(/(?<=SECRET=).*/, secret)
+    .replace(/(?<=ARCHIVE=).*/, `${bucket.url}/app`)
+    .replace('your-id', credentials.accessKeyId)
+    .replace('your-key', credentials.secretAccessKey)
+
+/** Runs commands on n1, with the settings of its service. */
+const operate = (commands: string): Promise<string> => n1.run(`${block('Find the command').split('\n')[0]}\n${commands}`)
+const ask = (command: string): Promise<string> => operate(`RXRAFT_SECRET=$SECRET rxraft ${command} --replicas "$PEERS"`)
 
 const urlOf = (one: Machine, path: string): string => `http://127.0.0.1:${one.appPort}${path}`
 const deposit = async (one: Machine, key: string, cents: number | string): Promise<unknown> => {
@@ -53,7 +69,13 @@ const backups = async (): Promise<number> => {
 }
 
 it('compiles the programs', async () => {
-  expect(await compilerOutput({ ...store, ...Object.fromEntries(frameworks.map((name) => [`${name}.ts`, block(name)])) })).toBe('')
+  expect(
+    await compilerOutput({
+      ...store,
+      'reader.ts': block('Read it from code'),
+      ...Object.fromEntries(frameworks.map((name) => [`${name}.ts`, block(name)])),
+    }),
+  ).toBe('')
 })
 
 it('sets up three replicas', async () => {
@@ -62,14 +84,7 @@ it('sets up three replicas', async () => {
     one.write('/srv/app/server.js', await bundled({ ...store, 'server.ts': server }))
     one.write('/srv/app/package.json', '{ "type": "module" }')
     await one.run(setUp(1))
-    one.write(
-      '/etc/app.env',
-      one.local(
-        setUp(2)
-          .replace('ID=n1', `ID=${one.id}`)
-          .replace(/(?<=SECRET=).*/, secret),
-      ),
-    )
+    one.write('/etc/app.env', one.local(settingsOf(one)))
     one.write('/etc/systemd/system/app.service', one.local(setUp(3)))
     return one.run(setUp(4))
   })
@@ -88,23 +103,38 @@ it('applies a repeated request once, and refuses a wrong one', async () => {
   }
 })
 
-it('takes backups on a schedule, and counts only those that are saved', async () => {
-  await desk.run(setUp(1).split('\n')[0]!)
-  desk.write('/etc/rxraft/app.json', desk.local(scheduled(1)))
-  desk.write('/etc/rxraft/secret', `${secret}\n`)
-  const [, config = '', ...entries] = scheduled(2).trim().split('\n')
-  for (const entry of entries) await desk.run(`${config} ${entry.split(' root ')[1]}`)
-  expect(readdirSync(desk.path('/var/backups')).join()).toMatch(/^day-[1-7]\.backup,hour-\d\d\.backup$/)
-  await expect(desk.run(`${config} rxraft backup /dev/full`)).rejects.toThrow('ENOSPC')
-  expect(await backups()).toBe(2)
-  expect(await desk.run(scheduled(3))).toMatch(/^520$/m)
+it('deletes a team by mistake, and goes on', async () => {
+  await ask(`dispatch teams/founded '{"id":"t1","name":"Acme"}' --as ann`)
+  await ask(`dispatch teams/deleted '"t1"' --as bob`)
+  await ask(`dispatch teams/founded '{"id":"t2","name":"Later"}' --as cy`)
+  expect(await ask('state teams')).toBe('t2\t{"name":"Later"}\n')
 })
 
-it('takes one with the command of the CronJob', async () => {
+it('takes a backup with the command of the CronJob, and counts only those that are saved', async () => {
+  await desk.run(setUp(1).split('\n')[0]!)
   const path = ['spec', 'jobTemplate', 'spec', 'template', 'spec', 'containers', 0, 'command', 2]
   const command = parseAllDocuments(readFileSync('examples/app/backup.yaml', 'utf8'))[1]!.getIn(path) as string
-  await desk.run(`mkdir /backups; RXRAFT_CONFIG=/etc/rxraft/app.json ${command.replace('node_modules/.bin/', '')}`)
+  desk.write('/etc/app.json', desk.local('{ "replicas": ["10.0.0.1:7501"] }'))
+  const settings = `RXRAFT_CONFIG=/etc/app.json RXRAFT_SECRET=${secret}`
+  await desk.run(`mkdir /backups; ${settings} ${command.replace('node_modules/.bin/', '')}`)
   expect(readdirSync(desk.path('/backups')).join()).toMatch(/^day-[1-7]\.backup$/)
+  await expect(desk.run(`${settings} rxraft backup /dev/full`)).rejects.toThrow('ENOSPC')
+  expect(await backups()).toBe(1)
+  expect(await desk.run('rxraft state bank balance --backup /backups/day-*')).toBe('520\n')
+})
+
+let position: string | undefined
+
+it('finds who deleted the team', async () => {
+  await operate('until rxraft archive log "$ARCHIVE" --since 1h | grep Later; do sleep 1; done')
+  const found = await operate(block('Find the command'))
+  position = /\t(\S+)\tReduced\tteams\/deleted\tbob\t"t1"\n\tteams t1\t\{"name":"Acme"\} → –/.exec(found)?.[1]
+  expect([found, position]).toEqual([expect.stringContaining('is whole'), expect.any(String)])
+})
+
+it('brings its row back, and keeps the later one', async () => {
+  await operate(`POSITION=${position}\n${block('Bring the rows back', 2)}`)
+  expect(await ask('state teams')).toBe('t1\t{"name":"Acme"}\nt2\t{"name":"Later"}\n')
 })
 
 it('explains the first election while the replicas run', async () => {
@@ -125,12 +155,13 @@ it('answers 503 without a majority, also while it shuts down beside a connection
   expect(replicas.map((one) => readFileSync(one.path('/status'), 'utf8'))).toEqual(['0\n', '0\n', '0\n'])
 })
 
-it('restores the backup, with the keys of its requests', async () => {
-  copyFileSync(desk.path('/root/latest.backup'), n1.path('/root/latest.backup'))
+it('restores the moment before, with the keys of its requests', async () => {
+  expect(await operate(`POSITION=${position}\n${block('Go back to the moment before')}`)).toContain('Acme')
   await n1.run(block('Restore', 2))
   await onEach((one) => one.run('systemctl start app'))
   await onEach(untilReady)
   expect([await deposit(n2, 'second', 20), await deposit(n3, 'new', 3)]).toMatchObject([{ balance: 520 }, { balance: 523 }])
+  expect(await ask('state teams')).toBe('t1\t{"name":"Acme"}\n')
 })
 
 it('has run every block', () => {

@@ -1,7 +1,8 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
+import { resolve } from 'node:path'
 import { unescape } from 'node:querystring'
-import { openStore } from 'rxraft/node'
+import { directorySink, openStore } from 'rxraft/node'
 import { serveStore } from 'rxraft/ws'
 import { app } from '../app.js'
 import { access } from './access.js'
@@ -13,7 +14,9 @@ const { ID = 'dev', PEERS = 'local', SECRET, DATA = `data/${ID}`, MAY_FOUND, HOS
 const origins = ORIGINS?.split(',') ?? []
 const files = await pageFiles('dist', origins)
 
-const store = await openStore({ ...app, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND !== 'false' })
+// The archive can bring back any moment of the last week. Keep it on another disk, or in a bucket with `s3Sink`.
+const archive = { sink: directorySink(process.env['ARCHIVE'] ?? `${resolve(DATA)}-archive`) }
+const store = await openStore({ ...app, archive, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND !== 'false' })
 // A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.
 store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
 

@@ -1,6 +1,7 @@
 import { measureOf } from '../../../src/store/values/measure.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { internals, isTable } from '../../../src/store/values/tableInternals.js'
+import { childOf } from '../../../src/store/values/childOf.js'
 import { isRecord } from '../../../src/store/values/state.js'
 import { escapeKey, joinIntoChunks, jsonPieces, toJson } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
@@ -29,12 +30,6 @@ export const showState = async (
   if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is not a table: leave out the options for rows.')
   for (const piece of joinIntoChunks(outlineOf(part))) await write(piece)
   return done({ index, version, page: null } satisfies Shown)
-}
-
-const childOf = (parent: unknown, key: string): unknown => {
-  if (isTable(parent)) return parent[internals].rowAt(key)
-  const hasKeys = Array.isArray(parent) || isRecord(parent)
-  return hasKeys && Object.hasOwn(parent, key) ? Reflect.get(parent, key) : undefined
 }
 
 const maxNamedKeys = 12

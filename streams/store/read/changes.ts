@@ -115,7 +115,7 @@ const replayChanges =
   }
 
 /** The changes of a replica from an index on. `before` is the state there. Each state is made when it is asked for. */
-function* changesIn({ changes, state: last }: ReplicaState, before: State, from: number): Generator<StateChange<State>, void> {
+export function* changesIn({ changes, state: last }: ReplicaState, before: State, from: number): Generator<StateChange<State>, void> {
   let state = before
   for (const change of changes) {
     const { index, command, now, problem } = change

@@ -1,0 +1,52 @@
+import { either } from 'fp-ts'
+import type { ArchiveMoment } from '../../src/store/archive/archiveError.js'
+import { printable } from '../../streams/base/text/printable.js'
+import type { ArchivedState } from '../../streams/open/archive/openArchive.js'
+import { bytesOf } from '../../streams/open/backup/restore.js'
+import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
+import { backupCommand } from '../client/savingBackup.js'
+import { textOption, wholeOption } from '../client/values.js'
+import type { Command } from '../command.js'
+import { usage } from '../outcome.js'
+import { print } from '../print.js'
+import { checkReplicaBackup, refusing } from '../server/replicaBackup.js'
+import { timeOption, withArchive } from './place.js'
+
+/** `rxraft archive backup`: the state at a moment, as an ordinary backup. */
+export const backup: Command = async (call) => {
+  const index = wholeOption(call, 'index', null)
+  if (either.isLeft(index)) return index.left
+  const before = textOption(call, 'before')
+  const at = timeOption(call, 'at')
+  const moments: ArchiveMoment[] = []
+  if (before !== null) moments.push({ before })
+  if (at !== undefined) moments.push({ at })
+  if (index.right !== null) moments.push({ index: index.right })
+  if (call.options['latest'] === true) moments.push({ latest: true })
+  const [moment] = moments
+  if (moment === undefined || moments.length > 1)
+    return usage('Usage', 'Name one moment: --before POSITION, --at TIME, --index N or --latest.')
+  return withArchive(call, async (archive) => {
+    const found = await archive.stateAt(moment)
+    const { version, next, neighbours } = found
+    const save = backupCommand((_, name, use) =>
+      refusing(name, async () => {
+        const checked = checkReplicaBackup(name, inMemory(await bytesOf(found.backup())))
+        return use({ ...checked, details: { ...checked.details, version, next, neighbours } })
+      }),
+    )
+    const outcome = await save({ ...call, args: call.args.slice(2) })
+    if (outcome._tag === 'Done')
+      for (const note of notesOn(found, archive.version)) await print(call.io.stderr, `rxraft: ${printable(note)}\n`)
+    return outcome
+  })
+}
+
+function* notesOn({ next, neighbours, version }: ArchivedState<unknown>, lastVersion: number): Generator<string, void> {
+  if (next !== null) yield `The backup ends before ${next}.`
+  for (const { position, type, user } of neighbours)
+    yield `It also lacks ${type} of ${user ?? 'no user'} at ${position}, which shares that entry.`
+  if (version < lastVersion)
+    yield `It has version ${version}, so the code of version ${lastVersion} would run its migration again. To avoid that, deploy the old code or activation: 'manual'.`
+  yield 'A restored store runs the due work of that moment again, also in a rehearsal.'
+}

@@ -1,0 +1,67 @@
+import { from, mergeMap } from 'rxjs'
+import type { ArchiveHistory } from '../../src/store/archive/ranges.js'
+import { realClock } from '../../streams/base/time/clock.js'
+import { chooseInventory, listHistories } from '../../streams/open/archive/openArchive.js'
+import { askSink } from '../../streams/open/archive/reader.js'
+import { longWork } from '../client/progress.js'
+import type { Command } from '../command.js'
+import { done, refused } from '../outcome.js'
+import { count, counted, size, timeWithZone } from '../view/format.js'
+import { sinkOf, withArchive } from './place.js'
+
+/* The actions of `rxraft archive` on whole histories. */
+
+export const list: Command = async (call) => {
+  const histories = await listHistories(sinkOf(call))
+  if (histories.length === 0) return refused('NoHistory', 'There is no archive in this place. Check the path or the URL.')
+  const details = histories.map((one) => ({ ...one, ranges: one.ranges.map(({ first, last }) => ({ first, last })) }))
+  return done({ histories: details }, `${histories.flatMap(linesOf).join('\n')}\n`)
+}
+
+const linesOf = ({ history, ranges, lastIndex, version, bytes }: ArchiveHistory): ReadonlyArray<string> => [
+  `${history}  version ${version}  ${size(bytes)}`,
+  ...(ranges.length === 0 ? ['  It has no base, so it reaches no moment.'] : []),
+  ...ranges.flatMap(({ first, last }, at) => [
+    `  ${timeWithZone(first.timeMs)} to ${timeWithZone(last.timeMs)}  entries ${first.index} to ${last.index}`,
+    ...(last.index < lastIndex ? [`  gap: entries ${last.index + 1} to ${ranges[at + 1]?.first.index ?? lastIndex}`] : []),
+  ]),
+]
+
+export const verify: Command = (call) =>
+  withArchive(call, async (archive) => {
+    const { history, lastIndex } = archive
+    const problems: string[] = []
+    let hashes = 0
+    for await (const finding of archive.verify()) {
+      if (finding._tag === 'Problem') problems.push(finding.message)
+      else hashes++
+    }
+    const details = { history, lastIndex, hashes, problems }
+    if (problems.length > 0) return refused('NotWhole', [`${history} is not whole.`, ...problems].join('\n'), details)
+    return done(details, `${history} is whole, up to entry ${count(lastIndex)}. Hashes confirm ${counted(hashes, 'state')}.\n`)
+  })
+
+const parallelDeletes = 8
+
+export const forget: Command = async (call) => {
+  const [, , history = ''] = call.args
+  const sink = sinkOf(call)
+  const access = { sink, scheduler: realClock }
+  const { bases, segments, incomplete } = await chooseInventory(access, history)
+  if (call.options['force'] !== true && (await listHistories(sink)).at(-1)?.history === history)
+    return refused(
+      'InUse',
+      `${history} is the newest history, and its cluster may still write to it. If that cluster is gone, add --force.`,
+    )
+  const report = longWork(call.io, 'Deleting')
+  const objects = [...incomplete, ...segments, ...bases]
+  const deletion$ = from(objects).pipe(
+    mergeMap(
+      ({ name }) => askSink(access, `The object ${name} cannot be deleted`, (options) => sink.delete(name, options)),
+      parallelDeletes,
+    ),
+  )
+  let deleted = 0
+  await deletion$.forEach(() => report(`${count(++deleted)} of ${counted(objects.length, 'object')}`))
+  return done({ history, deleted }, `${history} is deleted, with ${counted(deleted, 'object')}.\n`)
+}

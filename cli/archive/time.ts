@@ -1,0 +1,42 @@
+import { InvalidOption } from '../../src/options/invalidOption.js'
+import { timeWithZone } from '../view/format.js'
+
+const dayMs = 86_400_000
+const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs, w: 7 * dayMs }
+
+const span = /(\d{1,6}(?:\.\d+)?) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?![a-z]) ?/g
+const calendar = /^(\d{4}-\d\d-\d\d|today|yesterday)?[t ]?(?:(\d\d?)(:\d\d(?::\d\d(?:\.\d+)?)?))? ?(z|utc|[+-]\d\d(?::?\d\d)?)?$/
+
+/** Reads a time as people type it. Without a zone it is in that of this machine. Throws `InvalidOption`. */
+export const parseTypedTime = (flag: string, typed: string, now: number): number => {
+  const text = typed.trim().toLowerCase()
+  const time = text === 'now' ? now : (parseAge(text, now) ?? parseCalendarTime(text, now))
+  if (Number.isFinite(time)) return time
+  throw new InvalidOption(
+    flag,
+    `must be a time such as 90m, 14:03, "yesterday 14:03" or 2026-12-24T14:03:07+01:00, not ${JSON.stringify(typed)}`,
+  )
+}
+
+const parseAge = (text: string, now: number): number | null => {
+  const spans = [...text.matchAll(span)]
+  if (spans.length === 0 || !['', 'ago'].includes(text.replace(span, ''))) return null
+  return spans.reduce((time, [, amount, unit = '']) => time - Number(amount) * (unitMs[unit.charAt(0)] ?? NaN), now)
+}
+
+const parseCalendarTime = (text: string, now: number): number => {
+  const [, day, hours, rest = ':00', typedZone = ''] = calendar.exec(text) ?? []
+  if (day === undefined && hours === undefined) return NaN
+  const zone = typedZone.replace(/z|utc/, 'Z').replace(/^(.\d\d):?(\d\d)?$/, (_, whole: string, minutes = '00') => `${whole}:${minutes}`)
+  const on = (date: string): number => Date.parse(`${date}T${(hours ?? '').padStart(2, '0')}${rest}${zone}`)
+  const today = zone === '' ? timeWithZone(now).slice(0, 10) : dateOf(now - Date.parse(`1970-01-01T00:00${zone}`))
+  const yesterday = dateOf(Date.parse(today) - dayMs)
+  // A time of day alone means its last occurrence.
+  if (day === undefined) return on(on(today) <= now ? today : yesterday)
+  if (day === 'today') return on(today)
+  if (day === 'yesterday') return on(yesterday)
+  // `Date` would take the 30th of February for a day in March.
+  return dateOf(Date.parse(day)) === day ? on(day) : NaN
+}
+
+const dateOf = (time: number): string => (Number.isNaN(time) ? 'invalid' : new Date(time).toISOString().slice(0, 10))

@@ -1,0 +1,108 @@
+import { type ArchiveObject, type Base, isBase, isSegment, type ListedObject, parseListing, parseName, type Segment } from './names.js'
+
+/* What the names of the objects say about an archive: its histories, and the moments that each one reaches. */
+
+/** The objects of one history, ordered by index. */
+export interface Inventory {
+  readonly history: string
+  readonly bases: ReadonlyArray<Base>
+  readonly segments: ReadonlyArray<Segment>
+  /** Objects with another length than their name says. Most are uploads that broke off, and were repeated. */
+  readonly incomplete: ReadonlyArray<ArchiveObject>
+}
+
+/** Consecutive moments that an archive reaches. A gap lies between two ranges. */
+export interface ArchiveRange {
+  /** The first entry whose state it has. */
+  readonly first: { readonly index: number; readonly timeMs: number }
+  /** The last such entry. */
+  readonly last: { readonly index: number; readonly timeMs: number }
+}
+
+/** What an archive holds of one cluster, from its founding, restore or recovery on. */
+export interface ArchiveHistory {
+  /** The name of the history. */
+  readonly history: string
+  /** The moments that it reaches, the oldest first. */
+  readonly ranges: ReadonlyArray<ArchiveRange>
+  /** The last entry in any object. If the last range ends before it, an object is missing. */
+  readonly lastIndex: number
+  /** The application's version at that entry. */
+  readonly version: number
+  /** The stored size of its objects. */
+  readonly bytes: number
+}
+
+export const takeInventories = (listing: ReadonlyArray<ListedObject>): ReadonlyArray<Inventory> => {
+  const complete = parseListing(listing)
+  const completeNames = new Set(complete.map(({ name }) => name))
+  const incomplete = listing.filter(({ name }) => !completeNames.has(name)).flatMap(({ name }) => parseName(name) ?? [])
+  return [...new Set([...complete, ...incomplete].map(({ history }) => history))].map((history) => {
+    const isOwn = (object: ArchiveObject): boolean => object.history === history
+    const own = complete.filter(isOwn)
+    return { history, bases: own.filter(isBase), segments: own.filter(isSegment), incomplete: incomplete.filter(isOwn) }
+  })
+}
+
+export const lastIndexOf = ({ bases, segments }: Inventory): number => Math.max(bases.at(-1)?.index ?? 0, segments.at(-1)?.index ?? 0)
+
+export const summarize = (inventory: Inventory): ArchiveHistory => {
+  const { history, bases, segments } = inventory
+  return {
+    history,
+    ranges: findRanges(inventory),
+    lastIndex: lastIndexOf(inventory),
+    version: Math.max(bases.at(-1)?.version ?? 0, segments.at(-1)?.version ?? 0),
+    bytes: [...bases, ...segments].reduce((sum, { bytes }) => sum + bytes, 0),
+  }
+}
+
+/** The number of segments that end at or before an index. */
+export const countSegmentsUpTo = ({ segments }: Inventory, index: number): number => {
+  let low = 0
+  for (let high = segments.length; low < high;) {
+    const middle = (low + high) >>> 1
+    if (segments[middle]!.index <= index) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/** The segments that continue the log after an index. The one that ends first comes first. */
+export function* findContinuations(inventory: Inventory, index: number): Generator<Segment, void> {
+  for (let at = countSegmentsUpTo(inventory, index); at < inventory.segments.length; at++) {
+    const segment = inventory.segments[at]!
+    if (segment.after <= index) yield segment
+  }
+}
+
+/** The segments from an index to the next gap. */
+export function* followChain(inventory: Inventory, index: number): Generator<Segment, void> {
+  for (let [next] = findContinuations(inventory, index); next !== undefined; [next] = findContinuations(inventory, next.index)) yield next
+}
+
+export const findRanges = (inventory: Inventory): ReadonlyArray<ArchiveRange> => {
+  const ranges: ArchiveRange[] = []
+  for (const base of inventory.bases) if (base.index > (ranges.at(-1)?.last.index ?? -1)) ranges.push(findRange(inventory, base))
+  return ranges
+}
+
+/** A migration needs the application's code. So a range passes one only if a base has its result. */
+const findRange = (inventory: Inventory, base: Base): ArchiveRange => {
+  const first = { index: base.index, timeMs: base.timeMs }
+  let last = first
+  for (const { index, timeMs, version } of followChain(inventory, base.index)) {
+    if (!inventory.bases.some((one) => one.version === version && one.index <= index)) break
+    last = { index, timeMs: Math.max(last.timeMs, timeMs) }
+  }
+  return { first, last }
+}
+
+/** Says what is missing after the last entry of a chain. */
+export const describeGap = ({ bases, segments, incomplete }: Inventory, index: number): string => {
+  const starts = [...bases.map((base) => base.index), ...segments.map(({ after }) => after)]
+  const end = starts.reduce((min, start) => (start > index ? Math.min(min, start) : min), Infinity)
+  const gap = end === Infinity ? `The archive ends at entry ${index}.` : `The archive lacks the entries ${index + 1} to ${end}.`
+  const cut = incomplete.find((object) => isSegment(object) && object.after <= index && index < object.index)
+  return cut === undefined ? gap : `${gap} The object ${cut.name} is incomplete.`
+}

@@ -1,0 +1,92 @@
+import { crc32 } from '../../crc32.js'
+import { isQuorum } from '../../raft/quorum.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
+import { supports } from '../format/formats.js'
+import { applyEntriesSliced } from '../log/apply.js'
+import { decodeEntry } from '../log/entry.js'
+import type { CommittedEntry, MachineConfig, ReplicaState } from '../log/replica.js'
+import { RootReducer } from '../reduce/rootReducer.js'
+import { hashOfDigest } from '../values/digest.js'
+import { ArchiveError } from './archiveError.js'
+import { type BaseHeader, type SegmentContents, timeOfEntry } from './contents.js'
+import type { Segment } from './names.js'
+
+/*
+ * Replays an archive with the state machine of the replicas, and without the application's code. After a missing entry,
+ * the guard of each later change would void it in silence. So a segment must prove that it continues the chain.
+ */
+
+/** The place of an entry in the chain. */
+export type Link = Pick<BaseHeader, 'index' | 'checksum'>
+
+export interface ArchivedEntry extends CommittedEntry {
+  readonly checksum: number
+  readonly segment: Segment
+}
+
+/** A replica after an entry. */
+export interface Replayed extends BaseHeader {
+  readonly replica: ReplicaState
+  /** The time of its last change, or of its base. */
+  readonly timeMs: number
+}
+
+class NeedsCode extends Error {}
+
+export const configWithoutCode = (): MachineConfig => ({
+  rootReducer: new RootReducer({}),
+  version: Infinity,
+  migrations: {},
+  migrate: () => {
+    throw new NeedsCode()
+  },
+})
+
+export const forkError = ({ name }: Pick<Segment, 'name'>, index: number): ArchiveError =>
+  new ArchiveError(
+    'Diverged',
+    `The object ${name} contradicts another one at entry ${index}. Two clusters have written this history, perhaps from cloned ` +
+      "disks. Choose an earlier moment, or move one cluster's objects away.",
+  )
+
+/** The entries of a segment after a link. Throws if the segment has another entry at the link. */
+export const continueChain = (link: Link, segment: Segment, contents: SegmentContents): ReadonlyArray<ArchivedEntry> => {
+  const entries = contents.entries.map((entry) => ({ ...entry, checksum: crc32(entry.command), segment }))
+  const found = contents.after === link.index ? contents.afterChecksum : entries.find(({ index }) => index === link.index)?.checksum
+  if (link.checksum !== null && found !== null && found !== link.checksum) throw forkError(segment, link.index)
+  return entries.filter(({ index }) => index > link.index)
+}
+
+/** The time of an entry with commands or a migration, and otherwise null. One without a time takes its segment's. */
+export const timeOfChange = (entry: ArchivedEntry): number | null => {
+  const tag = decodeEntry(entry.command)?._tag
+  return tag === 'Changes' || tag === 'Raise' ? (timeOfEntry(entry) ?? entry.segment.timeMs) : null
+}
+
+/** Applies the next entry. Returns null if that needs the application's code, as a migration does. */
+export function* replayEntry(config: MachineConfig, before: Replayed, entry: ArchivedEntry): TimeSliced<Replayed | null> {
+  const { index, term, checksum, segment } = entry
+  if (!supports(before.replica, 'changes')) return null
+  try {
+    const { store: replica } = yield* applyEntriesSliced(config, before.replica, [entry])
+    if (replica.mismatch !== null) throw new Error('Its change does not fit the state.')
+    const [change] = replica.changes
+    const timeMs = change === undefined ? before.timeMs : (change.now ?? segment.timeMs)
+    return { cluster: before.cluster, index, term, checksum, replica, timeMs }
+  } catch (error) {
+    if (error instanceof NeedsCode) return null
+    throw new ArchiveError('Unreadable', `Entry ${index} in the object ${segment.name} cannot be applied. ${String(error)}`)
+  }
+}
+
+const agreedHashOf = ({ hashCheck }: ReplicaState): number | null => {
+  const hashOf = (voter: string): number | null | undefined => hashCheck?.replicas.find(({ id }) => id === voter)?.hash
+  return hashCheck?.replicas.find(({ hash }) => isQuorum(hashCheck.voters, (voter) => hashOf(voter) === hash))?.hash ?? null
+}
+
+/** Compares the replay with the hash on which a majority has just agreed. Returns null for any other entry. */
+export function* matchesReplicas(before: ReplicaState, after: ReplicaState): TimeSliced<boolean | null> {
+  if (after.hashCheck === before.hashCheck || after.checkedState === null || agreedHashOf(before) !== null) return null
+  const agreed = agreedHashOf(after)
+  return agreed === null ? null : agreed === (yield* hashOfDigest(after.checkedState))
+}

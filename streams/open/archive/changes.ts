@@ -1,0 +1,147 @@
+import { list, optional, text } from '../../../src/options/checks.js'
+import type { ArchiveTime } from '../../../src/store/archive/archiveError.js'
+import { type ChangedRow, findChangedRows } from '../../../src/store/archive/changedRows.js'
+import { type Inventory, lastIndexOf } from '../../../src/store/archive/ranges.js'
+import { type ArchivedEntry, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
+import type { State } from '../../../src/store/values/state.js'
+import type { WaitOptions } from '../../base/abort.js'
+import { isAfter, type Position, statePosition } from '../../raft/server/position.js'
+import { changesIn, type StateChange } from '../../store/read/changes.js'
+import { checkPosition, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
+import { type ArchiveReader, linkOf } from './reader.js'
+
+/** Selects changes of an archive. A change must pass all the given options. */
+export interface ArchiveChangesOptions extends WaitOptions {
+  /** Begins after the change with this position. */
+  readonly after?: string | undefined
+  /** Selects changes from this time on. */
+  readonly since?: ArchiveTime | undefined
+  /** Selects changes up to and including this time or position. */
+  readonly until?: ArchiveTime | string | undefined
+  /** Selects the commands of this user. */
+  readonly user?: string | undefined
+  /** Selects commands whose type begins with this text. */
+  readonly type?: string | undefined
+  /** Selects commands that changed something at this path: a slice, a field, the key of a row. */
+  readonly row?: ReadonlyArray<string> | undefined
+}
+
+/** A change as `store.changes` gives it, with its time and its rows. */
+export type ArchivedChange<S> = StateChange<S> & {
+  /** The time of the change, in milliseconds since 1970. */
+  readonly now: number
+  /** True if the change has no time of its own, and `now` is that of its object. */
+  readonly isApproximate: boolean
+  /** The rows that a command has changed. With the option `row`, it has only those at that path. */
+  readonly rows: ReadonlyArray<ChangedRow>
+  /** True for a `State` that stands for commands which the archive lacks. */
+  readonly isGap: boolean
+  /** The position of the migration that led to a `State`, and otherwise null. */
+  readonly migration: string | null
+}
+
+type Change = ArchivedChange<State>
+
+interface Selection extends Pick<ArchiveChangesOptions, 'user' | 'type' | 'row'> {
+  readonly after: Position | null
+  readonly last: Position | null
+  readonly sinceMs: number
+  readonly untilMs: number
+}
+
+/** Throws `InvalidOption`. */
+export const parseSelection = ({ after, since, until, user, type, row }: ArchiveChangesOptions): Selection => {
+  optional(text)('user', user)
+  optional(text)('type', type)
+  optional(list(text))('row', row)
+  return {
+    after: after === undefined ? null : parsePosition('after', after),
+    last: typeof until === 'string' ? parsePosition('until', until) : null,
+    sinceMs: since === undefined ? -Infinity : parseTime('since', since),
+    untilMs: until === undefined || typeof until === 'string' ? Infinity : parseTime('until', until),
+    user,
+    type,
+    row,
+  }
+}
+
+/** The selected changes lie after the entry `from`. The replay passes the last of them, so that it notices a gap. */
+const findBounds = (inventory: Inventory, { after, last, sinceMs, untilMs }: Selection): readonly [from: number, to: number] => {
+  const spans = [...inventory.segments, ...inventory.bases.map((base) => ({ ...base, after: base.index - 1, fromMs: base.timeMs }))]
+  const end = lastIndexOf(inventory)
+  const from = spans.reduce((min, span) => (span.timeMs >= sinceMs ? Math.min(min, span.after) : min), end)
+  const to = spans.reduce((max, span) => (span.fromMs <= untilMs ? Math.max(max, span.index + 1) : max), 0)
+  return [Math.max(from, (after?.index ?? 0) - 1, inventory.bases[0]?.index ?? 0), last?.index ?? Math.min(to, end)]
+}
+
+const hasBegun = ({ after, sinceMs }: Selection, position: Position, timeMs: number): boolean =>
+  timeMs >= sinceMs && (after === null || isAfter(position, after))
+
+/** Yields the selected changes, entry by entry. After a gap or a migration it goes on with the next base. */
+export async function* replayChanges(reader: ArchiveReader, selection: Selection): AsyncGenerator<ReadonlyArray<Change>, void> {
+  const { inventory } = reader
+  const [from, to] = findBounds(inventory, selection)
+  let replayed = await readBaseFor(reader, from)
+  yield selectBase(selection, replayed, { isGap: selection.after !== null || selection.sinceMs > -Infinity, migration: null })
+  while (replayed.index < to) {
+    let migration: ArchivedEntry | null = null
+    for await (const entry of reader.followLog(linkOf(replayed), to)) {
+      const next = await reader.replay(replayed, entry)
+      if (next === null) {
+        migration = entry
+        break
+      }
+      yield selectChanges(selection, replayed, next)
+      replayed = next
+    }
+    const { index } = replayed
+    if (index >= to) return
+    const base = inventory.bases.find((one) => one.index > index)
+    if (base === undefined) throw migration === null ? gapError(inventory, index) : migrationError(migration)
+    const isGap = migration === null || (await skipsChanges(reader, migration, base.index))
+    replayed = await readBaseFor(reader, base.index)
+    yield selectBase(selection, replayed, { isGap, migration: migration && positionOf(migration) })
+  }
+}
+
+/** The base of a migration may be some entries later. Returns true if those may have changed the state. */
+export const skipsChanges = async (reader: ArchiveReader, migration: ArchivedEntry, baseIndex: number): Promise<boolean> => {
+  let { index } = migration
+  for await (const entry of reader.followLog(migration, baseIndex)) {
+    if (timeOfChange(entry) !== null) return true
+    index = entry.index
+  }
+  return index < baseIndex
+}
+
+const checkBounds = ({ after, last }: Selection, replayed: Replayed): void => {
+  for (const position of [after, last]) if (position?.index === replayed.index) checkPosition(position, replayed)
+}
+
+const selectBase = (selection: Selection, base: Replayed, cause: Pick<Change, 'isGap' | 'migration'>): ReadonlyArray<Change> => {
+  const { index, term, timeMs: now, replica } = base
+  checkBounds(selection, base)
+  if (!hasBegun(selection, { ...base, part: Infinity }, now)) return []
+  return [
+    { _tag: 'State', position: statePosition(index, term), index, state: replica.state, now, isApproximate: true, rows: [], ...cause },
+  ]
+}
+
+const selectChanges = (selection: Selection, before: Replayed, after: Replayed): ReadonlyArray<Change> => {
+  const { last, untilMs, user, type = '', row } = selection
+  const { replica, timeMs: now } = after
+  checkBounds(selection, after)
+  const isSelected = replica.changes.map((change) => {
+    const { command } = change
+    const isInBounds = hasBegun(selection, change, now) && now <= untilMs && (last === null || !isAfter(change, last))
+    return isInBounds && (command === null || (command.type.startsWith(type) && (user === undefined || command.user === user)))
+  })
+  if (!isSelected.includes(true)) return []
+  return [...changesIn(replica, before.replica.state, after.index)].flatMap((change, at, changes): ReadonlyArray<Change> => {
+    if (isSelected[at] !== true) return []
+    const common = { now, isGap: false, migration: null }
+    if (change._tag === 'State') return [{ ...change, ...common, isApproximate: true, rows: [] }]
+    const rows = findChangedRows((changes[at - 1] ?? before.replica).state, change.state, change.patches, row ?? [])
+    return row !== undefined && rows.length === 0 ? [] : [{ ...change, ...common, isApproximate: change.now === null, rows }]
+  })
+}

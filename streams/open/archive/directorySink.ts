@@ -1,0 +1,118 @@
+import { mkdir, open, readdir, readFile, rm, stat, statfs } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { must, optional, record, whole } from '../../../src/options/checks.js'
+import { checkSpelling } from '../../../src/options/misspelt.js'
+import type { ListedObject } from '../../../src/store/archive/names.js'
+import { inMiB } from '../../../src/store/format/size.js'
+import { type WaitOptions, whenAborted } from '../../base/abort.js'
+import { syncDirectory } from '../../raft/storage/disk/sync.js'
+import type { ArchiveSink } from './sink.js'
+
+/** The options of `directorySink`. */
+export interface DirectorySinkOptions {
+  /** The space that it leaves for a log on the same volume. Default: 1 GiB, or a quarter of a small volume. */
+  readonly reserveBytes?: number | undefined
+}
+
+const checkPath = must('the path of a directory', (path) => typeof path === 'string' && path !== '' && !path.includes('://'))
+const checkName = must('a name within the archive', (name) => typeof name === 'string' && !name.split(/[/\\]/).includes('..'))
+
+/**
+ * Keeps an archive in a directory that only this user can read. The replicas may share one, or each have their own.
+ * Throws `InvalidOption`.
+ */
+export const directorySink = (path: string, options: DirectorySinkOptions = {}): ArchiveSink => {
+  checkPath('path', path)
+  record('options', options)
+  checkSpelling(options, ['reserveBytes'])
+  optional(whole(0))('reserveBytes', options.reserveBytes)
+  const root = resolve(path)
+  const fileOf = (name: string): string => {
+    checkName('name', name)
+    return join(root, name)
+  }
+  const enqueue = createCallQueue()
+  return {
+    put: (name, bytes, wait) => enqueue(() => writeDurably(fileOf(name), bytes, options), wait),
+    get: (name, wait) => enqueue(() => readFile(fileOf(name)), wait),
+    list: (prefix, after, wait) => enqueue(() => listFiles(root, prefix, after), wait),
+    delete: (name, wait) => enqueue(() => rm(fileOf(name), { force: true }), wait),
+  }
+}
+
+/**
+ * Runs one call at a time. No signal aborts a file call, so retries on a hung mount would fill the thread pool that the
+ * log needs. An aborted call rejects at once. It leaves the queue if it has not begun, and otherwise keeps its turn.
+ */
+export const createCallQueue = (): (<T>(call: () => Promise<T>, options?: WaitOptions) => Promise<T>) => {
+  const waiting = new Set<() => Promise<void>>()
+  let running: Promise<void> | null = null
+  const runNext = (): void => {
+    const [next] = waiting
+    if (next !== undefined) waiting.delete(next)
+    running = next?.().then(runNext) ?? null
+  }
+  return (call, options) =>
+    new Promise((fulfil, reject) => {
+      const run = (): Promise<void> =>
+        Promise.resolve()
+          .then(call)
+          .then(fulfil, reject)
+          .finally(() => listening.unsubscribe())
+      waiting.add(run)
+      const listening = whenAborted(options?.signal).subscribe((cause) => {
+        waiting.delete(run)
+        reject(new Error('The call was aborted.', { cause }))
+      })
+      if (running === null) runNext()
+    })
+}
+
+const writeDurably = async (file: string, bytes: Uint8Array, { reserveBytes }: DirectorySinkOptions): Promise<void> => {
+  const folder = dirname(file)
+  const made = await mkdir(folder, { recursive: true, mode: 0o700 })
+  if (made !== undefined) for (let child = folder; child.length >= made.length; child = dirname(child)) await syncDirectory(dirname(child))
+  const { bsize, blocks, bavail } = await statfs(folder)
+  const reserve = reserveBytes ?? Math.min(2 ** 30, (bsize * blocks) / 4)
+  // Some network file systems report no size.
+  if (blocks > 0 && bsize * bavail - bytes.length < reserve)
+    throw new Error(`${folder} has ${inMiB(bsize * bavail)} free, and ${inMiB(reserve)} must stay free (reserveBytes). Free some space.`)
+  const handle = await open(file, 'wx', 0o600)
+  try {
+    await handle.writeFile(bytes)
+    await handle.sync()
+  } catch (error) {
+    await rm(file, { force: true })
+    throw error
+  } finally {
+    await handle.close()
+  }
+  await syncDirectory(folder)
+}
+
+/** A name has a history, a kind and a file. Deeper folders are not searched. */
+const maxDepth = 3
+
+const listFiles = async (root: string, prefix: string, after: string): Promise<ReadonlyArray<ListedObject>> => {
+  const found: ListedObject[] = []
+  const visit = async (folder: string, depth: number): Promise<void> => {
+    if (depth > maxDepth || folder === 'lost+found/' || !(folder.startsWith(prefix) || prefix.startsWith(folder))) return
+    for (const entry of (await readdir(join(root, folder), { withFileTypes: true }).catch(ignoreMissing)) ?? []) {
+      const name = folder + entry.name
+      if (entry.isDirectory()) await visit(`${name}/`, depth + 1)
+      else if (name.startsWith(prefix) && name > after) await add(name)
+    }
+  }
+  const add = async (name: string): Promise<void> => {
+    const file = await stat(join(root, name)).catch(ignoreMissing)
+    if (file !== null) found.push({ name, bytes: file.size })
+  }
+  await visit('', 1)
+  return found
+}
+
+/** The first upload makes the directory, and another replica may delete a file during a listing. */
+const ignoreMissing = (error: NodeJS.ErrnoException): null => {
+  if (error.code === 'ENOENT') return null
+  throw error
+}

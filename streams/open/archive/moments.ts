@@ -1,0 +1,159 @@
+import { must, record, whole } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { ArchiveError, type ArchiveMoment, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
+import {
+  type ArchiveRange,
+  describeGap,
+  findContinuations,
+  findRanges,
+  followChain,
+  type Inventory,
+  lastIndexOf,
+} from '../../../src/store/archive/ranges.js'
+import { type ArchivedEntry, type Link, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
+import type { ReplicaChange } from '../../../src/store/log/replica.js'
+import { type Position, positionIn, positionText } from '../../raft/server/position.js'
+import { type ArchiveReader, isUnreadable, linkOf, readAny } from './reader.js'
+
+/* Finds a moment in an archive, and replays up to it. */
+
+export const positionOf = (entry: Omit<Position, 'part'>): string => positionText({ ...entry, part: Infinity })
+
+/** Throws `InvalidOption`. */
+export const parsePosition = (name: string, text: unknown): Position => {
+  try {
+    return positionIn(text)
+  } catch {
+    throw new InvalidOption(name, 'must be the position of a change, such as 0000000000000042@7.9f3a21bc')
+  }
+}
+
+/** Throws `InvalidOption`. */
+export const parseTime = (name: string, time: ArchiveTime): number => {
+  must('a Date, or milliseconds since 1970', (value) => value !== null && typeof value !== 'string' && Number.isFinite(Number(value)))(
+    name,
+    time,
+  )
+  return Number(time)
+}
+
+/** Throws if the archive has another entry in the place of a position. */
+export const checkPosition = (position: Position, found: Omit<Position, 'part'>): void => {
+  const checksum = position.checksum === null ? null : (found.checksum ?? position.checksum)
+  if (positionOf(position) === positionOf({ index: found.index, term: position.term === null ? null : found.term, checksum })) return
+  throw new ArchiveError('OutOfReach', `The position ${positionText(position)} belongs to another history.`)
+}
+
+export const gapError = (inventory: Inventory, index: number): ArchiveError =>
+  new ArchiveError('OutOfReach', describeGap(inventory, index), [index === lastIndexOf(inventory) ? { latest: true } : { index }])
+
+export const migrationError = (entry: ArchivedEntry): ArchiveError =>
+  new ArchiveError('OutOfReach', `Entry ${entry.index} is a migration, and the base with its result is missing.`, [
+    { before: positionOf(entry) },
+  ])
+
+export const noBaseError = ({ bases: [first], incomplete }: Inventory): ArchiveError => {
+  if (first !== undefined) return new ArchiveError('OutOfReach', `The archive begins at entry ${first.index}.`, [{ index: first.index }])
+  const cut = incomplete.find(({ _tag }) => _tag === 'Base')
+  const hint = cut === undefined ? 'Check that no rule of the bucket deletes old objects.' : `The object ${cut.name} is incomplete.`
+  return new ArchiveError('OutOfReach', `This history has no base to begin a replay with. ${hint}`)
+}
+
+/** Reads the last readable base at or before an index. An earlier one stands in only if the log leads on from it. */
+export const readBaseFor = async (reader: ArchiveReader, index: number): Promise<Replayed> => {
+  const { inventory } = reader
+  const range = findRanges(inventory)
+    .filter(({ first }) => first.index <= index)
+    .at(-1)
+  const bases = inventory.bases.filter((base) => range !== undefined && range.first.index <= base.index && base.index <= index).reverse()
+  const replayed = await readAny(
+    bases.filter(({ version }) => version === bases[0]?.version),
+    (base) => reader.readBase(base),
+  )
+  if (replayed === null) throw noBaseError(inventory)
+  return replayed
+}
+
+export interface Reached extends Replayed {
+  /** The position that the replay has stopped before, if the moment was a position or a time. */
+  readonly next: string | null
+  /** The commands that precede that position in its entry. */
+  readonly neighbours: ReadonlyArray<ReplicaChange>
+}
+
+export const reachMoment = async (reader: ArchiveReader, moment: ArchiveMoment): Promise<Reached> => {
+  record('moment', moment)
+  if (!['before', 'at', 'index', 'latest'].includes(Object.keys(moment).join()))
+    throw new InvalidOption('moment', 'must have exactly one of before, at, index and latest')
+  if ('at' in moment) return reachMoment(reader, await resolveTime(reader, parseTime('at', moment.at)))
+  if ('before' in moment) return stopBefore(reader, parsePosition('before', moment.before))
+  if ('index' in moment) whole(0)('index', moment.index)
+  else must('true', (value) => value === true)('latest', moment.latest)
+  return { ...(await replayTo(reader, 'index' in moment ? moment.index : lastIndexOf(reader.inventory))), next: null, neighbours: [] }
+}
+
+const stopBefore = async (reader: ArchiveReader, position: Position): Promise<Reached> => {
+  const replayed = await replayTo(reader, position.index - 1)
+  const [entry] = await reader.readAfter(replayed)
+  if (entry === undefined) throw gapError(reader.inventory, replayed.index)
+  checkPosition(position, entry)
+  const changes = (await reader.replay(replayed, entry))?.replica.changes ?? []
+  return { ...replayed, next: positionText(position), neighbours: changes.filter(({ part }) => part < position.part) }
+}
+
+const replayTo = async (reader: ArchiveReader, index: number): Promise<Replayed> => {
+  let replayed = await readBaseFor(reader, index)
+  let lastRead = replayed.index
+  for await (const entry of reader.followLog(linkOf(replayed), index)) {
+    lastRead = entry.index
+    if (entry.index > index) break
+    const next = await reader.replay(replayed, entry)
+    if (next === null) throw migrationError(entry)
+    replayed = next
+  }
+  if (lastRead < index) throw gapError(reader.inventory, lastRead)
+  await refuseFork(reader, replayed)
+  return replayed
+}
+
+/** The replay has followed one chain. Any other segment that holds its last entry must agree. */
+const refuseFork = async (reader: ArchiveReader, link: Link): Promise<void> => {
+  for (const segment of findContinuations(reader.inventory, link.index - 1))
+    await reader.readSegment(segment, link).catch((error: unknown) => {
+      if (!isUnreadable(error)) throw error
+    })
+}
+
+const maxCandidates = 8
+
+const resolveTime = async (reader: ArchiveReader, timeMs: number): Promise<ArchiveMoment> => {
+  const ranges = findRanges(reader.inventory)
+  const candidates: ArchiveMoment[] = []
+  for (const range of ranges.filter(({ first, last }) => first.timeMs <= timeMs && timeMs <= last.timeMs))
+    for await (const moment of findCrossings(reader, range, timeMs)) if (candidates.push(moment) >= maxCandidates) break
+  const [only] = candidates
+  if (candidates.length > 1)
+    throw new ArchiveError('AmbiguousTime', 'A clock went back, so the log passes that time more than once.', candidates)
+  if (only !== undefined) return only
+  const earlier = ranges.filter(({ last }) => last.timeMs < timeMs).at(-1)
+  throw earlier === undefined ? noBaseError(reader.inventory) : gapError(reader.inventory, earlier.last.index)
+}
+
+/** Yields each moment at which the log passes a time. It reads only the segments whose names allow a crossing. */
+async function* findCrossings(reader: ArchiveReader, { first, last }: ArchiveRange, timeMs: number): AsyncGenerator<ArchiveMoment, void> {
+  const isLater = (time: number): boolean => time > timeMs
+  let { index, timeMs: previousMs } = first
+  for (const segment of followChain(reader.inventory, first.index)) {
+    if (segment.index > last.index) break
+    const mayCross = [segment.fromMs, segment.timeMs].some((time) => isLater(time) !== isLater(previousMs))
+    const entries = mayCross ? await reader.readAfter({ index, checksum: null }) : []
+    for (const entry of entries.filter((one) => one.index <= segment.index)) {
+      const entryMs = timeOfChange(entry) ?? previousMs
+      // This position begins its entry, so no neighbour precedes it.
+      if (isLater(entryMs) && !isLater(previousMs)) yield { before: positionText({ ...entry, part: 0 }) }
+      previousMs = entryMs
+    }
+    index = segment.index
+  }
+  if (!isLater(previousMs)) yield { index: last.index }
+}

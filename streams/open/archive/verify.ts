@@ -1,0 +1,73 @@
+import { ArchiveError } from '../../../src/store/archive/archiveError.js'
+import type { Base } from '../../../src/store/archive/names.js'
+import { describeGap, lastIndexOf } from '../../../src/store/archive/ranges.js'
+import { matchesReplicas, type Replayed } from '../../../src/store/archive/replay.js'
+import { digestOf, hashOfDigest } from '../../../src/store/values/digest.js'
+import { skipsChanges } from './changes.js'
+import { migrationError, noBaseError } from './moments.js'
+import { type ArchiveReader, linkOf } from './reader.js'
+
+/** A result of `verify`. The archive is whole if no finding is a `Problem`. */
+export type ArchiveFinding =
+  /** An object is damaged or missing, or contradicts the others. */
+  | { readonly _tag: 'Problem'; readonly message: string }
+  /** The replayed state has the hash that a later base has, or that the replicas agreed on. */
+  | { readonly _tag: 'Confirmed'; readonly index: number }
+
+type Findings<Result = void> = AsyncGenerator<ReadonlyArray<ArchiveFinding>, Result>
+
+const problem = (message: string): ReadonlyArray<ArchiveFinding> => [{ _tag: 'Problem', message }]
+
+const problemOf = (error: unknown): ReadonlyArray<ArchiveFinding> => {
+  if (error instanceof ArchiveError) return problem(error.problem)
+  throw error
+}
+
+const judge = (isSame: boolean, index: number, witness: string): ReadonlyArray<ArchiveFinding> =>
+  isSame ? [{ _tag: 'Confirmed', index }] : problem(`At entry ${index}, the replayed state differs from that of ${witness}.`)
+
+/** Replays from each base to the next, and then reads the segments that no replay has needed. */
+export async function* verifyHistory(reader: ArchiveReader): Findings {
+  const { inventory } = reader
+  const { bases, segments, incomplete } = inventory
+  const end = lastIndexOf(inventory)
+  if (bases.length === 0) yield problemOf(noBaseError(inventory))
+  let hash: number | null = null
+  for (const [at, base] of bases.entries()) {
+    try {
+      hash = yield* verifyChain(reader, base, hash, bases[at + 1])
+    } catch (error) {
+      hash = null
+      yield problemOf(error)
+    }
+  }
+  for (const segment of segments.filter((one) => !reader.verified.has(one)))
+    yield await reader.readSegment(segment, { index: segment.after, checksum: null }).then(() => [], problemOf)
+  for (const { name, index } of incomplete)
+    if (index > end) yield problem(`The object ${name} is incomplete. If a replica is uploading it now, verify again.`)
+}
+
+/** Returns the hash that the next base must have, or null after a migration. Only one state is in memory at a time. */
+async function* verifyChain(
+  reader: ArchiveReader,
+  base: Base,
+  expected: number | null,
+  nextBase: Base | undefined,
+): Findings<number | null> {
+  const hashOf = (one: Replayed): Promise<number> => reader.run(one, hashOfDigest(digestOf(one.replica.state)))
+  const end = nextBase?.index ?? lastIndexOf(reader.inventory)
+  let replayed = await reader.readBase(base)
+  if (expected !== null) yield judge(expected === (await hashOf(replayed)), base.index, `the object ${base.name}`)
+  for await (const entry of reader.followLog(linkOf(replayed), end)) {
+    const next = await reader.replay(replayed, entry)
+    if (next === null) {
+      if (nextBase === undefined || (await skipsChanges(reader, entry, end))) throw migrationError(entry)
+      return null
+    }
+    const matches = await reader.run(entry, matchesReplicas(replayed.replica, next.replica))
+    if (matches !== null) yield judge(matches, entry.index, 'the replicas')
+    replayed = next
+  }
+  if (replayed.index < end) throw new ArchiveError('OutOfReach', describeGap(reader.inventory, replayed.index))
+  return hashOf(replayed)
+}

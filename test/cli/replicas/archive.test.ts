@@ -1,0 +1,122 @@
+import { afterAll, describe, expect, it } from '@jest/globals'
+import { existsSync, mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseTypedTime } from '../../../cli/archive/time.js'
+import { timeWithZone } from '../../../cli/view/format.js'
+import { directorySink, openStore, restoreReplica } from '../../../streams/node.js'
+import {
+  base,
+  begun,
+  cleared,
+  damaged,
+  deleted,
+  founded,
+  type Packed,
+  positionAt,
+  segment,
+  teams,
+  timeAt,
+  whole,
+} from '../../open/archive/recorded.js'
+import { Site, start } from './site.js'
+
+const site = new Site()
+afterAll(() => site.close())
+
+const saying = (text: string) => expect.stringContaining(text)
+const archiveOf = async (...objects: ReadonlyArray<Packed>) => {
+  const place = mkdtempSync(join(site.root, 'archive'))
+  for (const { object, data } of objects) await directorySink(place, { reserveBytes: 0 }).put(object.name, data)
+  return (line: string) => start({}, `archive ${line.replace(/^\w+/, `$& ${place}`)}`).ended
+}
+const rxraft = await archiveOf(...whole)
+const time = (index: number) => timeWithZone(timeAt(index))
+
+describe('rxraft archive', () => {
+  it('lists the times that it reaches, and its gaps', async () => {
+    expect((await rxraft('list')).out).toContain(`${time(begun)} to ${time(cleared)}`)
+    expect((await (await archiveOf(base(begun), base(deleted)))('list')).out).toContain(`gap: entries ${begun + 1} to ${deleted}`)
+  })
+
+  it('says who changed a row, and when', async () => {
+    const line = `log --since ${time(founded)} --user bob --row teams rows t1 --limit 1`
+    expect(await rxraft(line)).toMatchObject({
+      out: `${time(deleted)}\t${positionAt(deleted)}\tReduced\tteams/deleted\tbob\t"t1"\n\tteams rows t1\t{"name":"Acme","text":""} → –\n`,
+      err: saying(`--since is ${time(founded)}`),
+    })
+    expect(JSON.parse((await rxraft(`${line} --json`)).out)).toHaveProperty('rows', [
+      { path: ['teams', 'rows', 't1'], before: { name: 'Acme', text: '' } },
+    ])
+    expect((await rxraft('log --since 1969-01-01 --user a:b')).out).toMatch(/^~.*Skipped.*\n~.*Migrated\n$/)
+  })
+
+  it('makes a backup that the old code restores, and says what a restore would lose or repeat', async () => {
+    const file = join(site.root, 'before')
+    const { err } = await rxraft(`backup ${file} --before ${positionAt(deleted)}`)
+    expect(err).toMatch(/lacks teams\/named of cy.*\n.*migration again.*\n.*due work/)
+    const options = site.optionsOf('n1')
+    await restoreReplica(file, options)
+    const store = await openStore({ ...options, cluster: 'shop', peers: 'local', slices: { teams } })
+    site.opened.push(store)
+    await store.dispatch(teams.named(['t3', 'Acme'])).result()
+    expect([...store.getState().teams.rows.by('name', 'Acme').keys()]).toEqual(['t1', 't3'])
+  }, 30_000)
+
+  it('refuses a time beyond its end, names the end, and offers --latest', async () => {
+    const file = join(site.root, 'late')
+    expect(await rxraft(`backup ${file} --at 5m`)).toMatchObject({ code: 1, message: saying(time(cleared)), candidates: ['--latest'] })
+    expect(existsSync(file)).toBe(false)
+    expect(await rxraft(`backup ${file} --latest`)).toMatchObject({ code: 0, index: cleared, history: 'shop-1' })
+  })
+
+  it('verifies, and names a damaged object', async () => {
+    const bad = damaged(segment(begun, founded))
+    expect(await rxraft('verify')).toMatchObject({ code: 0, out: saying('is whole') })
+    expect(await (await archiveOf(...whole, bad))('verify')).toMatchObject({ code: 1, message: saying(bad.object.name) })
+  })
+
+  it('forgets one history, and the newest only with --force', async () => {
+    const several = await archiveOf(...whole, base(begun, 'shop-10'), base(begun, 'shop-2'))
+    expect(await several('verify')).toMatchObject({ code: 1, message: saying('--history') })
+    expect([await several('forget shop'), await several('forget shop-1')]).toMatchObject([{ reason: 'NoHistory' }, { reason: 'InUse' }])
+    expect([await several('forget shop-2'), await several('forget shop-1 --force')]).toMatchObject([
+      { deleted: 1 },
+      { deleted: whole.length },
+    ])
+    expect(await several('list')).toMatchObject({ histories: [{ history: 'shop-10' }] })
+  })
+
+  it.each([
+    'log',
+    'log --since soon',
+    'log --since 1h --until 2h',
+    'log --after 7',
+    'list --latest',
+    'backup --latest',
+    'backup x',
+    'backup x --latest --at 1h',
+    'undo',
+  ])('refuses %s', async (line) => {
+    expect(await rxraft(line)).toMatchObject({ code: 2 })
+  })
+})
+
+describe('a typed time', () => {
+  const now = Date.parse('2026-03-01T10:00')
+
+  it.each([
+    ['90m', '2026-03-01T08:30'],
+    ['1 hour 5 min ago', '2026-03-01T08:55'],
+    ['9:30', '2026-03-01T09:30'],
+    ['14:03:07', '2026-02-28T14:03:07'],
+    ['Yesterday 9:00', '2026-02-28T09:00'],
+    ['2026-01-05', '2026-01-05T00:00'],
+    ['2026-01-05 14:03 UTC', '2026-01-05T14:03Z'],
+    ['2026-01-05T14:03:07.250-0330', '2026-01-05T17:33:07.250Z'],
+    [timeWithZone(now), '2026-03-01T10:00'],
+  ])('%s is %s', (typed, meant) => expect(parseTypedTime('--at', typed, now)).toBe(Date.parse(meant)))
+
+  it.each(['', '5', '1 month', '10ms', '25:00', '2026-02-30', '03/01/2026', '14:03 CET', '14:03+99'])('"%s" is refused', (typed) =>
+    expect(() => parseTypedTime('--at', typed, now)).toThrow('must be a time'),
+  )
+})
