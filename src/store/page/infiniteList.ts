@@ -3,8 +3,8 @@ import { toJson } from '../values/json.js'
 
 /*
  * A list that grows. It is one query with a rising `limit`, so all its rows are of one log position, and it has no
- * seams at which a row could be lost or doubled. The limit doubles, so the traffic is linear in the rows. The former
- * result stays on the screen until the larger one can replace it.
+ * seams at which a row could be lost or doubled. The limit grows by a factor, so the traffic is linear in the rows.
+ * The former result stays on the screen until the larger one can replace it, and gives up its room at the server.
  *
  *   Settled → Growing → Settled or Refused      and from Refused to Growing
  */
@@ -49,12 +49,15 @@ export const stepList = <Value>(state: ListState<Value>, event: ListEvent<Value>
   if (growth._tag === 'Growing' && event.limit === growth.limit) return takeLarger(state, event)
   if (event.limit !== shown.limit || event.result === shown.result) return state
   if (event.result._tag === 'Live' || event.result._tag === 'Stored') return { ...state, shown: event }
+  const { value } = shown.result
+  const hasYielded = growth._tag !== 'Settled' && event.result._tag === 'Refused' && event.result.reason === 'TooLarge'
+  if (hasYielded && value !== undefined) return { ...state, shown: { ...shown, result: { _tag: 'Stored', value } } }
   return { ...stopGrowing(state, settled), shown: event, formerRows: new Map() }
 }
 
-/** The limits with which the query must be followed. */
+/** The limits with which the query must be followed. A server gives its room to the first one first. */
 export const limitsOf = ({ shown, growth }: ListState<unknown>): ReadonlyArray<number> =>
-  growth._tag === 'Growing' ? [shown.limit, growth.limit] : [shown.limit]
+  growth._tag === 'Growing' ? [growth.limit, shown.limit] : [shown.limit]
 
 export const hasMoreRows = ({ shown, count }: ListState<unknown>): boolean => shown.isCut || shown.rows.length > count
 
@@ -72,14 +75,18 @@ const addPage = <Value>(state: ListState<Value>): ListState<Value> => {
   if (state.growth._tag === 'Growing' || !hasMoreRows(state)) return state
   const { limit } = state.shown
   const count = state.count + state.pageSize
-  return { ...state, count, growth: count <= limit ? settled : { _tag: 'Growing', limit: 2 * limit } }
+  return { ...state, count, growth: count <= limit ? settled : { _tag: 'Growing', limit: Math.max(count, raiseLimit(limit)) } }
 }
 
+/** A short list doubles. A long one loads less ahead, because other queries share `maxQueryRows`. */
+const raiseLimit = (limit: number): number => (limit < 500 ? 2 * limit : Math.ceil(1.25 * limit))
+
 const takeLarger = <Value>(state: ListState<Value>, larger: LoadedRows<Value>): ListState<Value> => {
-  const { shown, count } = state
+  const { shown, count, pageSize } = state
   const { result } = larger
-  // Without the rows that it loads ahead, the query may still fit its limits.
-  if (result._tag === 'Refused' && larger.limit > count) return { ...state, growth: { _tag: 'Growing', limit: count } }
+  // With half of the pages that it loads ahead, the query may still fit its limits.
+  const limit = count + pageSize * Math.floor((larger.limit - count) / pageSize / 2)
+  if (result._tag === 'Refused' && larger.limit > count) return { ...state, growth: { _tag: 'Growing', limit } }
   if (result._tag === 'Refused') return stopGrowing(state, result)
   if (result._tag === 'Loading' || (result._tag === 'Stored' && shown.result._tag === 'Live')) return state
   if (result._tag === 'Live' && larger.isCut && larger.rows.length <= shown.rows.length)

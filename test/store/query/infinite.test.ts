@@ -15,8 +15,8 @@ const queries = {
   fixed: query(Limit, { allow: () => true, select: ({ work }) => work.issues.range({ limit: 1 }) }),
 }
 
-const scrolling = async (pageSize: number) => {
-  const served = await site({ queries })
+const scrolling = async (pageSize: number, maxQueryRows = 10_000) => {
+  const served = await site({ queries, maxQueryRows })
   const page = served.open('ann')
   const list = recorded(infiniteQuery(page, 'board', { team: 'acme' }, { pageSize, rows: ({ open }) => open }))
   await served.run()
@@ -57,6 +57,24 @@ it('a list has no gap, no double and no collapse while rows come, move and go', 
   }
   const lengths = list.all.map(({ rows }) => rows.length)
   expect(lengths).toEqual(lengths.toSorted((a, b) => a - b))
+})
+
+it('a list fills all the rows of its page, never collapses, and stays live at that limit', async () => {
+  const { list, more, keys, dispatch } = await scrolling(2, 22)
+  await dispatch(work.filed(Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`r${i}`, issue(i)]))))
+  for (let i = 0; i < 13; i++) await more()
+  await dispatch(work.filed({ top: issue(-1) }))
+  expect(list.now()).toMatchObject({ _tag: 'Live', refusal: { message: expect.stringContaining('maxQueryRows') } })
+  const lengths = list.all.map(({ rows }) => rows.length)
+  expect([lengths.at(-1), keys().slice(0, 3), lengths]).toEqual([22, 'top', lengths.toSorted((a, b) => a - b)])
+})
+
+it('a list keeps its rows if only the other queries leave it no room', async () => {
+  const { page, list, more } = await scrolling(2, 4)
+  const other = recorded(page.query$('fixed', { limit: 1 }))
+  await more()
+  expect(list.all.slice(1).every(({ rows }) => rows.length === 2)).toBe(true)
+  expect([list.now()._tag, list.now().refusal?.reason, other.all.length]).toEqual(['Live', 'TooLarge', 2])
 })
 
 it('a list shows its edits offline, and grows when the page is back', async () => {
@@ -106,5 +124,7 @@ it('rows stay the same objects when another one comes before them, also through 
 it('a mistake in the options is named', async () => {
   const { page } = await scrolling(2)
   expect(() => infiniteQuery(page, 'fixed', {}, { pageSize: 0 })).toThrow('pageSize')
+  const misspelt$ = infiniteQuery(page, 'board', { team: 'acme' }, { pageSize: 2, rows: () => undefined })
+  await expect(misspelt$.forEach(() => undefined)).rejects.toThrow('rows: must find')
   await expect(infiniteQuery(page, 'board', { team: 'acme' }, { pageSize: 2 }).forEach(() => undefined)).rejects.toThrow('rows: must find')
 })

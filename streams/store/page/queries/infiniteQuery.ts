@@ -1,4 +1,4 @@
-import { defer, distinctUntilChanged, map, Observable, Subject, type Subscription } from 'rxjs'
+import { defer, distinctUntilChanged, map, merge, Observable, Subject, Subscription } from 'rxjs'
 import { fn, optional, record, whole } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../../src/options/misspelt.js'
@@ -12,6 +12,7 @@ import {
   stepList,
   visibleRows,
 } from '../../../../src/store/page/infiniteList.js'
+import { isSameList } from '../../../../src/store/page/optimisticRows.js'
 import type { Queries, QueryArgs, QueryValue } from '../../../../src/store/query/query.js'
 import { loadingResult, type QueryRefused, type QueryResult } from '../../../../src/store/query/results.js'
 import type { Selection } from '../../../../src/store/values/tableTypes.js'
@@ -99,7 +100,7 @@ export const listSource = (page: Querying<Queries>, name: string, args: unknown,
 }
 
 const findRows = (result: QueryResult<unknown>, limit: number, rowsIn = (value: unknown) => value): LoadedRows<unknown> => {
-  const found = result.value === undefined || result.value === null ? [] : (rowsIn(result.value) ?? [])
+  const found = result.value === undefined || result.value === null ? [] : rowsIn(result.value)
   const loaded = { _tag: 'Loaded', limit, result } as const
   if (Array.isArray(found)) return { ...loaded, rows: found, keys: null, isCut: found.length >= limit }
   if (isSelectedRows(found)) return { ...loaded, rows: [...found.values()], keys: [...found.keys()], isCut: found.next !== null }
@@ -122,19 +123,21 @@ export class InfiniteList implements ExternalStore<AnyList> {
   }
 
   readonly result$ = new Observable<AnyList>((subscriber) => {
-    const followed = new Map<number, Subscription>()
+    let followed = new Map<number, Observable<LoadedRows<unknown>>>()
+    let following = Subscription.EMPTY
     const observer = {
       next: (event: ListEvent<unknown>) => this.event$.next(event),
       error: (error: unknown) => subscriber.error(error),
       complete: () => subscriber.complete(),
     }
+    // The order of subscriptions counts, so all are made anew. A query that returns at once keeps its result.
     const followLimits = (): void => {
       const limits = limitsOf(this.state)
-      for (const [limit, following] of followed) if (!limits.includes(limit) && followed.delete(limit)) following.unsubscribe()
-      for (const limit of limits.filter((one) => !followed.has(one))) {
-        followed.set(limit, this.source.follow(limit).subscribe(observer))
-        subscriber.add(followed.get(limit))
-      }
+      if (subscriber.closed || isSameList(limits, [...followed.keys()])) return
+      following.unsubscribe()
+      followed = new Map(limits.map((limit) => [limit, followed.get(limit) ?? this.source.follow(limit)]))
+      following = merge(...followed.values()).subscribe(observer)
+      subscriber.add(following)
     }
     const take = (event: ListEvent<unknown>): void => {
       this.step(event)
