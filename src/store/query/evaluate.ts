@@ -35,9 +35,11 @@ export interface Evaluation {
   readonly askedAt: number
   /** Gets what a function of the query has thrown, and returns the message for the subscriber. */
   readonly onError: (name: string, error: unknown) => string
-  /** Calls a function of the query, and may note how long it takes. */
-  readonly timed?: <T>(what: string, call: () => T) => T
+  readonly guard?: Guard
 }
+
+/** Calls a function of a query, and may end or refuse that run. `key` is that of its computation. */
+export type Guard = <T>(what: string, key: string, run: TrackedRun, call: () => T) => T
 
 export const parseQuery = (key: string, name: string, query: AnyQuery, input: unknown): either.Either<QueryRefused, ParsedQuery> => {
   const args = query.parse(input)
@@ -73,14 +75,14 @@ const dependsOnUser = Symbol('isPersonal')
 export const runShared = <T>(
   kind: 'allow' | 'select',
   { key, name }: ParsedQuery,
-  { compute, principal, version, now, askedAt, onError, timed = (_, call) => call() }: Evaluation,
+  { compute, principal, version, now, askedAt, onError, guard = (_what, _key, _run, call) => call() }: Evaluation,
   work: (run: TrackedRun, context: RunContext) => T,
 ): either.Either<QueryRefused, T> => {
   const failure = errorToRefusal(name, onError)
   // `allow` may have read what nothing tracks, such as `Date.now()`. So no one gets an old verdict.
   const maxAgeMs = kind === 'allow' ? Math.min(tickMs, Math.abs(now - askedAt)) : Infinity
-  const attempt = (run: TrackedRun, readUser: () => unknown): T =>
-    timed(`\`${kind}\` of the query ${name}`, () =>
+  const attempt = (run: TrackedRun, whose: string, readUser: () => unknown): T =>
+    guard(`\`${kind}\` of the query ${name}`, `${kind} ${whose} ${key}`, run, () =>
       work(
         run,
         contextOf(version, readUser, () => run.readClock(now)),
@@ -93,14 +95,15 @@ export const runShared = <T>(
       throw new Error('This run is for all users.')
     }
     const outcome = either.tryCatch(
-      () => attempt(run, giveUp),
+      () => attempt(run, '', giveUp),
       (error) => error,
     )
     return tried.readsUser ? dependsOnUser : either.mapLeft(failure)(outcome)
   }
   const common = compute(`${kind} ${key}`, forAll, 0, maxAgeMs)
   if (common !== dependsOnUser) return common
-  const personal = (run: TrackedRun): either.Either<QueryRefused, T> => either.tryCatch(() => attempt(run, () => principal.user), failure)
+  const personal = (run: TrackedRun): either.Either<QueryRefused, T> =>
+    either.tryCatch(() => attempt(run, principal.key, () => principal.user), failure)
   return compute(`${kind} ${principal.key} ${key}`, personal, principal.revision, maxAgeMs)
 }
 

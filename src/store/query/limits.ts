@@ -1,3 +1,4 @@
+import { encodeUtf8 } from '../../platform.js'
 import { isRecord } from '../values/state.js'
 import { isSelection } from '../values/tableInternals.js'
 import { trackedBy } from './tracking.js'
@@ -31,10 +32,15 @@ export class SizeCounter implements ResultSize {
   }
 }
 
+const bytesOfLeaf = (value: unknown): number => {
+  if (typeof value === 'string') return (/\P{ASCII}/u.test(value) ? encodeUtf8(value).length : value.length) + 2
+  return typeof value === 'number' || typeof value === 'boolean' || value === null ? String(value).length : 0
+}
+
 /** Counts the bytes that a `select` has made, as JSON and at least. So a value that cannot fit is never copied. */
 export const countOwnBytes = (value: unknown, size: SizeCounter): void => {
   if (trackedBy(value) !== undefined || isSelection(value)) return
-  size.add('bytes', typeof value === 'string' ? value.length + 2 : Number(typeof value !== 'object'))
+  size.add('bytes', bytesOfLeaf(value))
   if (Array.isArray(value)) {
     size.add('bytes', value.length)
     for (const item of value) countOwnBytes(item, size)

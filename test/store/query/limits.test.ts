@@ -61,6 +61,24 @@ it('a function may read any number of rows until the heap is full', () => {
   expect([count(), guardHeap(count)]).toEqual([100, 100])
 })
 
+it('a slow query that is too large does not run at each write, and recovers without one', async () => {
+  let runs = 0
+  const slow = query({
+    allow: () => true,
+    select: ({ work }) => {
+      runs++
+      return 'ü'.repeat(200 * work.issues.size)
+    },
+  })
+  const served = await site({ maxQueryBytes: 1_000, queries: { slow } }, () => 50 * runs)
+  const result = recorded(served.open('ann').query$('slow'))
+  await served.run()
+  for (const id of ['a', 'b', 'c']) await served.dispatch(work.deleted(id))
+  expect([result.now()._tag, runs]).toEqual(['Refused', 1])
+  await served.run(3_500)
+  expect([result.now()._tag, runs]).toEqual(['Live', 2])
+})
+
 it('pages, their queries and each refusal are counted', async () => {
   const { open, run, store, dispatch } = await site({ authenticate: (token) => (token === 'eve' ? token : null) })
   const page = open('eve')

@@ -39,12 +39,14 @@ export const recorded = <T>(value$: Observable<T>) => {
 /**
  * Three servers with queries, in virtual time, with real WebSockets over links in memory. Ann and Ben are members of
  * acme, which has the open issues a to e with the ranks 10 to 50. A token is the id of its user.
+ * `blockedMs` moves the wall clock, as a slow function does.
  */
 export const site = async <Q extends Queries<State, { id: string }> = typeof queries>(
   options: Partial<Omit<ServeStoreOptions<State, string, string | null>, 'queries'>> & { readonly queries?: Q | undefined } = {},
+  blockedMs = (): number => 0,
 ) => {
   const cluster = storeCluster(slices)
-  const { scheduler } = cluster
+  const scheduler = Object.assign(cluster.scheduler, { wallNow: () => cluster.scheduler.now() + blockedMs() })
   const warnings: string[] = []
   const servers = new Map(ids.map((id) => [id, createServer()]))
   for (const [id, server] of servers) {

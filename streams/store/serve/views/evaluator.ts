@@ -6,6 +6,7 @@ import {
   authorizeQuery,
   errorToRefusal,
   type Evaluation,
+  type Guard,
   type ParsedQuery,
   parseQuery,
   runShared,
@@ -24,6 +25,7 @@ import type { ReportError } from '../access.js'
 import type { TunedServeStore, User } from '../options.js'
 import { createCursorCipher } from '../signing.js'
 import { guardHeap } from './heapGuard.js'
+import { SlowRuns } from './slowRuns.js'
 
 /** A user with one set of permissions. Pages with the same principal share their computations. */
 export interface PagePrincipal {
@@ -66,21 +68,20 @@ interface StartedQuery {
   readonly isSpare: boolean
 }
 
-/** A run is slow if it takes this long twice. One run alone may have waited for a processor. */
-const slowMs = 50
-
 /**
  * Evaluates the view and the queries of pages. The functions for one page run synchronously, so all see the same log
  * index. Their rows are read afterwards, in time slices.
  */
 export class Evaluator {
-  private readonly slowRuns = new Map<string, number>()
+  private readonly slowRuns: SlowRuns
   private readonly reportOnce: ReportError = once((what, error) => this.report(what, error))
 
   constructor(
     private readonly options: TunedServeStore,
     private readonly report: ReportError,
-  ) {}
+  ) {
+    this.slowRuns = new SlowRuns(wallNowOf(options.scheduler), options.onTrouble)
+  }
 
   /** The query and the arguments in a key. Null if it is not a key. */
   parseKey(key: string): QuerySubscription['parsed'] | null {
@@ -134,7 +135,7 @@ export class Evaluator {
     const { replica, principal } = round
     if (either.isLeft(parsed)) return parsed.left
     const { name, query } = parsed.right
-    const evaluation: Evaluation = { ...round, askedAt, version: replica.version, onError: this.onError, timed: this.guarded }
+    const evaluation: Evaluation = { ...round, askedAt, version: replica.version, onError: this.onError, guard: this.guard }
     if (query.allow === undefined && principal.user !== null)
       return refuseQuery('Failed', this.onError(name, 'With users, each query needs `allow`. `() => true` allows it to all.'))
     const refusal = authorizeQuery(parsed.right, evaluation)
@@ -150,7 +151,7 @@ export class Evaluator {
   }
 
   private startView(run: TrackedRun, { state, version }: ReplicaState, user: User | null): SharedWork<State> {
-    const slices = this.timed('`view`', () => runView(run, (tracked) => this.options.view!(tracked, user, { version })))
+    const slices = this.slowRuns.time('`view`', () => runView(run, (tracked) => this.options.view!(tracked, user, { version })))
     this.checkSlices(slices, state)
     return shared(materializeTables(slices, [...run.lookups.values()]))
   }
@@ -168,19 +169,8 @@ export class Evaluator {
     return `${name}: it has failed at the server, and the server's log says why`
   }
 
-  private readonly guarded = <T>(what: string, work: () => T): T => this.timed(what, () => guardHeap(work))
-
-  private readonly timed = <T>(what: string, work: () => T): T => {
-    const now = wallNowOf(this.options.scheduler)
-    const begunAt = now()
-    const value = work()
-    const ms = now() - begunAt
-    if (ms >= slowMs && this.slowRuns.set(what, (this.slowRuns.get(what) ?? 0) + 1).get(what) === 2)
-      this.options.onTrouble(
-        `${what} takes ${Math.round(ms)} ms, and its server does nothing else meanwhile. Find its rows with an index, give them a \`limit\`, and return the selection as it is (docs/queries.md).`,
-      )
-    return value
-  }
+  private readonly guard: Guard = (what, key, run, work) =>
+    this.slowRuns.throttle(key, run, () => this.slowRuns.time(what, () => guardHeap(work)))
 }
 
 /** A packed result stays in memory, so none is packed once the budget is spent. */
