@@ -1,3 +1,4 @@
+import { freeze } from 'immer'
 import type { Search } from '../query/tracking.js'
 import type { RootReducer } from '../reduce/rootReducer.js'
 import { isRecord, partAt, type PlacedTable, type State, withField, withPartAt } from '../values/state.js'
@@ -117,8 +118,8 @@ interface EditedRows {
   /** It has only these rows, and sorts them. */
   table: AnyTable
   readonly rows: Map<string, unknown>
-  /** The keys that the search has found, until an edit adds, moves or deletes a row. */
-  keys?: ReadonlyArray<string>
+  /** What the search has found, until an edit adds, moves or deletes a row. */
+  found?: SelectedRows
 }
 
 /**
@@ -143,24 +144,29 @@ export const createSourceSelector = (result: PackedResult, source: RowSource): (
       edited = { committed, optimistic: committed, table: committed[internals].withRows(sent), rows: new Map(sent) }
     for (const { key } of optimistic[internals].changesSince(edited.optimistic, Infinity)!) {
       const { table } = edited
-      edited.rows.set(key, rowAt(key, sent.get(key)))
-      edited.table = table[internals].withRow(key, edited.rows.get(key))
-      if (!isSameList(orderOf(table), orderOf(edited.table))) delete edited.keys
+      const row = rowAt(key, sent.get(key))
+      edited.rows.set(key, row)
+      edited.table = table[internals].withRow(key, row)
+      if (!isSameList(orderOf(table), orderOf(edited.table))) delete edited.found
+      if (edited.found?.has(key) === true) edited.found.set(key, row)
     }
     edited.optimistic = optimistic
     try {
-      return repeatSearch(sent, search, edited)
+      edited.found ??= repeatSearch(sent, search, edited)
+      return frozenCopy(edited.found)
     } catch {
       return sent // The table of this page lacks the index.
     }
   }
 }
 
+/** Its rows are frozen already, so nothing needs to walk them again. */
+const frozenCopy = (rows: SelectedRows): SelectedRows => freeze(new SelectedRows(rows, rows.next))
+
 const orderOf = (table: AnyTable): ReadonlyArray<unknown> => [table.size, ...table[internals].contents.indexes]
 
 /** Repeats the server's search on the rows that it has sent, together with those that pending commands have changed. */
-const repeatSearch = ({ next }: SelectedRows, { method, args }: Search, edited: EditedRows): SelectedRows => {
-  const { table, rows } = edited
+const repeatSearch = ({ next }: SelectedRows, { method, args }: Search, { table, rows }: EditedRows): SelectedRows => {
   const given = args.at(-1)
   const [bounds, options]: readonly [Search['args'], PageOptions] = isRecord(given) ? [args.slice(0, -1), given] : [args, {}]
   const select = (more: PageOptions): Selection<unknown> => call(table, method, [...bounds, { ...options, ...more }]) as Selection<unknown>
@@ -169,8 +175,7 @@ const repeatSearch = ({ next }: SelectedRows, { method, args }: Search, edited: 
   const size = select({ limit: undefined }).size - beyond
   const selection = select({})
   const shown = new SelectedRows([], size > selection.size ? selection.next : next)
-  edited.keys ??= [...selection.keys()].slice(0, size)
-  for (const key of edited.keys) shown.set(key, rows.get(key))
+  for (const key of [...selection.keys()].slice(0, size)) shown.set(key, rows.get(key))
   return shown
 }
 

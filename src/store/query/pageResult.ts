@@ -11,7 +11,7 @@ import { fromJson, toJson } from '../values/json.js'
 import { contextOf, unwrapValue } from './evaluate.js'
 import { countOwnBytes, type ResultSize, SizeCounter } from './limits.js'
 import type { AnyQuery, RunContext } from './query.js'
-import { commonLength, type Dependency, marks, type Search, type SearchInterceptor, type TrackedRun } from './tracking.js'
+import { commonLength, type Dependency, marks, type Search, type SearchInterceptor, trackedBy, type TrackedRun } from './tracking.js'
 
 /*
  * Packs the result of a query for a page. The result discloses the searches that found its rows, so that the page can
@@ -56,7 +56,8 @@ export const selectForPage = (
   const select = (): unknown => query.select(run.tracked(searches.intercept), args, searches.watchContext(context))
   const value = withSearchWatcher(searches.watcher, select)
   countOwnBytes(value, copied)
-  return packResult(unwrapValue(run, value), searches, maxSize)
+  const hasGap = trackedBy(value) === undefined && isRecord(value) && Object.values(value).includes(undefined)
+  return packResult(unwrapValue(run, value), hasGap, searches, maxSize)
 }
 
 interface SealedSearch {
@@ -196,7 +197,7 @@ const leavesOf = (value: unknown): ReadonlyArray<unknown> => {
 }
 
 /** Replaces the selections in a value by their rows, lists their sources, and enforces the size limits. */
-function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max: ResultSize): TimeSliced<SizedResult> {
+function* packResult(value: unknown, hasGap: boolean, { disclosed, probed }: SearchRecorder, max: ResultSize): TimeSliced<SizedResult> {
   const sources: RowSource[] = []
   const size = new SizeCounter(max)
   const isPauseDue = createPacer()
@@ -239,7 +240,7 @@ function* packResult(value: unknown, { disclosed, probed }: SearchRecorder, max:
     return Array.isArray(part) ? entries.map(([, packed]) => packed) : Object.fromEntries(entries)
   }
 
-  const result = value === undefined ? { sources } : { value: yield* pack(value, []), sources }
+  const result = value === undefined ? { sources } : { value: yield* pack(value, []), sources, ...(hasGap && { hasGap }) }
   // With cursors of its own making, a page could search for the values that the query hides.
   if (probed.size > 0) throw new InvalidOption('after', 'must be the `next` of the page before')
   return { result, size }

@@ -61,6 +61,8 @@ export interface PackedResult {
   /** It has `PackedRows` in the place of each selection. */
   readonly value?: unknown
   readonly sources: ReadonlyArray<RowSource>
+  /** True if a field of the value was undefined, as after a `get` that has found nothing. Older releases lack it. */
+  readonly hasGap?: true
 }
 
 export const hasValue = (result: WireResult): result is PackedResult => 'sources' in result

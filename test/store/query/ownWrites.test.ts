@@ -37,6 +37,16 @@ it('a query that has found nothing is not live while the page adds a row', async
   expect(result.all.slice(1).map(({ _tag, value }) => `${_tag} ${value}`)).toEqual(['Live null', 'Stored null', 'Live t1'])
 })
 
+it('a result whose field has found nothing is not live while the page adds a row', async () => {
+  const { page, run } = await opened()
+  const result = recorded(page.query$('detail', 'x'))
+  await run()
+  page.dispatch(work.filed({ x: issue(1) }))
+  await run()
+  page.dispatch(work.filed({ y: issue(2) }))
+  expect(result.all.slice(1).map(({ _tag, value }) => `${_tag} ${value?.issue?.title ?? '-'}`)).toEqual(['Live -', 'Stored -', 'Live t1'])
+})
+
 it('a moved row stays in a list that is opened later, and its former result goes with the command', async () => {
   const { page, run } = await opened()
   const former = [recorded(page.query$('row', 'e')), recorded(page.query$('row', 'd'))]

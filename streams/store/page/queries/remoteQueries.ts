@@ -152,8 +152,8 @@ class QueryClient implements PageQueries {
       const selectResult = createResultSelector()
       const freshnessOf = (result: WireResult | undefined, layers: StateLayers): Freshness => {
         if (result === undefined || result !== liveResult(this.state, key)) return 'Stored'
-        const mayLackRow = awaited === undefined && (result.value ?? null) === null && addsRows(this.joined, layers)
-        return mayLackRow || (awaited ?? this.awaited.get(key))?.includes(this.pending()[0]!) ? 'Behind' : 'Live'
+        const mayLackRow = awaited === undefined && ((result.value ?? null) === null || 'hasGap' in result) && addsRows(this.joined, layers)
+        return mayLackRow || this.isAnyPending(awaited ?? this.awaited.get(key)) ? 'Behind' : 'Live'
       }
       const current = (): QueryResult<unknown> => {
         const result = resultIn(this.state, key)
@@ -176,7 +176,7 @@ class QueryClient implements PageQueries {
         if (options?.linearizable) await ask(readBarrier, this.barriers++)
         return ask(name, args)
       },
-    } as Querying<Queries>
+    }
   }
 
   /** All of the new state can be read before any stream emits, so a subscriber never sees two places in the log. */
@@ -198,6 +198,11 @@ class QueryClient implements PageQueries {
   /** The commands that the results lack, oldest first. */
   private pending(): ReadonlyArray<PendingCommand> {
     return this.outbox!.unapplied(this.state.page!)
+  }
+
+  /** Commands end in order, so the oldest pending one decides. */
+  private isAnyPending(commands: ReadonlyArray<PendingCommand> = []): boolean {
+    return commands.length > 0 && commands.includes(this.pending()[0]!)
   }
 
   /** A reference count: the query is `Shown` while this has a subscriber. Emits nothing. */

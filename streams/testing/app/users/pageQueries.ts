@@ -3,6 +3,7 @@ import { type QueryResult, slicesIn } from '../../../../src/store/query/results.
 import type { Queries } from '../../../../src/store/query/query.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { IterableObservable } from '../../../base/rx/iterable.js'
+import type { PendingCommand } from '../../../store/dispatch/outbox.js'
 import type { ConnectedStore } from '../../../store/page/connectStore.js'
 import type { PageState } from '../../../store/page/pageState.js'
 import { remoteQueries } from '../../../store/page/queries/remoteQueries.js'
@@ -34,7 +35,7 @@ export class PageQueries {
       const client = remoteQueries().attach(page)
       const createApi = client.createApi.bind(client)
       client.createApi = (reader, outbox) => {
-        this.ownWrites = new OwnWrites(this.parts.name, this.cluster.run.story, () => outbox.unapplied(page.page$.value))
+        this.unapplied = () => outbox.unapplied(page.page$.value)
         client.message$.subscribe(() => this.ownWrites.onMessage())
         return createApi(reader, outbox)
       }
@@ -43,8 +44,9 @@ export class PageQueries {
   }
   private readonly asked = new Map<string, Asked>()
   private readonly results: Results
+  private readonly ownWrites: OwnWrites
   private page$!: BehaviorSubject<PageState>
-  private ownWrites!: OwnWrites
+  private unapplied = (): ReadonlyArray<PendingCommand> => []
   private store!: QueryingStore
   private isCheckDue = false
 
@@ -53,6 +55,7 @@ export class PageQueries {
     private readonly cluster: Cluster,
     private readonly queries: Queries,
   ) {
+    this.ownWrites = new OwnWrites(parts.name, cluster.run.story, () => this.unapplied())
     this.results = new Results(parts.name, parts.code, cluster.checks, cluster.run.story, () => parts.process.scheduler.wallNow())
   }
 
