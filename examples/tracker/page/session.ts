@@ -47,13 +47,18 @@ export const logInAgain = (): void => {
   void page.renewToken()
 }
 
+const showLogin = (): void => {
+  forgetLogin()
+  location.reload()
+}
+
 export const logOut = async (): Promise<void> => {
   if (page.status.getState().pending > 0 && !confirm('Some edits are not sent yet, and will be lost.')) return
-  await offline.erase()
+  await offline.erase().catch((error: unknown) => {
+    alert(`Your data may still be stored in this browser. ${String(error)}`)
+    showLogin()
+  })
 }
 
 // A logout ends all tabs of this user.
-offline.erased$.subscribe(() => {
-  forgetLogin()
-  location.reload()
-})
+offline.erased$.subscribe(showLogin)
