@@ -70,7 +70,7 @@ export type ServerEvent<U> =
 export type ServerEffect<U> =
   /** Answered by `Granted` each time that the token is checked, or by `Refused`. */
   | { readonly _tag: 'Authenticate'; readonly token: string | null }
-  | { readonly _tag: 'CatchUp'; readonly has: Hello['has'] }
+  | { readonly _tag: 'CatchUp'; readonly hello: Hello }
   /** Welcomes the page, and sends it the state and its changes from now on. */
   | { readonly _tag: 'Admit'; readonly hello: Hello; readonly user: U; readonly log: CaughtUp['log'] }
   /** The user is the same, and may have other rights. */
@@ -104,7 +104,7 @@ export const stepServer = <U extends { readonly id: string } | null>(
     case 'Granted': {
       const { user } = event
       if (phase._tag === 'Opened') return [state, []]
-      if (phase._tag === 'Authenticating') return to({ ...phase, _tag: 'CatchingUp', user }, { _tag: 'CatchUp', has: phase.hello.has })
+      if (phase._tag === 'Authenticating') return to({ ...phase, _tag: 'CatchingUp', user }, { _tag: 'CatchUp', hello: phase.hello })
       if (user?.id !== phase.user?.id) return close('tokenEnded')
       return phase._tag === 'CatchingUp' ? to({ ...phase, user }) : to({ ...phase, user }, { _tag: 'Renew', user })
     }

@@ -17,6 +17,7 @@ import type { OfflineStorage, PageJournal, RestoredCommand } from './offline/typ
 import { type ConnectOptions, tunedConnect } from './options.js'
 import type { Querying } from './queries/types.js'
 import type { Queries } from '../../../src/store/query/query.js'
+import type { State } from '../../../src/store/values/state.js'
 import { ConnectionLost } from './socket.js'
 import { type PageStatus, statusOf } from './status.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
@@ -74,9 +75,10 @@ export interface ConnectedStore<S, Type extends string = string> extends StateRe
  * store.select((state) => state.counter).subscribe((sum) => console.log(sum))
  * await store.dispatch(counter.added(2)).result() // committed, and applied here
  */
-export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, Q extends Queries = never>(
+export function connectStore<Slices extends Readonly<Record<string, AnySlice>>, Q extends Queries = never>(
   options: ConnectOptions<Slices, Q>,
-): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> & QueryingIf<Q> => {
+): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> & QueryingIf<Q>
+export function connectStore(options: ConnectOptions<Readonly<Record<string, AnySlice>>, Queries>): ConnectedStore<State> {
   const { slices, maxPending, offline, queries: remote, ...tuned } = tunedConnect(options)
   record('slices', slices)
   const { scheduler, builtFor } = tuned
@@ -125,8 +127,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     )
     .subscribe()
   return {
-    ...(reader as StateReader<StateOf<Slices>>),
-    ...((queries?.createApi(reader, outbox) ?? withoutQueries) as unknown as QueryingIf<Q> & object),
+    ...reader,
+    ...(queries?.createApi(reader, outbox) ?? withoutQueries),
     connection$: untilStopped(connection$, stopped$),
     connection: externalStore(connection$, () => connection$.value, initialConnection),
     status$: untilStopped(status.status$, stopped$),
@@ -134,11 +136,11 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     restored$: untilStopped(journal?.restored$ ?? EMPTY, stopped$),
     handedBack$: untilStopped(journal?.handedBack$ ?? EMPTY, stopped$),
     renewToken: () => firstValueFrom(connection.renewToken().pipe(takeUntil(stopped$)), { defaultValue: closed }),
-    dispatch: (command: Command, how?: WaitOptions) =>
-      outbox.add(rootReducer.validateAtPage(command, maxCommandBytes()), signalAtPage(how), undefined, builtFor) as Dispatched<
-        never,
-        never
-      >,
+    dispatch: (command: Command, how?: WaitOptions) => {
+      connection.onCommand()
+      const valid = rootReducer.validateAtPage(command, maxCommandBytes())
+      return outbox.add(valid, signalAtPage(how), undefined, builtFor) as Dispatched<never, never>
+    },
     close: () => void close(),
     ...disposing(close),
   }

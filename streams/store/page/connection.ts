@@ -29,7 +29,7 @@ import {
   type WholeSnapshot,
 } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
-import { awaitsUser, type Login, noteToken } from '../../../src/store/page/login.js'
+import { countTries, firstLogin, noteAuthor, noteCommand, noteToken, type Token } from '../../../src/store/page/login.js'
 import { wakeUps } from '../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
@@ -89,13 +89,7 @@ export class ServerConnection {
   private readonly timer$ = new Subject<ArmTimer>()
   private readonly woken$ = new Subject<void>()
   private readonly renewed$ = new BehaviorSubject(null)
-  /** The token of the present connection. */
-  private lastToken: string | null = null
-  /** The token with which a server has last named the page's user. */
-  private knownToken: string | null | undefined
-  /** The first token or a renewed one, until a server names its user. New commands belong to that user. */
-  private newToken: string | null | undefined
-  private login: Login = 0
+  private login = firstLogin
   private state = initialClientState
   private urlIndex: number
 
@@ -139,7 +133,7 @@ export class ServerConnection {
   renewToken(): Observable<Connection> {
     return timer(0, this.options.scheduler).pipe(
       switchMap(() => {
-        this.login = 'Renewed'
+        this.login = { ...this.login, phase: 'Renewing' }
         this.backoff.reset()
         this.options.queries?.onDisconnect(null)
         this.renewed$.next(null)
@@ -147,6 +141,11 @@ export class ServerConnection {
       }),
       filter(({ _tag }) => _tag !== 'Connecting'),
     )
+  }
+
+  /** Ties a new command to the present token. */
+  onCommand(): void {
+    this.login = noteCommand(this.login)
   }
 
   /** One server after another. A wake-up ends the wait between two. */
@@ -167,7 +166,7 @@ export class ServerConnection {
 
   /** One connection. It fails with the reason of its end. */
   private follow(url: string): Observable<never> {
-    const { page$, webSocket, connectTimeoutMs } = this.options
+    const { page$, countPending, connectTimeoutMs, inherits } = this.options
     this.connection$.next({ _tag: 'Connecting', url })
     this.step({ _tag: 'Connecting', page: page$.value })
     const timedOut$ = concat(of({ ms: connectTimeoutMs }), this.timer$).pipe(
@@ -175,20 +174,39 @@ export class ServerConnection {
       map((): ClientEvent => ({ _tag: 'TimedOut' })),
     )
     const message$ = this.token().pipe(
-      tap((token) => this.takeToken(token)),
-      switchMap((token) =>
-        textsFrom(
-          () => new webSocket(url),
-          () => this.step({ _tag: 'Opened', token }),
-          this.outgoing$,
-        ),
-      ),
+      switchMap((token) => {
+        this.login = noteToken(this.login, token, countPending())
+        // A page with offline storage has one user for all its life.
+        const former = inherits ? [] : this.login.unchecked.filter((other) => other !== token)
+        return concat(...former.map((other) => this.checkToken(url, other)), this.open(url, token))
+      }),
       catchError(throwAsConnectionLost),
       tap(() => this.connection$.value._tag === 'Following' && this.backoff.reset()),
       map(createMessageReader()),
     )
     return merge(timedOut$, message$).pipe(
       tap((event) => this.step(event)),
+      ignoreElements(),
+    )
+  }
+
+  private open(url: string, token: Token): Observable<string> {
+    return textsFrom(
+      () => new this.options.webSocket(url),
+      () => this.step({ _tag: 'Opened', token }),
+      this.outgoing$,
+    )
+  }
+
+  /** Learns the user of a former token, over a connection that ends with its welcome. */
+  private checkToken(url: string, token: Token): Observable<never> {
+    return this.open(url, token).pipe(
+      map(createMessageReader()),
+      filter((message) => message._tag === 'Welcome'),
+      take(1),
+      map(({ user = null }) => user),
+      catchError((error: unknown) => (error instanceof ConnectionLost && error.isRefused ? of(null) : throwAsConnectionLost(error))),
+      tap((user) => (this.login = noteAuthor(this.login, token, user))),
       ignoreElements(),
     )
   }
@@ -227,19 +245,16 @@ export class ServerConnection {
   private welcome({ maxCommandBytes, tooLong, user = null, queries: limits }: Welcome): void {
     const { page$, rootReducer, onOtherUser, countPending, token, queries } = this.options
     const known = page$.value
-    const lacksFirstToken = known.phase === 'Unidentified' && token !== null && this.lastToken === null
-    if (
-      user === null &&
-      this.lastToken !== this.newToken &&
-      awaitsUser(this.login, { ...known, lacksFirstToken, pending: countPending() })
-    ) {
-      this.login++
+    const { login } = this
+    const lacksFirstToken = known.phase === 'Unidentified' && token !== null && login.token === null
+    const tries = countTries(login, { ...known, lacksFirstToken, pending: countPending() })
+    if (user === null && tries > 0) {
+      if (login.triesLeft === undefined) this.backoff.reset()
+      this.login = { ...login, triesLeft: tries - 1 }
       throw new ConnectionLost('The token names no user.')
     }
-    if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
-    this.login = 0
-    this.knownToken = this.lastToken
-    this.newToken = undefined
+    if ((known.user !== user && known.phase !== 'Unidentified') || login.authors.some((author) => author !== user)) onOtherUser(user)
+    this.login = { ...firstLogin, phase: 'Later', welcomed: login.token }
     this.maxCommandBytes = maxCommandBytes
     this.tooLong = tooLong
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loadingState(rootReducer.initial, user))
@@ -255,7 +270,7 @@ export class ServerConnection {
     page$.next(receiveSnapshot({ ...page$.value, state }, snapshot, session, rootReducer.tables, queries?.shareRows))
   }
 
-  private token(): Observable<string | null> {
+  private token(): Observable<Token> {
     const { token } = this.options
     if (typeof token !== 'function') return of(token)
     return defer(async () => {
@@ -263,18 +278,6 @@ export class ServerConnection {
       if (found !== null && typeof found !== 'string') throw new Error('The function `token` must return a string, or null.')
       return found
     })
-  }
-
-  /** If no server has named the user of the former token, the page must assume that a renewal brings another one. */
-  private takeToken(token: string | null): void {
-    const { page$, onOtherUser, inherits } = this.options
-    if (this.login === 'Renewed') {
-      // A page with offline storage has one user for all its life.
-      if (!inherits && this.newToken !== undefined && token !== this.newToken) onOtherUser(null)
-      this.newToken = token === this.knownToken ? undefined : token
-    } else if (token !== null && page$.value.phase === 'Unidentified') this.newToken ??= token
-    this.lastToken = token
-    this.login = noteToken(this.login, token)
   }
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */

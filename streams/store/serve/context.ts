@@ -16,6 +16,8 @@ export interface PagesContext {
   readonly reportBug: ReportBug
   /** Emits once, when the store has the key that it keeps. */
   readonly key$: Observable<string>
+  /** True while this server knows a leader. It replays the last value. */
+  readonly hasLeader$: Observable<boolean>
   /** Pages are let in a few at a time, so a thousand that come at once cause no election. */
   readonly turn$: Observable<void>
   /** Emits when all pages that follow this server must leave it. */

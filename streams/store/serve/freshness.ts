@@ -1,15 +1,18 @@
 import {
   concatAll,
   concatMap,
+  EMPTY,
   filter,
   ignoreElements,
   map,
   merge,
   type Observable,
   of,
+  race,
   repeat,
   type SchedulerLike,
   share,
+  switchMap,
   take,
   timeout,
   timer,
@@ -18,7 +21,7 @@ import type { Hello } from '../../../src/store/page/messages.js'
 import { type CaughtUp, failed, type Failed } from '../../../src/store/page/server.js'
 import { awaitReadIndex } from '../read/linearizableReads.js'
 import type { StoreInternals } from '../internals.js'
-import type { TunedServeStore } from './options.js'
+import type { PagesContext } from './context.js'
 
 /*
  * Keeps pages away from a server whose state is stale: one that replays its log, is partitioned from the majority, or
@@ -30,6 +33,9 @@ export const majorityMs = 10_000
 
 /** How long a server that is behind a page tries to catch up. */
 const behindMs = 5_000
+
+/** A server that has no leader for longer than this is not just in an election. */
+const outageMs = 1_000
 
 /** The pause before a server asks a majority whether its state is fresh. */
 const probeMs = 2_000
@@ -51,16 +57,19 @@ export const watchMajority = (store: Pick<StoreInternals, 'readIndex' | 'schedul
 }
 
 /**
- * Waits until this server may admit a page. A view and its queries take rights from the state, so that must have all
- * that is committed. Without a view it is enough that the server has caught up since its start.
+ * Waits until this server may admit a page. A view and its queries take rights from the state, so that should have all
+ * that is committed. Without a view it is enough that the server has caught up since its start. A server that stays
+ * without a leader serves its last view, so that pages load during an outage, but it calls no result `Live`.
  */
 export const catchUp = (
-  has: Hello['has'],
+  { has, asks }: Hello,
   history: string,
-  store: StoreInternals,
-  { view, scheduler }: TunedServeStore,
+  { store, options, hasLeader$ }: PagesContext,
 ): Observable<CaughtUp | Failed> => {
-  const present$ = view === undefined && store.hasCaughtUp$.value ? of(null) : awaitReadIndex(store)
+  const { view, queries, scheduler } = options
+  const mayBeStale = store.hasCaughtUp$.value && (asks !== true || queries === undefined)
+  const outage$ = hasLeader$.pipe(switchMap((hasLeader) => (mayBeStale && !hasLeader ? timer(outageMs, scheduler) : EMPTY)))
+  const present$ = view === undefined && store.hasCaughtUp$.value ? of(null) : race(awaitReadIndex(store), outage$).pipe(take(1))
   return present$.pipe(
     map(() => reachPage(has, history, store, scheduler)),
     timeout({ first: behindMs, scheduler, with: () => of(of(failed('noMajority'))) }),

@@ -48,7 +48,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
       case 'Authenticate':
         return access.verdicts(effect.token).pipe(delayWhen(() => turn$))
       case 'CatchUp':
-        return key$.pipe(concatMap((key) => catchUp(effect.has, historyOf(key), store, options)))
+        return key$.pipe(concatMap((key) => catchUp(effect.hello, historyOf(key), context)))
       case 'Admit':
         sender = new Sender(socket, effect.hello, context, (why) => outcome$.next(failed(why)))
         sender.welcome(effect.user, effect.log)

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { filter, merge, Observable, skip, Subject, type Subscriber, Subscription } from 'rxjs'
+import { filter, map, merge, Observable, skip, Subject, type Subscriber, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
 import { bugReporter } from '../../base/http/bugs.js'
 import { rejectionOf } from '../../base/http/hosts.js'
@@ -53,12 +53,16 @@ export const serveStore = <S, Type extends string = string, Result extends Authe
 ): Observable<StoreListening> => {
   const tuned = tunedServeStore(options as unknown as AnyServeStoreOptions)
   const internals = internalsOfStore(store)
-  return new Observable((subscriber) => subscriber.add(listen(internals, pagesKey(internals, store.raft.state$), tuned, subscriber)))
+  const hasLeader$ = store.raft.leader$.pipe(map((leader) => leader !== null))
+  return new Observable((subscriber) =>
+    subscriber.add(listen(internals, pagesKey(internals, store.raft.state$), hasLeader$, tuned, subscriber)),
+  )
 }
 
 const listen = (
   store: StoreInternals,
   { key$, give$ }: PagesKey,
+  hasLeader$: Observable<boolean>,
   options: TunedServeStore,
   subscriber: Subscriber<StoreListening>,
 ): Subscription => {
@@ -71,7 +75,7 @@ const listen = (
   const turn$ = inTurn(options.scheduler, enterAtOnce)
   const reportRejection = rejectionReporter(report, options.scheduler)
   const access = new Access(options, report)
-  const context = { store, options, feeds, key$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }
+  const context = { store, options, feeds, key$, hasLeader$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }
   let pages = 0
   lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null

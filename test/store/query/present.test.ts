@@ -58,8 +58,9 @@ describe('a replica that is cut off', () => {
   }
 
   it('gives a new page no right of its past', async () => {
-    const { open, heal } = await cutOff()
+    const { open, run, heal } = await cutOff()
     const result = recorded(open('ben').query$('issue', 'a'))
+    await run(1_500)
     await heal()
     expect(result.all.map(({ _tag }) => _tag)).toEqual(['Loading', 'Refused'])
   })

@@ -5,7 +5,7 @@ import { list, type Site, type Story } from './site.js'
 const logIn = async (site: Site) => {
   const writers: Array<string | null> = []
   site.start(() => ({
-    authenticate: (token) => token === 'expired' || (token ?? true),
+    authenticate: (token) => token !== 'wrong' && (token === 'expired' || (token?.split('.')[0] ?? true)),
     view: (state) => state,
     mayDispatch: (_, user) => writers.push(user?.id ?? null) > 0,
   }))
@@ -36,6 +36,21 @@ const waitForLogin =
     equal([await renew('ann'), page.endings, writers], [['Following', 'ann'], { a: 'Reduced' }, ['ann']])
   }
 
+/** The token changes while a command waits for the first welcome. `writers` is empty if that must be refused. */
+const changeToken =
+  (first: string, next: string, how: 'retry' | 'renewal', writers: ReadonlyArray<string>): Story =>
+  async (site) => {
+    const server = await logIn(site)
+    const tokens = [first]
+    const page = site.open(['n1'], { token: () => tokens.shift() ?? next })
+    page.add('a')
+    await site.run(20)
+    if (how === 'renewal') void page.renewToken()
+    else page.link.cut()
+    await page.settle()
+    equal([page.endings, server.writers], [{ a: writers.length > 0 ? 'Reduced' : 'Refused' }, writers])
+  }
+
 /** Gives the global object the events of a window. The returned function dispatches one. */
 const actAsWindow = (site: Site) => {
   const target = new EventTarget()
@@ -49,6 +64,37 @@ const actAsWindow = (site: Site) => {
 export const loginStories: Readonly<Record<string, Story>> = {
   'a command waits for its user while the token is missing': waitForLogin(null),
   'a command waits for its user while the token counts as that of a visitor': waitForLogin('expired'),
+
+  'an early command is refused if a retry finds another user': changeToken('ann', 'ben', 'retry', []),
+  'an early command survives a token that a retry refreshes': changeToken('ann.1', 'ann.2', 'retry', ['ann']),
+  'an early command survives a token that a renewal refreshes': changeToken('ann.1', 'ann.2', 'renewal', ['ann']),
+  'an early command survives a first token that has ended': changeToken('wrong', 'ann', 'retry', ['ann']),
+  'an early command is refused if a login replaces a token that has ended': changeToken('wrong', 'ben', 'renewal', []),
+
+  'a command survives a failed login of its user': async (site) => {
+    const { page, renew, cut } = await logIn(site)
+    await cut(null, 100)
+    page.add('a')
+    equal([await renew('wrong'), await renew('ann.2'), page.endings], [['Waiting', 'ann'], ['Following', 'ann'], { a: 'Reduced' }])
+  },
+
+  'a command after a logout without `renewToken` does not delay that': async (site) => {
+    const { page, writers, cut } = await logIn(site)
+    await cut(null, 1_500)
+    page.add('a')
+    await site.run(7_000)
+    equal([page.endings, writers, page.status.getState().user], [{ a: 'Refused' }, [], null])
+  },
+
+  'a page loads its view from a server that has lost its majority': async (site) => {
+    const { page: first } = await logIn(site)
+    first.add('a')
+    await first.settle()
+    site.cluster.network.isolate('n1')
+    const page = site.open(['n1'], { token: 'ann' })
+    await site.run(3_000)
+    equal(page.getState().list, ['a'])
+  },
 
   'a page without commands keeps its user for some tries, and then becomes a visitor': async (site) => {
     const { page, cut } = await logIn(site)
@@ -112,7 +158,7 @@ export const loginStories: Readonly<Record<string, Story>> = {
     const { page, writers, cut } = await logIn(site)
     await cut(null, 100)
     page.add('a')
-    await site.run(200_000)
+    await site.run(40_000)
     equal([page.endings, writers, page.status.getState().user], [{ a: 'Refused' }, [], null])
   },
 
