@@ -1,3 +1,4 @@
+import { enablePatches } from 'immer'
 import { replicatedService } from '../service/replicatedService.js'
 import type { createRaft } from '../raft/server/createRaft.js'
 import type { Raft } from '../raft/server/createRaft.js'
@@ -29,6 +30,7 @@ export const createReplicatedStore = (
   options: ReturnType<typeof tunedStore> & { readonly maxCommandBytes: number },
 ): ReplicatedStore => {
   const { slices, version, migrations, commandMigrations, scheduler, snapshots, onTrouble, heap } = options
+  enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
   const code = { rootReducer: new RootReducer(slices), version, migrations, commandMigrations }
   const trialCache = createTrialCache()
   const reducedHere = new Map<string, ReducedBatch>()

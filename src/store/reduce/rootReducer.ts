@@ -1,4 +1,4 @@
-import { enablePatches, freeze, Immer } from 'immer'
+import { freeze, Immer } from 'immer'
 import * as either from '../../either.js'
 import type { LoggedCommand, Reply, StoreCommand } from '../format/command.js'
 import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.js'
@@ -102,7 +102,6 @@ export class RootReducer {
   readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
 
   constructor(slices: Readonly<Record<string, AnySlice>>) {
-    enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
     const definitions = Object.entries(slices).map(([name, slice]) => [name, definitionIn(name, slice)] as const)
     this.slices = new Map(definitions)
     const given = Object.fromEntries(definitions.map(([name, { initial }]) => [name, initial]))

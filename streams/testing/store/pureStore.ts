@@ -1,3 +1,4 @@
+import { enablePatches } from 'immer'
 import { freeze, type Patch } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { check, orNull, record, whole } from '../../../src/options/checks.js'
@@ -44,6 +45,7 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   app: Pick<StoreOptions<Slices>, 'slices' | 'version' | 'migrations'>,
 ): PureStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
   const { slices, version: newest, migrations } = tunedStore(app as StoreOptions<Slices>)
+  enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
   const rootReducer = new RootReducer(slices)
   const { initial } = rootReducer
 
