@@ -250,3 +250,26 @@ describe('a run fails, and says why', () => {
     await expect(run(app, options)).rejects.toMatchObject({ name: 'InvalidOption', message: expect.stringContaining(words) })
   })
 })
+
+it('shrinking gives up a run that is longer than the one that has failed', async () => {
+  let runs = 0
+  let highest = 0
+  const running = simulateStore(
+    1,
+    (): App => {
+      const limit = ++runs <= 2 ? 3 : Infinity // A seed runs twice before it is shrunk.
+      return {
+        slices,
+        users: { ann: adding },
+        always: (state) => {
+          highest = Math.max(highest, state.counter)
+          return state.counter < limit
+        },
+      }
+    },
+    { faults: [], pauseMs: 100, maxShrinkRuns: 1 },
+  )
+  await expect(running).rejects.toMatchObject({ rule: 'always' })
+  expect(runs).toBe(3)
+  expect(highest).toBeLessThan(6)
+})

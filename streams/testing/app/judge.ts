@@ -18,7 +18,8 @@ const ofWholeRuns: ReadonlyArray<StoreRule> = ['checked nothing', 'real I/O']
 export const judge = async (seed: number, app: () => AnyApp, options: SimulateStoreOptions): Promise<SimulatedStore<State>> => {
   whole(0)('seed', seed)
   fn('app', app)
-  const run = (given: SimulateStoreOptions): Promise<Outcome> => runOnce(seed, app, tunedOptions(given))
+  const run = (given: SimulateStoreOptions, lineBudget?: number): Promise<Outcome> =>
+    runOnce(seed, app, tunedOptions(given), undefined, lineBudget)
   const first = await run(options)
   const { failure } = first
   if (failure?.cause instanceof InvalidOption && failure.atMs === 0) throw failure.cause

@@ -31,10 +31,16 @@ export interface Outcome {
 const pagesStayMs = 30_000
 
 /** One run of a seed. */
-export const runOnce = async (seed: number, makeApp: () => AnyApp, options: TunedOptions, inspect?: Run['inspect']): Promise<Outcome> => {
+export const runOnce = async (
+  seed: number,
+  makeApp: () => AnyApp,
+  options: TunedOptions,
+  inspect?: Run['inspect'],
+  lineBudget?: number,
+): Promise<Outcome> => {
   const makeWeb = await loadWeb()
   const time = new Time()
-  const story = new Story(time)
+  const story = new Story(time, lineBudget)
   const run: Run = { seed, time, story, startsAt: options.startsAt, inspect }
   let nemesis: Nemesis | undefined
   await inVirtualTime(run, (operator) => {

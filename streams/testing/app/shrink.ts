@@ -9,7 +9,7 @@ interface Failing {
 
 /** The fewest faults and visits that break the same rule. The result was run, and fails. */
 export const shrink = async (
-  run: (options: SimulateStoreOptions) => Promise<Outcome>,
+  run: (options: SimulateStoreOptions, lineBudget: number) => Promise<Outcome>,
   failing: Failing,
   { maxShrinkRuns }: TunedOptions,
 ): Promise<Failing> => {
@@ -19,7 +19,7 @@ export const shrink = async (
   const fails = async (change: SimulateStoreOptions): Promise<boolean> => {
     if (runs++ >= maxShrinkRuns) return false
     const options = { ...best.options, ...change }
-    const outcome = await run(options)
+    const outcome = await run(options, sizeOf(best.outcome)) // A longer run could not win, so it need not end.
     if (outcome.failure?.rule !== failing.outcome.failure!.rule || sizeOf(outcome) > sizeOf(best.outcome)) return false
     best = { options, outcome }
     return true

@@ -20,7 +20,11 @@ export class Story {
   readonly hash = new TraceHash()
   failure: Failure | null = null
 
-  constructor(private readonly time: { readonly now: number }) {}
+  /** The run is given up after `lineBudget` lines. */
+  constructor(
+    private readonly time: { readonly now: number },
+    private readonly lineBudget = Infinity,
+  ) {}
 
   tell(who: string, what: string): void {
     this.hash.text(`${this.time.now} ${who} ${what}`)
@@ -44,6 +48,7 @@ export class Story {
     if (this.failure !== null) return
     const line = `${(this.time.now / 1_000).toFixed(3).padStart(9)} s  ${who.padEnd(8)} ${cut(what, 240)}`
     if (this.lines.push(line) > maxLines) this.lines.splice(0, maxLines / 2)
+    if (this.lines.length > this.lineBudget) this.fail('progress', 'The run is longer than one that has failed.')
   }
 }
 
