@@ -72,9 +72,16 @@ describe('an upgrade from 0.3.0 with unchanged code goes on', () => {
     Reflect.deleteProperty(draft, 'audit')
   }
 
+  it('if nothing shows that the field was deleted, once the operator has followed the warning', () => {
+    const log = logOf({ total: 0 }, 1)
+    expect(upgradedWith(initial, closing, log).said[0]).toContain('remove it from `initial`')
+    expect(upgradedWith({ total: 0 }, closing, log)).toEqual({ next: 'Format', said: [] })
+  })
+
   it.each([
     ['a command has deleted the field', closing, logOf(initial, 1, 2)],
     ['the field was gone before the log, and is a key in the payload', closing, logOf({ total: 0 }, { room: 'audit' })],
+    ['that key is deep in the payload', closing, logOf({ total: 0 }, { posts: [{ to: { room: 'audit' } }] })],
     ['the command would throw with the field too', (): void => void BigInt('undefined'), logOfFormat3],
   ])('if %s', (_, paid, log) => {
     expect(upgradedWith(initial, paid, log)).toEqual({ next: 'Format', said: [] })

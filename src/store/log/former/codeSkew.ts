@@ -1,6 +1,6 @@
 import { sliceOf } from '../../reduce/rootReducer.js'
 import type { LoggedCommand } from '../../format/command.js'
-import { isRecord, type State } from '../../values/state.js'
+import type { State } from '../../values/state.js'
 import { hasPath, parsePath, type Paths, pathsOf, withInitialAt } from '../../values/initialPaths.js'
 
 /*
@@ -49,11 +49,12 @@ export const detectCodeSkew = (initial: State, replay: Replay, deleted: Paths): 
 }
 
 /** A snapshot hides what was deleted before it. But a field that a command has as a value is data, and not new code. */
-const isKeyIn = ({ payload, user }: LoggedCommand, path: string): boolean =>
-  [payload, user, ...(isRecord(payload) ? Object.values(payload) : [])]
-    .flat()
-    .some((value) => (typeof value === 'number' ? String(value) : value) === parsePath(path)[1])
+const isKeyIn = ({ payload, user }: LoggedCommand, path: string): boolean => mentions([payload, user], parsePath(path)[1])
+
+const mentions = (value: unknown, key: string | undefined): boolean =>
+  typeof value === 'object' && value !== null ? Object.values(value).some((inner) => mentions(inner, key)) : String(value) === key
 
 export const codeSkewWarning = ({ index, type, path }: CodeSkew): string =>
   `${type} (entry ${index}) has thrown, and the state lacks ${path} of \`initial\`. If this code is newer than the log, acknowledged ` +
-  'commands are missing here: put the former reducers and `initial` back at once, and upgrade rxraft alone first (docs/upgrade.md).'
+  'commands are missing here: put the former reducers and `initial` back at once, and upgrade rxraft alone first (docs/upgrade.md). ' +
+  'If the code is unchanged, a command has deleted that field: remove it from `initial`.'
