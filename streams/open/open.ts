@@ -5,6 +5,7 @@ import { present } from '../base/rx/present.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
 import type { InputOf, ScanRaft, ScanRaftOptions } from '../raft/scan/scanServer.js'
 import { createHandOver } from '../raft/server/handOver.js'
+import { linger } from '../raft/server/lingering.js'
 import type { ServerHooks } from '../raft/server/hooks.js'
 import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
@@ -141,7 +142,7 @@ export function openRaft<C = Uint8Array, R = undefined, Input = C>(
 export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<unknown> {
   return openReplica({}, options, (parts, events) => {
     const handOver = createHandOver({ drainsFollowers: options.forwardProposals !== false })
-    const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver }
+    const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver, linger }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
     return { server, raft: server, contents: raftContents(server, options.scheduler), answers: raftAnswers }
   })

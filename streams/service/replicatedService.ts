@@ -1,6 +1,7 @@
 import type { Observable } from 'rxjs'
 import type { createRaft, Raft, StoreHooks } from '../raft/server/createRaft.js'
 import type { ServerHooks } from '../raft/server/hooks.js'
+import { linger } from '../raft/server/lingering.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import type { HashChecks } from './hashCheck/hashChecks.js'
 import { withholdingSnapshots } from './hashCheck/outvoted.js'
@@ -29,7 +30,10 @@ export const replicatedService = <Result, Checks extends HashChecks>(
   options: RaftOptions<Uint8Array, Result> & StoreHooks & ServerHooks,
   { makeRaft, snapshot, checksOf }: ServiceParts<Result, Checks>,
 ): ReplicatedService<Result, Checks> => {
-  const raft = makeRaft({ ...options, network: withholdingSnapshots(options.network, () => checks.withholds()), forwardProposals: true })
+  const network = withholdingSnapshots(options.network, () => checks.withholds())
+  // The groups of a host come and go by its plan, which must not wait.
+  const hooks: ServerHooks = { linger: options.group === undefined ? linger : undefined }
+  const raft = makeRaft({ ...options, ...hooks, network, forwardProposals: true })
   const takeSnapshot = (): Observable<unknown> => shrinking(raft, snapshot)
   const checks: Checks = checksOf({ raft, takeSnapshot })
   return { raft, takeSnapshot, checks }

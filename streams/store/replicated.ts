@@ -51,7 +51,7 @@ export const createReplicatedStore = (
     timed: leading,
   })
   const { raft, checks } = replicatedService(
-    { ...options, ...writes.hooks, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
+    { ...options, ...writes.hooks, isStore: true, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
     {
       makeRaft,
       snapshot: () => streamedSnapshotOf(store$.value, scheduler),

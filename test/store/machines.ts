@@ -8,6 +8,7 @@ export const machinesOf = ({ scheduler, network }: { readonly scheduler: Schedul
   const frozenMs = (id: string): number => Math.max(0, (frozenUntil.get(id) ?? 0) - scheduler.now())
   const schedulerAt = (id: string) => ({
     now: () => scheduler.now(),
+    present: () => scheduler.now() + frozenMs(id),
     wallNow: () => scheduler.now() + frozenMs(id) + (clockErrors.get(id) ?? 0),
     schedule: <T>(work: (this: SchedulerAction<T>, state?: T) => void, delay?: number, first?: T) =>
       scheduler.schedule<T>(

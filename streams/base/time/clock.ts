@@ -75,7 +75,7 @@ class Clock extends HeapScheduler {
     this.endMs = -Infinity
   }
 
-  protected present(): number {
+  present(): number {
     return Math.ceil(this.host.now())
   }
 

@@ -40,6 +40,20 @@ const switching: SchedulerLike & { readonly wallNow: () => number; readonly endT
  */
 export const defaultClock: SchedulerLike = switching
 
+const resolve = (scheduler: SchedulerLike): SchedulerLike => (scheduler === defaultClock ? clockInForce() : scheduler)
+
+/** The mock timers of `node:test` differ from the real ones only by this name. */
+const nodeMockName = 'bound #createTimer'
+
 /** True if this is the machine's clock, and a test has replaced its timers. Its time may then never move again. */
 export const runsOnFakeTimers = (scheduler: SchedulerLike): boolean =>
-  (scheduler === defaultClock ? clockInForce() : scheduler) === realClock && isFake(setTimeout)
+  resolve(scheduler) === realClock && (isFake(setTimeout) || setTimeout.name === nodeMockName)
+
+/** True for the clock of a real or a simulated machine, whose time moves without the help of a test. */
+export const isMachineClock = (scheduler: SchedulerLike): boolean => 'wallNow' in resolve(scheduler) && !runsOnFakeTimers(scheduler)
+
+/** The monotonic time. Unlike `now()` it moves during an action, so it can measure work that blocks. */
+export const preciseNow = (scheduler: SchedulerLike): number => {
+  const clock: SchedulerLike & { readonly present?: () => number } = resolve(scheduler)
+  return clock.present?.() ?? clock.now()
+}

@@ -2,7 +2,9 @@ import { concat, defer, EMPTY, interval, type Observable, type SchedulerLike, ta
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import type { TransfersSink } from '../sinks/transfer.js'
+import type { Linger } from './hooks.js'
 import type { Lifecycle } from './lifecycle.js'
+import type { Tuning } from './options.js'
 
 export interface ClosingOptions {
   readonly lifecycle: Pick<Lifecycle, 'close'>
@@ -11,8 +13,11 @@ export interface ClosingOptions {
   /** True while a proposal or a read is in flight. */
   readonly isBusy: () => boolean
   readonly scheduler: SchedulerLike
-  /** The time limit for settling, and that for handing over. Then the server closes anyway. */
-  readonly limitMs: number
+  /** A store refuses new commands itself, and its leader proposes those of the other servers. */
+  readonly isStore: boolean
+  readonly linger: Linger | undefined
+  /** Settling gets one election timeout, and the rest another. Then the server closes anyway. */
+  readonly tuning: Pick<Tuning, 'electionTimeoutMs' | 'heartbeatMs'>
 }
 
 export interface Closing {
@@ -21,6 +26,8 @@ export interface Closing {
   /** True while new calls must be refused, so that those in flight come to an end. */
   readonly isSettling: () => boolean
 }
+
+type Phase = 'serving' | 'settling' | 'handingOver' | 'lingering'
 
 const pollMs = 2
 
@@ -34,20 +41,24 @@ export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observa
 /**
  * Closes a server in good order. First the calls in flight end. Then a leader hands over (thesis §3.10), so that the
  * others need not wait for an election timeout. If no other voter answers, the transfer is refused at once.
+ * A server that lingers after that may become the successor of one that closes too, and commit its last commands.
  */
-export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, limitMs }: ClosingOptions): Closing => {
-  let phase: 'serving' | 'settling' | 'handingOver' = 'serving'
-  const inTime = takeUntil(timer(limitMs, scheduler))
-  const handOver$ = defer(() => {
-    phase = 'handingOver'
-    return state$.value !== null && leads(state$.value) ? operators.transfer(null) : EMPTY
-  })
+export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, linger, tuning, isStore }: ClosingOptions): Closing => {
+  let phase: Phase = 'serving'
+  const inTime = takeUntil(timer(tuning.electionTimeoutMs.max, scheduler))
+  const isLeader = (): boolean => state$.value !== null && leads(state$.value)
+  const enter = (next: Phase, work: () => Observable<unknown>): Observable<unknown> =>
+    defer(() => {
+      phase = next
+      return work()
+    })
+  const settle$ = enter('settling', () => settle(isBusy, scheduler))
+  const handOver$ = enter('handingOver', () => (isLeader() ? operators.transfer(null) : EMPTY))
+  const linger$ = enter('lingering', () => linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
   return {
-    isSettling: () => phase === 'settling',
+    isSettling: () => phase === 'settling' || (phase === 'lingering' && !(isStore && isLeader())),
     close: () => {
-      if (phase !== 'serving') return
-      phase = 'settling'
-      concat(inTime(settle(isBusy, scheduler)), inTime(handOver$)).subscribe({ complete: () => lifecycle.close() })
+      if (phase === 'serving') concat(inTime(settle$), inTime(concat(handOver$, linger$))).subscribe({ complete: () => lifecycle.close() })
     },
   }
 }

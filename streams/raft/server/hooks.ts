@@ -1,3 +1,4 @@
+import type { Observable, SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { warn } from '../../base/warn.js'
@@ -21,6 +22,9 @@ export type HandOverOf = (
   clock: { now(): number },
 ) => HandOver
 
+/** Completes when the others no longer need the vote of a server that closes. */
+export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>
+
 /** What a `scanMachine` or `openRaft` adds to the options of its server. */
 export interface ServerHooks {
   /** The longest time that a proposal waits while no leader is known. Default 0. */
@@ -29,6 +33,8 @@ export interface ServerHooks {
   readonly maxApplyMsPerTurn?: number
   /** Default: the members tell each other nothing. */
   readonly handOver?: HandOverOf
+  /** Default: a server that closes leaves at once. */
+  readonly linger?: Linger | undefined
   /** Default: the console. */
   readonly logWarning?: Warn
 }

@@ -1,6 +1,6 @@
 import { concatMap, defer, delay, finalize, interval, NEVER, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
 import { blockingMs, commitNoticeMs, graceAfter, maxGraceMs } from '../../../src/store/log/attempts.js'
-import { wallNowOf } from '../../base/time/clock.js'
+import { preciseNow } from '../../base/time/defaultClock.js'
 import type { RunLog } from './log.js'
 
 /** Runs work, after an attempt marker if it needs one. `lostLeaders` were lost during its earlier runs. */
@@ -64,15 +64,14 @@ export class RunMarkers {
 
   /** Work may block after any `await`, so only a timer can notice it. */
   private watch<T>(run$: Observable<T>): Observable<T> {
-    const now = wallNowOf(this.scheduler)
+    const now = (): number => preciseNow(this.scheduler)
     return defer(() => {
       const begunAt = now()
       let lookedAt = begunAt
       let stall = noStall
       const look = (): void => {
         const forMs = now() - lookedAt
-        if (forMs >= probeMs + blockingMs)
-          this.stall = stall = { forMs: Math.max(forMs, stall.forMs), afterMs: Math.max(0, lookedAt - begunAt) }
+        if (forMs >= probeMs + blockingMs) this.stall = stall = { forMs: Math.max(forMs, stall.forMs), afterMs: lookedAt - begunAt }
         lookedAt += forMs
       }
       const probing = interval(probeMs, this.scheduler)

@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { interval, last, mergeMap, NEVER, take } from 'rxjs'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import type { ServerHooks } from '../../../streams/raft/server/hooks.js'
+import { virtualCluster } from '../../kvService/cluster.js'
 import { cluster, leading, now, type Options, seen, story } from './cluster.js'
 
 type Hooked = Partial<Options> & ServerHooks
@@ -76,4 +77,15 @@ describe('the successor of n1', () => {
     run(100)
     expect(leading(others).id).toBe(successor)
   })
+})
+
+it('a key/value server hands over to the voter with the higher priority', () => {
+  const priorities: Record<string, number> = { n1: 100, n2: 0, n3: 10 }
+  const { server, servers, run } = virtualCluster(1, {}, undefined, (id) => ({ electionPriority: priorities[id] ?? 0 }))
+  const roles = () => servers().map(({ raft }) => now(raft.role$))
+  run(2_000)
+  expect(roles()).toEqual(['Leader', 'Follower', 'Follower'])
+  server('n1').close()
+  run(100)
+  expect(roles().slice(1)).toEqual(['Follower', 'Leader'])
 })

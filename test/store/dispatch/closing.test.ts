@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { present } from '../../../streams/base/rx/present.js'
-import { counter, storeCluster } from '../cluster.js'
+import { counter, ids, storeCluster } from '../cluster.js'
+import { machinesOf } from '../machines.js'
 
 const running = (drainMs = 5_000) => {
   const cluster = storeCluster({ counter }, { drainMs })
@@ -21,6 +22,13 @@ describe('a store that closes', () => {
     run(200)
     expect([present(taken)?._tag, present(late)?._tag, present(store.stopped$)?._tag]).toEqual(['Reduced', 'Stopped', 'Closed'])
     expect(other.getState().counter).toBe(1)
+  })
+
+  it('does not wait for virtual time as an idle follower', () => {
+    const { followers, run } = running()
+    const stopped$ = followers()[0]!.close()
+    run(0)
+    expect(present(stopped$)).toEqual({ _tag: 'Closed' })
   })
 
   it('waits through an election', () => {
@@ -46,5 +54,34 @@ describe('a store that closes', () => {
     store.close()
     run(withinMs)
     expect([present(taken)?._tag, present(store.stopped$)?._tag]).toEqual(['Indeterminate', 'Closed'])
+  })
+})
+
+describe('stores on machines', () => {
+  const onMachines = () => {
+    const cluster = storeCluster({ counter })
+    const { schedulerAt } = machinesOf(cluster)
+    for (const id of ids) cluster.start(id, { scheduler: schedulerAt(id) })
+    cluster.run(2_000)
+    return { ...cluster, stores: [cluster.leader(), ...cluster.followers()] }
+  }
+
+  it.each([[[]], [[0]], [[1]], [[2]], [[0, 2]], [[1, 2]], [[0, 1, 2]]])('close all at once, with commands at %j', (places: number[]) => {
+    const { stores, run } = onMachines()
+    const taken = places.map((place) => stores[place]!.dispatch(counter.added(1)))
+    for (const store of stores) store.close()
+    run(300)
+    expect(taken.map((one) => present(one)?._tag)).toEqual(places.map(() => 'Reduced'))
+    expect(stores.map(({ stopped$ }) => present(stopped$)?._tag)).toEqual(['Closed', 'Closed', 'Closed'])
+  })
+
+  it('leave a cluster whose log never rests', () => {
+    const { stores, leader, run } = onMachines()
+    stores[1]!.close()
+    for (let ms = 0; ms < 300; ms += 10) {
+      leader().dispatch(counter.added(1))
+      run(10)
+    }
+    expect(present(stores[1]!.stopped$)).toEqual({ _tag: 'Closed' })
   })
 })

@@ -8,7 +8,7 @@ import { alarms, ofAlarms } from './alarms.js'
 /** The work of a row waits, blocks for as many milliseconds as its key begins with, and then uploads. */
 const reporting = ({ waitMs = 10, uploadMs = 300 } = {}) => {
   const cluster = storeCluster({ alarms }, { onTrouble: () => undefined })
-  const { schedulerAt, freeze } = machinesOf(cluster)
+  const { schedulerAt, freeze, clockErrors } = machinesOf(cluster)
   const starts: string[] = []
   for (const server of ids) {
     const scheduler = schedulerAt(server)
@@ -37,7 +37,7 @@ const reporting = ({ waitMs = 10, uploadMs = 300 } = {}) => {
     return { elections: electionsIn(ms), starts: starts.splice(0).length, left: cluster.leader().getState().alarms.size }
   }
   const failsOverWithin = (ms: number): boolean => (cluster.network.isolate(cluster.leader().id), electionsIn(ms) > 0)
-  return { report, failsOverWithin }
+  return { report, failsOverWithin, clockErrors, run: cluster.run }
 }
 
 describe('due work that blocks', () => {
@@ -62,6 +62,15 @@ describe('a failover is as quick as ever', () => {
   it('during a long run that does not block', () => {
     const { report, failsOverWithin } = reporting({ uploadMs: 5_000 })
     report(['0'], 6_000)
+    report(['0'], 1_000)
+    expect(failsOverWithin(1_000)).toBe(true)
+  })
+
+  it('after the wall clock has jumped during a run', () => {
+    const { report, failsOverWithin, clockErrors, run } = reporting({ uploadMs: 5_000 })
+    report(['0'], 1_000)
+    for (const id of ids) clockErrors.set(id, 2_000)
+    run(5_000)
     report(['0'], 1_000)
     expect(failsOverWithin(1_000)).toBe(true)
   })
