@@ -78,7 +78,7 @@ describe('stores on machines', () => {
   it('leave a cluster whose log never rests', () => {
     const { stores, leader, run } = onMachines()
     stores[1]!.close()
-    for (let ms = 0; ms < 300; ms += 10) {
+    for (let ms = 0; ms < 450; ms += 10) {
       leader().dispatch(counter.added(1))
       run(10)
     }
