@@ -7,7 +7,7 @@ import type { Linger } from './hooks.js'
 /** The log of a busy cluster never rests. */
 const maxHeartbeats = 4
 
-/** A server that still leads has found no successor, so nobody waits for it. */
+/** A server that still leads has found no successor, so no server waits for it. */
 const mayBeNeeded = (server: Server): boolean => {
   const voters = voterSets(server.log.configuration).flat()
   return voters.length > 1 && voters.includes(server.id) && !leads(server)
