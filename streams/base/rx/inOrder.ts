@@ -8,15 +8,19 @@ export const inOrder =
   <T>(): MonoTypeOperatorFunction<T> =>
   (value$) =>
     new Observable((subscriber) => {
-      // The first one is running.
-      const tasks: Array<() => void> = []
-      const inTurn = (task: () => void): void => {
-        if (tasks.push(task) > 1) return
-        for (; tasks.length > 0; tasks.shift()) tasks[0]!()
-      }
+      const waiting: Array<() => void> = []
+      // It counts the notification that is being passed on, and those that wait.
+      let pending = 0
+      const inTurn =
+        <A = void>(pass: (argument: A) => void) =>
+        (argument: A): void => {
+          if (pending++ > 0) return void waiting.push(pass.bind(null, argument))
+          pass(argument)
+          while (--pending > 0) waiting.shift()?.()
+        }
       return value$.subscribe({
-        next: (value) => inTurn(() => subscriber.next(value)),
-        error: (error: unknown) => inTurn(() => subscriber.error(error)),
-        complete: () => inTurn(() => subscriber.complete()),
+        next: inTurn((value: T) => subscriber.next(value)),
+        error: inTurn((error: unknown) => subscriber.error(error)),
+        complete: inTurn(() => subscriber.complete()),
       })
     })

@@ -41,7 +41,7 @@ export class ClockCheck implements Beside {
   /** Emits after each answer. */
   readonly verdict$: Observable<ClockVerdict> = this.answered$.pipe(map(() => this.verdict()))
   /** Emits once, as soon as reducers and jobs may act on the clock. That is usually at once. */
-  readonly usable$: Observable<unknown> = defer(() => this.until(isUsable))
+  readonly usable$: Observable<unknown> = defer(() => (isUsable(this.verdict()) ? of(null) : this.until(isUsable)))
   private readonly samples = new Map<NodeId, Sample>()
   /** The senders whose last question had a time far from this clock. */
   private readonly farAskers = new Set<NodeId>()

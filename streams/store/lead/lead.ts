@@ -9,18 +9,16 @@ import {
   expand,
   filter,
   finalize,
+  find,
   from,
   ignoreElements,
-  last,
   map,
   merge,
   mergeMap,
   type Observable,
-  of,
   type SchedulerLike,
   Subject,
   switchMap,
-  takeWhile,
   tap,
 } from 'rxjs'
 import { leads } from '../../../src/raft/state/server.js'
@@ -109,9 +107,8 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
     if (reduced !== null) reducedHere.set(id, reduced)
     return from(chunks).pipe(
       concatMap(commit),
-      map(({ result }) => result._tag === 'Stale'),
-      takeWhile((isStale) => !isStale, true),
-      last(),
+      find(({ result }) => result._tag === 'Stale'),
+      map((stale) => stale !== undefined),
       finalize(() => reducedHere.delete(id)),
     )
   }
@@ -155,6 +152,7 @@ const runWithMarkers = <T>(
   const step$ = inTimeSlices(scheduler, () => byTime(scheduler, untilMarker))
   return step$.pipe(
     expand((step) => (step.done === true ? EMPTY : commitMarker(step.value!).pipe(concatMap(() => step$)))),
-    mergeMap((step) => (step.done === true ? of(step.value) : EMPTY)),
+    filter((step) => step.done === true),
+    map((step) => step.value),
   )
 }
