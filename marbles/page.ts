@@ -54,7 +54,7 @@ const pageOf = (files: ReadonlyArray<PlayedFile>): string =>
           [
             `### ${title}\n`,
             `${description}\n(${section})\n`,
-            `![The timeline](marbles/${pictureName(name, position)})\n`,
+            `![${title}](marbles/${pictureName(name, position)})\n`,
             ...(position === 0 ? [detailsOf(rows)] : []),
           ].join('\n'),
         ),
