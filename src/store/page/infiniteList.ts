@@ -4,9 +4,10 @@ import { toJson } from '../values/json.js'
 /*
  * A list that grows. It is one query with a rising `limit`, so all its rows are of one log position, and it has no
  * seams at which a row could be lost or doubled. The limit grows by a factor, so the traffic is linear in the rows.
- * The former result stays on the screen until the larger one can replace it, and gives up its room at the server.
+ * The former result stays on the screen until the larger one can replace it. If both do not fit the limits of
+ * the page, the former one gives up its room.
  *
- *   Settled → Growing → Settled or Refused      and from Refused to Growing
+ *   Settled → Growing → (Replacing) → Settled or Refused      and from Refused to Growing
  */
 
 export interface ListState<Value> {
@@ -16,7 +17,14 @@ export interface ListState<Value> {
   readonly shown: LoadedRows<Value>
   /** For a row of the shown result: the equal row that the list had before it grew. */
   readonly formerRows: ReadonlyMap<unknown, unknown>
-  readonly growth: { readonly _tag: 'Settled' } | { readonly _tag: 'Growing'; readonly limit: number } | QueryRefused
+  readonly growth: Growth
+}
+
+type Growth = { readonly _tag: 'Settled' } | Loading | QueryRefused
+
+interface Loading {
+  readonly _tag: 'Growing' | 'Replacing'
+  readonly limit: number
 }
 
 /** The result of the query with one limit. */
@@ -46,18 +54,22 @@ export const firstPage = <Value>(shown: LoadedRows<Value>): ListState<Value> => 
 export const stepList = <Value>(state: ListState<Value>, event: ListEvent<Value>): ListState<Value> => {
   const { shown, growth } = state
   if (event._tag === 'MoreWanted') return addPage(state)
-  if (growth._tag === 'Growing' && event.limit === growth.limit) return takeLarger(state, event)
+  if (isLoading(growth) && event.limit === growth.limit) return takeLarger(state, event)
   if (event.limit !== shown.limit || event.result === shown.result) return state
   if (event.result._tag === 'Live' || event.result._tag === 'Stored') return { ...state, shown: event }
   const { value } = shown.result
-  const hasYielded = growth._tag !== 'Settled' && event.result._tag === 'Refused' && event.result.reason === 'TooLarge'
+  const hasYielded = growth._tag !== 'Settled' && event.result._tag === 'Refused' && ['TooLarge', 'TooMany'].includes(event.result.reason)
   if (hasYielded && value !== undefined) return { ...state, shown: { ...shown, result: { _tag: 'Stored', value } } }
   return { ...stopGrowing(state, settled), shown: event, formerRows: new Map() }
 }
 
-/** The limits with which the query must be followed. A server gives its room to the first one first. */
-export const limitsOf = ({ shown, growth }: ListState<unknown>): ReadonlyArray<number> =>
-  growth._tag === 'Growing' ? [growth.limit, shown.limit] : [shown.limit]
+/** The limits with which the query must be followed, in the order in which a server gives them room. */
+export const limitsOf = ({ shown, growth }: ListState<unknown>): ReadonlyArray<number> => {
+  if (!isLoading(growth)) return [shown.limit]
+  return growth._tag === 'Growing' ? [shown.limit, growth.limit] : [growth.limit, shown.limit]
+}
+
+export const isLoading = (growth: Growth): growth is Loading => 'limit' in growth
 
 export const hasMoreRows = ({ shown, count }: ListState<unknown>): boolean => shown.isCut || shown.rows.length > count
 
@@ -72,7 +84,7 @@ const stableRows = ({ shown, count, formerRows }: ListState<unknown>): ReadonlyA
   shown.rows.slice(0, count).map((row) => formerRows.get(row) ?? row)
 
 const addPage = <Value>(state: ListState<Value>): ListState<Value> => {
-  if (state.growth._tag === 'Growing' || !hasMoreRows(state)) return state
+  if (isLoading(state.growth) || !hasMoreRows(state)) return state
   const { limit } = state.shown
   const count = state.count + state.pageSize
   return { ...state, count, growth: count <= limit ? settled : { _tag: 'Growing', limit: Math.max(count, raiseLimit(limit)) } }
@@ -82,12 +94,9 @@ const addPage = <Value>(state: ListState<Value>): ListState<Value> => {
 const raiseLimit = (limit: number): number => (limit < 500 ? 2 * limit : Math.ceil(1.25 * limit))
 
 const takeLarger = <Value>(state: ListState<Value>, larger: LoadedRows<Value>): ListState<Value> => {
-  const { shown, count, pageSize } = state
+  const { shown } = state
   const { result } = larger
-  // With half of the pages that it loads ahead, the query may still fit its limits.
-  const limit = count + pageSize * Math.floor((larger.limit - count) / pageSize / 2)
-  if (result._tag === 'Refused' && larger.limit > count) return { ...state, growth: { _tag: 'Growing', limit } }
-  if (result._tag === 'Refused') return stopGrowing(state, result)
+  if (result._tag === 'Refused') return retry(state, larger.limit, result)
   if (result._tag === 'Loading' || (result._tag === 'Stored' && shown.result._tag === 'Live')) return state
   if (result._tag === 'Live' && larger.isCut && larger.rows.length <= shown.rows.length)
     return stopGrowing(state, refuseQuery('Invalid', 'A higher `limit` gives no more rows: pass that argument to the search of the query.'))
@@ -95,7 +104,18 @@ const takeLarger = <Value>(state: ListState<Value>, larger: LoadedRows<Value>): 
   return { ...state, shown: larger, formerRows: new Map(larger.rows.map((row) => [row, known.get(toJson(row))])), growth: settled }
 }
 
-const stopGrowing = <Value>(state: ListState<Value>, growth: ListState<Value>['growth']): ListState<Value> => ({
+/** A refused query may still fit with half of the pages that it loads ahead, or in the room of the shown result. */
+const retry = <Value>(state: ListState<Value>, refusedLimit: number, refusal: QueryRefused): ListState<Value> => {
+  const { count, pageSize, growth } = state
+  const _tag = refusal.reason === 'TooLarge' || growth._tag === 'Replacing' ? 'Replacing' : 'Growing'
+  const pagesAhead = Math.floor((refusedLimit - count) / pageSize / 2)
+  if (refusedLimit > count) return { ...state, growth: { _tag, limit: count + pagesAhead * pageSize } }
+  // The page remembers the refusal of this limit, so only another one gets a new answer.
+  if (_tag === 'Replacing' && growth._tag === 'Growing') return { ...state, growth: { _tag, limit: count + 1 } }
+  return stopGrowing(state, refusal)
+}
+
+const stopGrowing = <Value>(state: ListState<Value>, growth: Growth): ListState<Value> => ({
   ...state,
   count: Math.min(state.count, state.shown.limit),
   growth,

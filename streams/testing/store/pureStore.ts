@@ -1,5 +1,4 @@
-import { enablePatches } from 'immer'
-import { freeze, type Patch } from 'immer'
+import { enablePatches, freeze, type Patch } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { check, orNull, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'

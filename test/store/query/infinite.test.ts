@@ -15,8 +15,8 @@ const queries = {
   fixed: query(Limit, { allow: () => true, select: ({ work }) => work.issues.range({ limit: 1 }) }),
 }
 
-const scrolling = async (pageSize: number, maxQueryRows = 10_000) => {
-  const served = await site({ queries, maxQueryRows })
+const scrolling = async (pageSize: number, limits = {}) => {
+  const served = await site({ queries, ...limits })
   const page = served.open('ann')
   const list = recorded(infiniteQuery(page, 'board', { team: 'acme' }, { pageSize, rows: ({ open }) => open }))
   await served.run()
@@ -60,7 +60,7 @@ it('a list has no gap, no double and no collapse while rows come, move and go', 
 })
 
 it('a list fills all the rows of its page, never collapses, and stays live at that limit', async () => {
-  const { list, more, keys, dispatch } = await scrolling(2, 22)
+  const { list, more, keys, dispatch } = await scrolling(2, { maxQueryRows: 22 })
   await dispatch(work.filed(Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`r${i}`, issue(i)]))))
   for (let i = 0; i < 13; i++) await more()
   await dispatch(work.filed({ top: issue(-1) }))
@@ -70,11 +70,24 @@ it('a list fills all the rows of its page, never collapses, and stays live at th
 })
 
 it('a list keeps its rows if only the other queries leave it no room', async () => {
-  const { page, list, more } = await scrolling(2, 4)
+  const { page, list, more } = await scrolling(2, { maxQueryRows: 4 })
   const other = recorded(page.query$('fixed', { limit: 1 }))
   await more()
   expect(list.all.slice(1).every(({ rows }) => rows.length === 2)).toBe(true)
   expect([list.now()._tag, list.now().refusal?.reason, other.all.length]).toEqual(['Live', 'TooLarge', 2])
+})
+
+it('a list keeps its place among too many queries', async () => {
+  const { page, list, more, keys } = await scrolling(2, { maxQueries: 1 })
+  page.query$('count', 'acme').subscribe()
+  await more()
+  expect([list.now()._tag, keys(), list.now().refusal?.reason]).toEqual(['Live', 'ab', 'TooMany'])
+})
+
+it('a list grows into its own room, also if it loads no rows ahead', async () => {
+  const { more, keys } = await scrolling(2, { maxQueryRows: 5 })
+  await more()
+  expect(keys()).toBe('abcd')
 })
 
 it('a list shows its edits offline, and grows when the page is back', async () => {

@@ -1,10 +1,11 @@
-import { defer, distinctUntilChanged, map, merge, Observable, Subject, Subscription } from 'rxjs'
+import { defer, distinctUntilChanged, map, Observable, Subject, type Subscription } from 'rxjs'
 import { fn, optional, record, whole } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../../src/options/misspelt.js'
 import {
   firstPage,
   hasMoreRows,
+  isLoading,
   limitsOf,
   type ListEvent,
   type ListState,
@@ -12,7 +13,6 @@ import {
   stepList,
   visibleRows,
 } from '../../../../src/store/page/infiniteList.js'
-import { isSameList } from '../../../../src/store/page/optimisticRows.js'
 import type { Queries, QueryArgs, QueryValue } from '../../../../src/store/query/query.js'
 import { loadingResult, type QueryRefused, type QueryResult } from '../../../../src/store/query/results.js'
 import type { Selection } from '../../../../src/store/values/tableTypes.js'
@@ -109,6 +109,11 @@ const findRows = (result: QueryResult<unknown>, limit: number, rowsIn = (value: 
 
 const isSelectedRows = (value: unknown): value is Selection<unknown> => value instanceof Map && 'next' in value
 
+interface FollowedLimit {
+  readonly rows$: Observable<LoadedRows<unknown>>
+  readonly following: Subscription
+}
+
 /** Runs `stepList` for one subscriber at a time. The list keeps its length from one to the next, as React needs. */
 export class InfiniteList implements ExternalStore<AnyList> {
   private readonly event$ = new Subject<ListEvent<unknown>>()
@@ -123,21 +128,24 @@ export class InfiniteList implements ExternalStore<AnyList> {
   }
 
   readonly result$ = new Observable<AnyList>((subscriber) => {
-    let followed = new Map<number, Observable<LoadedRows<unknown>>>()
-    let following = Subscription.EMPTY
+    const followed = new Map<number, FollowedLimit>()
     const observer = {
       next: (event: ListEvent<unknown>) => this.event$.next(event),
       error: (error: unknown) => subscriber.error(error),
       complete: () => subscriber.complete(),
     }
-    // The order of subscriptions counts, so all are made anew. A query that returns at once keeps its result.
     const followLimits = (): void => {
       const limits = limitsOf(this.state)
-      if (subscriber.closed || isSameList(limits, [...followed.keys()])) return
-      following.unsubscribe()
-      followed = new Map(limits.map((limit) => [limit, followed.get(limit) ?? this.source.follow(limit)]))
-      following = merge(...followed.values()).subscribe(observer)
-      subscriber.add(following)
+      const former = new Map(followed)
+      // A new first limit must be the oldest subscription, so the other one subscribes again behind it.
+      const kept = followed.has(limits[0]!) ? limits : []
+      for (const [limit, { following }] of former) if (!kept.includes(limit) && followed.delete(limit)) following.unsubscribe()
+      for (const limit of limits.filter((one) => !followed.has(one))) {
+        const rows$ = former.get(limit)?.rows$ ?? this.source.follow(limit)
+        const following = rows$.subscribe(observer)
+        followed.set(limit, { rows$, following })
+        subscriber.add(following)
+      }
     }
     const take = (event: ListEvent<unknown>): void => {
       this.step(event)
@@ -171,7 +179,7 @@ export class InfiniteList implements ExternalStore<AnyList> {
       ...shown.result,
       rows: visibleRows(state),
       hasMore,
-      isLoadingMore: growth._tag === 'Growing',
+      isLoadingMore: isLoading(growth),
       refusal,
       loadMore: this.loadMore,
     }
