@@ -1,9 +1,11 @@
 import { BehaviorSubject, filter, map, mergeMap, type Observable, scan, skip } from 'rxjs'
 import type { IterableObservable } from '../../base/rx/iterable.js'
+import { BoundedBacklog } from './backlog.js'
 import { createStateReader, type StateReader, type StateReaderOptions, untilStopped } from './stateReader.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
 import { addChanges, noChangesSince } from '../../../src/store/log/recentChanges.js'
+import { addFootprint } from '../../../src/store/changes/footprint.js'
 import type { Patch } from 'immer'
 import { positionText } from '../../raft/server/position.js'
 import type { LoggedCommand } from '../../../src/store/format/command.js'
@@ -49,12 +51,20 @@ export interface StoreReaderOptions extends StateReaderOptions<ReplicaState> {
 /** Each reader gets the same object for a change. */
 const publicChanges = new WeakMap<ReplicaChange, StoreChange>()
 
+const footprints = new WeakMap<StoreChange, number>()
+
 const toPublicChange = (change: ReplicaChange): StoreChange => {
+  const known = publicChanges.get(change)
+  if (known !== undefined) return known
   const { index, term, command, session, serial, problem } = change
-  if (!publicChanges.has(change))
-    publicChanges.set(change, { index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem })
-  return publicChanges.get(change)!
+  const made = { index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem }
+  publicChanges.set(change, made)
+  footprints.set(made, change.footprint)
+  return made
 }
+
+/** A `for await` may lag by changes of this footprint, or by half of `maxStateBytes` if that is more. */
+export const minBacklogLimit = 16 << 20
 
 export const createStoreReader = (options: StoreReaderOptions): StoreReader<State> => {
   const { store$, stopped$, maxHistory } = options
@@ -71,5 +81,11 @@ export const createStoreReader = (options: StoreReaderOptions): StoreReader<Stat
     skip(1), // The replayed replica has the changes from before this subscription.
     mergeMap(({ changes }) => changes.map(toPublicChange)),
   )
-  return { ...createStateReader(options), patches$: untilStopped(change$, stopped$), history$: untilStopped(history$, stopped$) }
+  const maxBytes = (): number => Math.max(minBacklogLimit, (store$.value.maxStateBytes ?? 0) / 2)
+  return {
+    ...createStateReader(options),
+    patches$: new BoundedBacklog(untilStopped(change$, stopped$), (change) => footprints.get(change) ?? 0, maxBytes),
+    // A list shares all but the latest changes with the one before it.
+    history$: new BoundedBacklog(untilStopped(history$, stopped$), () => store$.value.changes.reduce(addFootprint, 0), maxBytes),
+  }
 }
