@@ -7,21 +7,25 @@ const shared: ReadonlyArray<object> = [Object.prototype, Array.prototype, Object
 
 /** Runs a reducer, and takes back the properties that it has added to these objects. Then it throws, if `mayThrow`. */
 export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean, advice = useTable): T => {
-  const before = shared.map((object) => Object.keys(object))
-  const cleanUp = (): number => shared.reduce((sum: number, object, i) => sum + removeAdded(object, before[i]!), 0)
+  const before = shared.map(Object.keys)
   let result: T
   try {
     result = reduce()
   } catch (error) {
-    cleanUp()
+    removeAdded(before)
     throw error
   }
-  if (cleanUp() > 0 && mayThrow) throw new Error(`The reducer wrote to a prototype, through an id such as __proto__. ${advice}`)
+  if (removeAdded(before) > 0 && mayThrow) throw new Error(`The reducer wrote to a prototype, through an id such as __proto__. ${advice}`)
   return result
 }
 
 /** Returns the number of properties that it has removed. */
-const removeAdded = (object: object, before: ReadonlyArray<string>): number =>
-  Object.keys(object).filter((key) => !before.includes(key) && Reflect.deleteProperty(object, key)).length
+const removeAdded = (before: ReadonlyArray<ReadonlyArray<string>>): number => {
+  let count = 0
+  shared.forEach((object, i) => {
+    for (const key of Object.keys(object)) if (!before[i]!.includes(key) && Reflect.deleteProperty(object, key)) count++
+  })
+  return count
+}
 
 const useTable = 'Keep ids that users choose in a table.'

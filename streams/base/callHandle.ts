@@ -64,9 +64,14 @@ export abstract class CallHandle<Event, Result, Failure> extends NotAPromise<Eve
         if (isRight(end)) resolve(end.right)
         else reject(new this.kind.Error(end.left, this.abortion ?? this.server?.failure))
       }
-      // oxlint-disable-next-line typescript/no-deprecated -- a proposal takes a function without a Subscriber
-      this.subscribe(settle, reject)
+      this.listen(settle, reject)
     })
+  }
+
+  /** @internal Watches the call until it ends. */
+  protected listen(onEvent: (event: Event) => void, onError: (error: unknown) => void): void {
+    // oxlint-disable-next-line typescript/no-deprecated -- a proposal takes a function without a Subscriber
+    this.subscribe(onEvent, onError)
   }
 
   /** @internal A signal ends only the wait, and the call goes on. */

@@ -31,35 +31,44 @@ export interface LoggedResult {
 }
 
 /** The first line of a result. It leaves out what is null, false or 0. */
-interface ResultLine extends Partial<Omit<LoggedResult, 'edit'>> {
-  readonly delta?: Delta
-  readonly tables?: ReadonlyArray<{ readonly field?: string; readonly isCleared?: true; readonly rows: number }>
+interface ResultLine extends Pick<LoggedResult, 'converted' | 'reply'> {
+  readonly problem: string | undefined
+  readonly growth: number | undefined
+  readonly delta: Delta | undefined
+  readonly tables: ReadonlyArray<TableSummary> | undefined
+}
+
+interface TableSummary {
+  readonly field: string | undefined
+  readonly isCleared: true | undefined
+  readonly rows: number
 }
 
 const deltaMark = '~'
 
-export function* encodeResult({ converted, problem, reply, growth, edit }: LoggedResult): Generator<string, void> {
+export const encodeResult = ({ converted, problem, reply, growth, edit }: LoggedResult): ReadonlyArray<string> => {
   const tables = edit?.tables ?? []
   const line: ResultLine = {
-    ...(converted && { converted }),
-    ...(problem !== null && { problem }),
-    ...(reply && { reply }),
-    ...(growth !== 0 && { growth }),
-    ...(edit?.delta && { delta: edit.delta }),
-    ...(tables.length > 0 && { tables: tables.map(summaryOf) }),
+    converted,
+    problem: problem ?? undefined,
+    reply,
+    growth: growth || undefined,
+    delta: edit?.delta ?? undefined,
+    tables: tables.length > 0 ? tables.map(summaryOf) : undefined,
   }
-  yield `${stateToJson(line)}\n`
-  for (const { rows } of tables) for (const [head, next] of rows) yield `${head}${encodeRowEdit(next)}\n`
+  const lines = [`${stateToJson(line)}\n`]
+  for (const { rows } of tables) for (const { head, next } of rows) lines.push(`${head}${encodeRowEdit(next)}\n`)
+  return lines
 }
 
-const encodeRowEdit = (next: RowEdit[1]): string => {
+const encodeRowEdit = (next: RowEdit['next']): string => {
   if (next === null) return ''
   return typeof next === 'string' ? next : deltaMark + stateToJson(next)
 }
 
-const summaryOf = ({ field, isCleared, rows }: TableEdit): NonNullable<ResultLine['tables']>[number] => ({
-  ...(field !== null && { field }),
-  ...(isCleared && { isCleared }),
+const summaryOf = ({ field, isCleared, rows }: TableEdit): TableSummary => ({
+  field: field ?? undefined,
+  isCleared: isCleared || undefined,
   rows: rows.length,
 })
 
@@ -72,7 +81,7 @@ export function* decodeResult(nextLine: () => string): TimeSliced<LoggedResult> 
     const rows: RowEdit[] = []
     while (rows.length < count) {
       const line = nextLine()
-      rows.push([headOfLine(line), decodeRowEdit(jsonOfLine(line))])
+      rows.push({ head: headOfLine(line), next: decodeRowEdit(jsonOfLine(line)) })
       if (isPauseDue(line.length)) yield
     }
     tables.push({ field, isCleared, rows })
@@ -80,4 +89,4 @@ export function* decodeResult(nextLine: () => string): TimeSliced<LoggedResult> 
   return { converted, problem, reply: freeze(reply, true), growth, edit: delta === null && tables.length === 0 ? null : { delta, tables } }
 }
 
-const decodeRowEdit = (json: string): RowEdit[1] => (json.startsWith(deltaMark) ? (fromJson(json.slice(1)) as Delta) : json || null)
+const decodeRowEdit = (json: string): RowEdit['next'] => (json.startsWith(deltaMark) ? (fromJson(json.slice(1)) as Delta) : json || null)

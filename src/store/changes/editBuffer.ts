@@ -1,6 +1,6 @@
 import type { Patch } from 'immer'
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { partAt, type PlacedTable, type State, tablesOfSlice, withField, withPartAt } from '../values/state.js'
+import { partAt, type PlacedTable, placeTables, type State, tablesOfSlice, withField, withPartAt } from '../values/state.js'
 import { jsonOfLine, replaceLine, withoutRows } from '../rows/contents.js'
 import { lineAt } from '../rows/deferred.js'
 import { createPacer } from '../rows/lines.js'
@@ -110,15 +110,15 @@ function* applySliceDelta(
 ): TimeSliced<readonly [State, ReadonlyArray<Patch>]> {
   // Measure new values now. Otherwise the first command after this server's election would wait for all of them.
   for (const { value } of delta.patches) yield* measureIfNewSliced(value)
-  const [slice, patches] = applyDelta(withoutTables(before, places)[name], delta)
-  return [places.reduce((next, { path, table }) => withPartAt(next, path, table), withField(before, name, slice)), patches]
+  const [slice, patches] = applyDelta(withoutTables(before[name], places), delta)
+  return [withField(before, name, placeTables(slice, places)), patches]
 }
 
 function* editRows(open: BufferedTable, edit: TableEdit): TimeSliced<EditedRows> {
   const rows: BufferedRow[] = []
   const diffs: RowDiff[] = []
   const isPauseDue = createPacer()
-  for (const [head, next] of edit.rows) {
+  for (const { head, next } of edit.rows) {
     const { line, json: former } = open.rows.get(head) ?? readRow(open.table, head)
     const [row, patches] = next === null || typeof next === 'string' ? [] : applyDelta(fromJson(former!), next)
     const json = patches === undefined ? ((next as string | null) ?? undefined) : stateToJson(row)

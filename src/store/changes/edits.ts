@@ -1,11 +1,12 @@
+import type { Patch } from 'immer'
 import type { ReduceResult } from '../reduce/rootReducer.js'
 import type { FormatRules } from '../format/formats.js'
-import { partAt, type PlacedTable, type State, tablesOfSlice, withPartAt } from '../values/state.js'
+import { type PlacedTable, placeTables, type State, tablesOfSlice } from '../values/state.js'
 import { type Contents, jsonOfLine } from '../rows/contents.js'
 import { difference } from '../rows/difference.js'
 import { linesIn } from '../rows/lines.js'
 import { headOfLine } from '../rows/order.js'
-import { type AnyTable, internals } from '../values/tableInternals.js'
+import { type ChangedTable, internals } from '../values/tableInternals.js'
 import { type Delta, deltaOf, isEmpty } from '../values/delta.js'
 import { fromJson, stateToJson } from '../values/json.js'
 import { lineAt } from '../rows/deferred.js'
@@ -38,61 +39,78 @@ export interface TableEdit {
   readonly rows: ReadonlyArray<RowEdit>
 }
 
-/** The JSON of the next row, the delta of a large one, or null for a row that is deleted. */
-export type RowEdit = readonly [head: string, next: string | Delta | null]
+export interface RowEdit {
+  readonly head: string
+  /** The JSON of the next row, the delta of a large one, or null for a row that is deleted. */
+  readonly next: string | Delta | null
+}
 
-/** The edit of a reducer's run on the slice `name`. Null if it has changed nothing. */
+export interface ComputedEdit {
+  /** Null if the command has changed nothing. */
+  readonly edit: Edit | null
+  readonly patches: LazyPatches
+}
+
+const noEdit: ComputedEdit = { edit: null, patches: noPatches }
+
+/** The edit of a reducer's run on the slice `name`. */
 export const computeEdit = (
   before: State,
-  { state: after, usedRows }: ReduceResult,
+  { state: after, produced }: ReduceResult,
   name: string,
   rules: FormatRules = {},
-): readonly [Edit | null, LazyPatches] => {
-  if (after === before) return [null, noPatches]
-  const places = tablesOfSlice(name, before[name])
-  const hasTableFields = places[0]?.path.length === 2
-  const [delta, patches] = deltaOf(withoutTables(before, places)[name], withoutTables(after, places)[name], rules, hasTableFields)
-  const computed = places.flatMap((place) => {
-    const table = partAt(after, place.path) as AnyTable
-    return table === place.table ? [] : [computeTableEdit(place, table, usedRows?.get(place.path[1]), rules)]
-  })
-  const tables = computed.map(([edit]) => edit).filter(({ isCleared, rows }) => isCleared || rows.length > 0)
-  if (isEmpty(delta) && tables.length === 0) return [null, noPatches]
-  const tablePatches = computed.map(([, forReaders]) => forReaders)
-  const forReaders = touchesTable(patches, places) ? replacePatch([name], after[name]) : patchesOfSlice(name, patches, tablePatches)
-  return [{ delta: isEmpty(delta) ? null : delta, tables }, forReaders]
+): ComputedEdit => {
+  if (produced === undefined) return noEdit
+  const { delta, patches } = produced.fields === before[name] ? sameFields : computeFieldEdit(name, before[name], produced.fields, rules)
+  const computed = withoutNulls(produced.tables.map((table) => computeTableEdit(table, rules)))
+  if (delta === null && computed.length === 0) return noEdit
+  const tablePatches = computed.map((table) => table.patches)
+  const forReaders = patches === null ? replacePatch([name], after[name]) : patchesOfSlice(name, patches, tablePatches)
+  return { edit: { delta, tables: computed }, patches: forReaders }
 }
 
-export const withoutTables = (state: State, places: ReadonlyArray<PlacedTable>): State =>
-  places.reduce((next, { path }) => withPartAt(next, path, null), state)
+/** The change of a slice outside its tables. */
+interface FieldEdit {
+  readonly delta: Delta | null
+  /** Null if readers need the whole slice. */
+  readonly patches: ReadonlyArray<Patch> | null
+}
 
-/** `used` has the encoded keys of the rows that the reducer has accessed. Without it, the two tables are compared. */
-const computeTableEdit = (
-  { path, table }: PlacedTable,
-  next: AnyTable,
-  used: ReadonlyArray<string> | undefined,
-  rules: FormatRules,
-): readonly [TableEdit, LazyPatches] => {
-  const before = table[internals].contents
-  const after = next[internals].contents
+const sameFields: FieldEdit = { delta: null, patches: [] }
+
+const computeFieldEdit = (name: string, before: unknown, after: unknown, rules: FormatRules): FieldEdit => {
+  const places = tablesOfSlice(name, before)
+  const [delta, patches] = deltaOf(withoutTables(before, places), withoutTables(after, places), rules, places.length > 0)
+  return { delta: isEmpty(delta) ? null : delta, patches: touchesTable(patches, places) ? null : patches }
+}
+
+export const withoutTables = (slice: unknown, places: ReadonlyArray<PlacedTable>): unknown =>
+  placeTables(
+    slice,
+    places.map(({ path }) => ({ path, table: null })),
+  )
+
+/** Null if all rows are as they were. Without `usedHeads`, the two tables are compared. */
+const computeTableEdit = (changed: ChangedTable, rules: FormatRules): (TableEdit & { readonly patches: LazyPatches }) | null => {
+  const { path, table, usedHeads } = changed
+  const before = changed.before[internals].contents
+  const after = table[internals].contents
   const field = path[1] ?? null
-  const heads = used ?? differingHeads(before, after)
+  const heads = usedHeads ?? differingHeads(before, after)
   if (heads === null) {
-    const rows = Array.from(linesIn(after.rows), (line): RowEdit => [headOfLine(line), jsonOfLine(line)])
-    return [{ field, isCleared: true, rows }, replacePatch(path, next)]
+    const rows = Array.from(linesIn(after.rows), (line): RowEdit => ({ head: headOfLine(line), next: jsonOfLine(line) }))
+    return { field, isCleared: true, rows, patches: replacePatch(path, table) }
   }
-  const rows: RowEdit[] = []
-  const forReaders: RowDiff[] = []
-  for (const head of [...heads].sort()) {
-    const former = jsonAt(before, head)
-    const json = jsonAt(after, head)
-    if (former === json) continue
-    const [delta, patches] = computeRowDelta(former, json, rules) ?? []
-    rows.push([head, delta ?? json ?? null])
-    forReaders.push(patches === undefined ? makeRowDiff(head, former, json) : { head, patches })
-  }
-  return [{ field, isCleared: false, rows }, patchesOfRows(path, forReaders)]
+  const sorted = heads.length > 1 ? [...heads].sort() : heads
+  const rows = withoutNulls(sorted.map((head) => computeRowEdit(head, jsonAt(before, head), jsonAt(after, head), rules)))
+  const diffs = rows.map(({ diff }) => diff)
+  return rows.length === 0 ? null : { field, isCleared: false, rows, patches: patchesOfRows(path, diffs) }
 }
+
+/** Most lists have no null, and need no copy. */
+const withoutNulls = <T>(items: ReadonlyArray<T | null>): ReadonlyArray<T> => (items.every(isPresent) ? items : items.filter(isPresent))
+
+const isPresent = <T>(item: T | null): item is T => item !== null
 
 /** Null if the table is shorter than its changes, as it is after `clear()`. */
 const differingHeads = (before: Contents, after: Contents): ReadonlyArray<string> | null => {
@@ -100,11 +118,19 @@ const differingHeads = (before: Contents, after: Contents): ReadonlyArray<string
   return lines && [...new Set([...lines.removed, ...lines.added].map(headOfLine))]
 }
 
-/** The delta of a large row. Null if it is cheaper to log the whole row. */
-const computeRowDelta = (former: string | undefined, json: string | undefined, rules: FormatRules): ReturnType<typeof deltaOf> | null => {
-  if (former === undefined || json === undefined || json.length <= maxSmallRow) return null
-  const computed = deltaOf(fromJson(former), fromJson(json), rules)
-  return stateToJson(computed[0]).length < json.length ? computed : null
+/** Null if the row is as it was. A large row is logged as a delta, if that is shorter. */
+const computeRowEdit = (
+  head: string,
+  former: string | undefined,
+  json: string | undefined,
+  rules: FormatRules,
+): (RowEdit & { readonly diff: RowDiff }) | null => {
+  if (former === json) return null
+  if (former !== undefined && json !== undefined && json.length > maxSmallRow) {
+    const [delta, patches] = deltaOf(fromJson(former), fromJson(json), rules)
+    if (stateToJson(delta).length < json.length) return { head, next: delta, diff: { head, patches } }
+  }
+  return { head, next: json ?? null, diff: makeRowDiff(head, former, json) }
 }
 
 const jsonAt = ({ rows }: Contents, head: string): string | undefined => {

@@ -26,9 +26,7 @@ export const LoggedCommand: t.Shape<LoggedCommand> = t.intersection([
 ])
 
 /** The command with its fields in the order of the log, and without those that are undefined. */
-export const normalizeCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => ({
-  type,
-  ...(payload !== undefined && { payload }),
-  ...(user !== undefined && { user }),
-  ...(version !== undefined && { version }),
-})
+export const normalizeCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => {
+  const command = payload === undefined ? { type } : { type, payload }
+  return Object.assign(command, user === undefined ? null : { user }, version === undefined ? null : { version })
+}

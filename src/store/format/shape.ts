@@ -36,7 +36,12 @@ export const tuple = <S extends Shapes>(items: readonly [...S]): Shape<{ [K in k
 
 export const type = <F extends Fields>(props: F): Shape<{ [K in keyof F]: TypeOf<F[K]> }> & { readonly props: F } => {
   const fields = Object.entries(props).map(([name, { is }]) => ({ name, is }))
-  return { props, ...shape((value) => record.is(value) && fields.every(({ name, is }) => is(value[name]))) }
+  const fits = (value: unknown): boolean => {
+    if (!record.is(value)) return false
+    for (const { name, is } of fields) if (!is(value[name])) return false
+    return true
+  }
+  return { props, ...shape(fits) }
 }
 
 export const partial = <F extends Fields>(fields: F): Shape<{ [K in keyof F]?: TypeOf<F[K]> }> =>

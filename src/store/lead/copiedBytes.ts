@@ -6,7 +6,10 @@ import { isRecord, partAt, type State } from '../values/state.js'
 import { internals, isTable } from '../values/tableInternals.js'
 
 /** An edit, and the name of its slice. */
-export type SliceEdit = readonly [name: string, edit: Edit]
+export interface SliceEdit {
+  readonly name: string
+  readonly edit: Edit
+}
 
 const bytesPerItem = 8
 
@@ -20,8 +23,9 @@ const bytesPerField = 64
 export const countCopiedBytes = (state: State, edits: ReadonlyArray<SliceEdit>): number => {
   const parents = new Set<unknown>()
   let bytes = 0
-  for (const [name, { delta, tables }] of edits) {
-    for (const edit of tables) bytes += bytesOfLargeRows(state, name, edit)
+  for (const { name, edit } of edits) {
+    const { delta, tables } = edit
+    for (const table of tables) bytes += bytesOfLargeRows(state, name, table)
     if (delta === null) continue
     for (const { path } of delta.patches) addParents(parents, state[name], path)
     for (const { path } of delta.splices ?? []) addParents(parents, state[name], path)
@@ -44,7 +48,7 @@ const addParents = (parents: Set<unknown>, slice: unknown, path: Patch['path']):
 
 const bytesOfLargeRows = (state: State, name: string, { field, rows }: TableEdit): number => {
   let bytes = 0
-  for (const [head, next] of rows) {
+  for (const { head, next } of rows) {
     if (next === null || typeof next === 'string') continue
     const table = partAt(state, field === null ? [name] : [name, field])
     if (isTable(table)) bytes += footprintOfValue(lineAt(table[internals].contents.rows, head))

@@ -14,7 +14,7 @@ import type { AppliedResult, ReplicaState } from '../log/replica.js'
 import { type CommandCode, convertCommand } from '../reduce/conversions.js'
 import { type RootReducer, sliceOf } from '../reduce/rootReducer.js'
 import type { State } from '../values/state.js'
-import { measureIfNewSliced } from '../values/measure.js'
+import { isUnknown, measureIfNewSliced } from '../values/measure.js'
 import { joinIntoChunks } from '../values/json.js'
 import type { InflightEntry, ReceivedBatch, SpeculativeState } from './inflight.js'
 import { noPatches } from '../changes/patches.js'
@@ -124,26 +124,30 @@ function* reduceBatch(leader: LeaderContext, request: ReceivedBatch, base: Specu
   const lines = [`${text}\n`]
   const edits: SliceEdit[] = []
   let footprint = 0
-  let speculative = base
+  const speculative = { ...base }
   let lengthLeft = Math.max(minChangesLimit, 2 * (base.maxStateBytes ?? 0))
-  for (const [at, dispatched] of batch.commands.entries()) {
+  for (const dispatched of batch.commands) {
+    const at = results.length
     if (footprint >= budget) return skipBatch(leader, request, base, { _tag: 'Split', at })
     if (marksEachCommand) yield { ...marker, at }
     // A slow command has used up its grace period.
     else if (at > 0 && leader.isSlow(results[at - 1]!.command.type)) yield marker
-    yield* measureIfNewSliced(speculative.state[sliceOf(dispatched.type)])
+    const slice = speculative.state[sliceOf(dispatched.type)]
+    if (isUnknown(slice)) yield* measureIfNewSliced(slice)
     const mustSkip = marksEachCommand && isPoison(findMarker(replica().attemptMarkers, batch), at)
     const run = mustSkip ? failedRun(poisonProblem) : runReducer(leader, speculative, dispatched, now, lengthLeft)
     const { converted = dispatched, problem, reply, growth, edit } = run.result
     results.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: run.patches })
-    if (edit !== null) edits.push([sliceOf(converted.type), edit])
-    footprint += run.patches.footprint + footprintOfValue(reply?.value)
-    for (const line of run.lines) {
-      lines.push(line)
-      lengthLeft -= line.length
-      footprint += line.length
+    if (edit !== null) edits.push({ name: sliceOf(converted.type), edit })
+    const length = lengthOf(run.lines)
+    footprint += length + run.patches.footprint + footprintOfValue(reply?.value)
+    lengthLeft -= length
+    for (const line of run.lines) lines.push(line)
+    if (run.state !== null) {
+      speculative.stateId = id
+      speculative.state = run.state
+      speculative.stateBytes += growth
     }
-    if (run.state !== null) speculative = { ...speculative, stateId: id, state: run.state, stateBytes: speculative.stateBytes + growth }
     yield
   }
   const body: Uint8Array[] = []
@@ -164,9 +168,11 @@ interface ReducerRun extends Pick<AppliedResult, 'patches'> {
   readonly state: State | null
 }
 
+const lengthOf = (lines: ReadonlyArray<string>): number => lines.reduce((length, line) => length + line.length, 0)
+
 const failedRun = (problem: string, converted?: LoggedCommand): ReducerRun => {
   const result: LoggedResult = { converted, problem, growth: 0, edit: null }
-  return { result, lines: [...encodeResult(result)], patches: noPatches, state: null }
+  return { result, lines: encodeResult(result), patches: noPatches, state: null }
 }
 
 /** Never throws, whatever the reducer does. The command fails if its encoded changes exceed `lengthLeft`. */
@@ -192,7 +198,7 @@ const runReducer = (
     now,
   )
   try {
-    const [edit, patches] = computeEdit(speculative.state, reduced, name, speculative)
+    const { edit, patches } = computeEdit(speculative.state, reduced, name, speculative)
     const result: LoggedResult = {
       converted,
       problem: reduced.problem,
@@ -200,8 +206,8 @@ const runReducer = (
       growth: edit === null ? 0 : reduced.growth!,
       edit,
     }
-    const lines = [...encodeResult(result)]
-    const fits = edit === null || lines.reduce((length, line) => length + line.length, 0) <= lengthLeft
+    const lines = encodeResult(result)
+    const fits = edit === null || lengthOf(lines) <= lengthLeft
     if (!fits) return failedRun(changesTooLarge, converted)
     return { result, lines, patches, state: edit === null ? null : reduced.state }
   } catch {

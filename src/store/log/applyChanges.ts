@@ -47,7 +47,8 @@ export function* applyChanges(
   const position = { index: msg.index, term: msg.term, checksum: crc32(msg.command), now: entry.now ?? null }
   const results: AppliedResult[] = []
   const buffer = new EditBuffer(draft.state)
-  for (const [at, command] of batch.commands.entries()) {
+  for (const command of batch.commands) {
+    const at = results.length
     const result = ownWork?.results[at] ?? (yield* applyResult(draft, buffer, command, yield* decodeResult(nextLine), msg.index))
     if (result.isEdit) draft.stateId = entry.id
     const isLast = at === batch.commands.length - 1

@@ -1,22 +1,22 @@
 import { freeze, Immer } from 'immer'
 import * as either from '../../either.js'
-import type { LoggedCommand, Reply, StoreCommand } from '../format/command.js'
+import { type LoggedCommand, normalizeCommand, type Reply, type StoreCommand } from '../format/command.js'
 import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.js'
 import { withCloneAdvice } from '../values/cloneAdvice.js'
 import { stateIsFull } from '../format/size.js'
-import { measureIfNew, measureOf } from '../values/measure.js'
+import { addKnown, measureIfNew, measureOf } from '../values/measure.js'
 import { withoutPollution } from '../../pollution.js'
 import { runUnderFormat } from '../table/formerReads.js'
 import { checkReplicable } from '../values/replicable.js'
-import { type AnyTable, internals, type UsedRows } from '../values/tableInternals.js'
-import { type PlacedTable, type State, tablesIn, tablesOfSlice, withPartAt } from '../values/state.js'
+import { type AnyTable, internals, isTable, type ProducedSlice } from '../values/tableInternals.js'
+import { isRecord, type PlacedTable, type State, tablesIn, withField, withPartAt } from '../values/state.js'
 import { clonePlain, fromJson, jsonPieces, stateToJson, toJson } from '../values/json.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
 import { validated } from '../../options/standardSchema.js'
 import { mutableCopy } from '../values/mutableCopy.js'
-import { makeReducerContext, runInTransaction, type Transaction } from './context.js'
+import { type AdaptContext, runInTransaction, type Transaction } from './context.js'
 import type { AnyReducer } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
@@ -31,7 +31,7 @@ export interface ReduceResult {
   readonly reply?: Reply
   /** By how many bytes the state is larger than before. Absent if it is the same. */
   readonly growth?: number
-  readonly usedRows?: UsedRows
+  readonly produced?: ProducedSlice
 }
 
 /** The rules of the log under which a command is reduced, and the size of the state before it. */
@@ -100,10 +100,13 @@ export class RootReducer {
   /** The tables of the initial state. A table of a later state has the indexes of the one at its place. */
   readonly tables: ReadonlyArray<PlacedTable>
   readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
+  private readonly reducers = new Map<string, AnyReducer>()
 
   constructor(slices: Readonly<Record<string, AnySlice>>) {
     const definitions = Object.entries(slices).map(([name, slice]) => [name, definitionIn(name, slice)] as const)
     this.slices = new Map(definitions)
+    for (const [name, { reducers }] of definitions)
+      for (const [key, reducer] of Object.entries(reducers)) this.reducers.set(`${name}/${key}`, reducer)
     const given = Object.fromEntries(definitions.map(([name, { initial }]) => [name, initial]))
     this.tables = tablesIn(given)
     this.initial = this.tables.reduce((state, { path, table }) => withPartAt(state, path, table), frozenCopy<State>(given, stateToJson))
@@ -111,10 +114,7 @@ export class RootReducer {
 
   /** The reducer of a command; undefined if this code does not know it. */
   reducerOf(type: string): AnyReducer | undefined {
-    const slash = type.indexOf('/')
-    const reducers = this.slices.get(type.slice(0, slash))?.reducers
-    const name = type.slice(slash + 1)
-    return reducers !== undefined && Object.hasOwn(reducers, name) ? reducers[name] : undefined
+    return this.reducers.get(type)
   }
 
   /**
@@ -142,45 +142,35 @@ export class RootReducer {
     return isAsChecked ? checked : { ...checked, sent: copyCommand(given.type, given.payload, maxBytes) }
   }
 
-  /**
-   * Runs the reducer of a known command. An exception becomes a `problem`. `onVersion` is called when the reducer reads
-   * the version.
-   */
+  /** Runs the reducer of a known command. An exception becomes a `problem`. */
   readonly reduce = (
     state: State,
     { type, payload, user }: LoggedCommand,
     version: number,
     rules: LogRules & Transaction['rules'] = newestRules,
-    now?: number,
-    onVersion?: () => void,
+    now = 0,
+    adaptContext?: AdaptContext,
   ): ReduceResult => {
     const { codec, recipe } = this.reducerOf(type)!
     const name = sliceOf(type)
-    let replied: Pick<ReduceResult, 'reply'> = {}
+    let replied: Pick<ReduceResult, 'reply'> | undefined
     try {
       const runRecipe = (draft: unknown): unknown => {
-        replied = {}
+        replied = undefined
         // A reducer may change its payload. That must reach neither the command nor another run.
         const decoded = codec.decode(supports(rules, 'changes') ? mutableCopy(payload) : payload)
         if (decoded._tag === 'Left') throw new Error(explain(decoded.left))
-        const context = makeReducerContext(rules, { version, user, now })
-        if (onVersion !== undefined) Object.defineProperty(context, 'version', { get: () => (onVersion(), version) })
+        const given = { version, user: user ?? null, now }
+        const context = adaptContext?.(given) ?? given
         const transaction = { name, state, initial: this.initial, rules }
         const run = (): unknown => runInTransaction(context, transaction, () => ignoreRejection(recipe(draft, decoded.right, context)))
-        const returned = rethrowAsProblem(
-          () => withoutPollution(() => runUnderFormat(rules, run), supports(rules, 'strictReducers')),
-          rules,
-        )
+        const returned = runGuarded(run, rules)
         if (!isReply(returned)) return returned
         replied = { reply: copyReply(returned, rules) }
         if (isDecline(returned)) throw new Error(declinedProblem) // Immer then discards the draft.
         return returned.state
       }
-      return {
-        ...produceSlice(state, this.slices.get(name)!, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules),
-        problem: null,
-        ...replied,
-      }
+      return Object.assign(produceSlice(state, this.slices.get(name)!, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules), replied)
     } catch (error) {
       const problem = problemOf(error).slice(0, maxProblemLength)
       return { state, problem, ...(problem === declinedProblem && replied) }
@@ -197,18 +187,17 @@ const produceSlice = (
   { name, withCloneInput }: SliceDefinition<unknown>,
   given: SliceRecipe,
   rules: LogRules,
-): Omit<ReduceResult, 'problem'> => {
+): ReduceResult => {
   const { logFormat, stateBytes } = rules
   const before = state[name]
   const limit = rules.maxStateBytes ?? Infinity
   const table = tableIn(before)
-  const usedRows: UsedRows = new Map()
   const immer = supports(rules, 'changes') ? nonFreezingImmer : freezingImmer
   const hasBytes = !supports(rules, 'changes') || hasBytesIn(before)
   const recipe: SliceRecipe = hasBytes && supports(rules, 'changes') ? (draft) => withOwnBytes(draft, given) : given
-  const next =
+  const { fields, tables } =
     table === undefined
-      ? produceWithoutTables(immer, before, recipe)
+      ? { fields: produceWithoutTables(immer, before, recipe), tables: [] }
       : table[internals].produce(before, {
           immer,
           name,
@@ -216,19 +205,25 @@ const produceSlice = (
           maxGrowth: limit,
           room: limit - stateBytes,
           logFormat,
-          usedRows,
           withCloneInput,
         })
-  if (Object.is(next, before) && before !== undefined) return { state }
-  const checked = checkReplicable(before, next, { name, logFormat })
+  if (Object.is(fields, before) && before !== undefined && tables.length === 0) return { state, problem: null }
+  const checked = checkReplicable(before, fields, { name, logFormat })
   if ('what' in checked) throw new Error(describeFlaw(checked))
-  const { value, growth, addsBytes } = checked
-  if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
-  if (typeof value === 'object' && value !== null) {
-    if (table === undefined) withoutTables.add(value)
-    if (!hasBytes && !addsBytes) withoutBytes.add(value)
+  let { growth } = checked
+  let next = checked.value === before ? state : withField(state, name, checked.value)
+  for (const changed of tables) {
+    growth += changed.table[internals].bytes - changed.before[internals].bytes
+    next = withPartAt(next, changed.path, changed.table)
   }
-  return { state: Object.freeze({ ...state, [name]: value }), growth, usedRows }
+  if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
+  const value = next[name]
+  if (typeof value === 'object' && value !== null) {
+    if (value !== checked.value) addKnown(value)
+    if (table === undefined) withoutTables.add(value)
+    if (!hasBytes && !checked.addsBytes) withoutBytes.add(value)
+  }
+  return { state: next, problem: null, growth, produced: { fields: checked.value, tables } }
 }
 
 /** Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing. */
@@ -240,10 +235,11 @@ const withoutTables = new WeakSet<object>()
 const withoutBytes = new WeakSet<object>()
 
 const tableIn = (slice: unknown): AnyTable | undefined => {
-  if (typeof slice !== 'object' || slice === null || withoutTables.has(slice)) return undefined
-  const table = tablesOfSlice('', slice)[0]?.table
-  if (table === undefined) withoutTables.add(slice)
-  return table
+  if (isTable(slice)) return slice
+  if (!isRecord(slice) || withoutTables.has(slice)) return undefined
+  for (const field in slice) if (isTable(slice[field])) return slice[field]
+  withoutTables.add(slice)
+  return undefined
 }
 
 const hasBytesIn = (slice: unknown): boolean =>
@@ -264,16 +260,19 @@ export const validatePageCommand = (
   try {
     if (reducer.schema !== undefined) return either.right(rootReducer.validate({ type, payload }).command)
     const decoded = reducer.codec.decode(payload)
-    return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(commandOf(type, payload))
+    return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(normalizeCommand({ type, payload }))
   } catch (error) {
     return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblemLength)) : refused(String(error))
   }
 }
 
-/** Reads the message of an exception before immer revokes the draft, because it may be a getter that uses the draft. */
-const rethrowAsProblem = <T>(run: () => T, rules: LogRules): T => {
+/**
+ * Runs a reducer under the rules of its format. It reads the message of an exception before immer revokes the draft,
+ * because that may be a getter that uses the draft.
+ */
+const runGuarded = <T>(run: () => T, rules: LogRules): T => {
   try {
-    return run()
+    return withoutPollution(() => runUnderFormat(rules, run), supports(rules, 'strictReducers'))
   } catch (thrown) {
     // Before the log held changes, each replica made the problem itself, and all must make the same.
     throw new Error(problemOf(supports(rules, 'changes') ? withCloneAdvice(thrown) : thrown), { cause: thrown })
@@ -290,8 +289,6 @@ const problemOf = (thrown: unknown): string => {
   }
 }
 
-const commandOf = (type: string, payload: unknown): StoreCommand => (payload === undefined ? { type } : { type, payload })
-
 const encodePayload = (codec: AnyReducer['codec'], payload: unknown): either.Either<string, unknown> => {
   const decoded = codec.decode(payload)
   if (codec.is(payload)) return either.right(codec.encode(payload))
@@ -307,7 +304,7 @@ const whyNotReplicable = (value: unknown, path: string, asJson = true): string |
 const copyCommand = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
   const flaw = whyNotReplicable(payload, 'payload')
   if (flaw !== null) throw new InvalidCommand(type, flaw)
-  return minJsonLength(payload, maxBytes) > maxBytes ? null : clonePlain(commandOf(type, payload))
+  return minJsonLength(payload, maxBytes) > maxBytes ? null : clonePlain(normalizeCommand({ type, payload }))
 }
 
 /** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */
@@ -319,7 +316,9 @@ const copyReply = (returned: Answer<unknown, unknown> | Decline<unknown>, rules:
   const text = minJsonLength(value, maxReplyLength) > maxReplyLength ? null : toJson({ isDeclined, value })
   if (text === null || text.length > maxReplyLength)
     throw new Error(`A reply has at most ${maxReplyLength} characters as JSON: keep a larger value in the state.`)
-  return freeze(fromJson(text) as Reply, true)
+  const reply = fromJson(text) as Reply
+  freeze(reply.value, true)
+  return Object.freeze(reply)
 }
 
 /** A frozen copy, as it would come out of the log. A table becomes a record. */

@@ -1,5 +1,5 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { bytesOfText } from '../format/size.js'
+import { bytesOfText, widthOf } from '../format/size.js'
 import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
 import { buildTree, createPacer, type Lines, linesIn, noLines } from './lines.js'
 import { headOfLine } from './order.js'
@@ -58,16 +58,14 @@ export const withRow = (contents: Contents, head: string, json: string | undefin
 export const replaceLine = (contents: Contents, head: string, before: string | undefined, json: string | undefined): Contents => {
   const after = json === undefined ? undefined : `${head}${json}\n`
   if (before === after) return contents
-  const { indexes, bytes } = contents.counted
-  const isIndexed = indexes.length > 0 || contents.indexes.some(({ entries }) => entries !== null)
-  const former = isIndexed && before !== undefined ? parseRow(before) : undefined
-  const next: unknown = isIndexed && json !== undefined ? JSON.parse(json) : undefined
+  const isIndexed = contents.counted.indexes.length > 0 || contents.indexes.some(({ entries }) => entries !== null)
+  const change = isIndexed ? { before, after, former: before && parseRow(before), next: after && parseRow(after) } : null
   return {
     rows: withLine(contents.rows, head, after),
     rowBytes: contents.rowBytes - bytesOfLine(before) + bytesOfLine(after),
-    counted: { indexes, bytes: bytes - bytesInIndexes(indexes, before, former) + bytesInIndexes(indexes, after, next) },
+    counted: change === null ? contents.counted : recount(contents.counted, change),
     hash: (contents.hash - hashOfLine(before) + hashOfLine(after)) >>> 0,
-    indexes: contents.indexes.map((index) => updateIndex(index, [before, former], [after, next])),
+    indexes: change === null ? contents.indexes : updateIndexes(contents.indexes, change),
   }
 }
 
@@ -117,6 +115,7 @@ export function* countIndexBytes(contents: Contents, indexes: ReadonlyArray<Fiel
 
 /** The same rows with these indexes. One that the contents have already stays built. */
 export const withIndexes = (contents: Contents, definitions: ReadonlyArray<IndexDefinition>): Contents => {
+  if (definitions === contents.indexes) return contents
   const indexes = definitions.map(
     ({ name, fields, withNull }) =>
       contents.indexes.find((index) => isSameIndex(index, { name, fields, withNull })) ?? { name, fields, withNull, entries: null },
@@ -165,7 +164,7 @@ export function* reuseIndexes(contents: Contents, former: Contents): TimeSliced<
     if (line !== formerLine) {
       const before = parseRow(formerLine)
       const after = parseRow(line)
-      indexes = indexes.filter((index) => isUntouched(index, before, after))
+      indexes = indexes.filter((index) => isUntouched(index.fields, before, after))
     }
     if (isPauseDue(line.length)) yield
   }
@@ -173,19 +172,39 @@ export function* reuseIndexes(contents: Contents, former: Contents): TimeSliced<
 }
 
 /** An array counts as changed, and so does a nested field. */
-const isUntouched = ({ fields }: Index, former: unknown, next: unknown): boolean =>
-  fields.every((field) => valueAt(former, field) === valueAt(next, field) && !isDotted(field))
+const isUntouched = (fields: Fields, former: unknown, next: unknown): boolean => {
+  for (const field of fields) if (valueAt(former, field) !== valueAt(next, field) || isDotted(field)) return false
+  return true
+}
 
 /** The entries that an index has for a row. */
 export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index, line, parseRow(line))
 
 const parseRow = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
-/** Both are undefined where there is no row. */
-type ParsedLine = readonly [line: string | undefined, row: unknown]
+/** The two lines of a changed row, and their parsed JSON. Each is undefined where there is no row. */
+interface LineChange {
+  readonly before: string | undefined
+  readonly after: string | undefined
+  readonly former: unknown
+  readonly next: unknown
+}
 
-const updateIndex = (index: Index, [formerLine, former]: ParsedLine, [nextLine, next]: ParsedLine): Index => {
-  if (index.entries === null || isUntouched(index, former, next)) return index
+/** An entry has the width of its row's line, so a wide character in any field changes the size of all. */
+const recount = ({ indexes, bytes }: CountedIndexes, { before, after, former, next }: LineChange): CountedIndexes => {
+  const hasSameWidth = before !== undefined && after !== undefined && widthOf(before) === widthOf(after)
+  const touched = hasSameWidth ? indexes.filter((fields) => !isUntouched(fields, former, next)) : indexes
+  return { indexes, bytes: bytes - bytesInIndexes(touched, before, former) + bytesInIndexes(touched, after, next) }
+}
+
+/** Returns the same list if no entry changes. */
+const updateIndexes = (indexes: ReadonlyArray<Index>, change: LineChange): ReadonlyArray<Index> => {
+  const updated = indexes.map((index) => updateIndex(index, change))
+  return updated.every((index, i) => index === indexes[i]) ? indexes : updated
+}
+
+const updateIndex = (index: Index, { before: formerLine, after: nextLine, former, next }: LineChange): Index => {
+  if (index.entries === null || isUntouched(index.fields, former, next)) return index
   const before = formerLine === undefined ? [] : entriesOf(index, formerLine, former)
   const after = nextLine === undefined ? [] : entriesOf(index, nextLine, next)
   let { entries } = index

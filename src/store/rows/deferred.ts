@@ -52,7 +52,7 @@ class Deferred implements Lines {
     const heads = [...lines.keys()].sort()
     this.before = withLines(
       older,
-      heads.map((head) => [head, lines.get(head)!]),
+      heads.map((head) => ({ head, line: lines.get(head)! })),
     )
     this.write = null
     return this.before

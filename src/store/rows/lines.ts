@@ -60,7 +60,10 @@ export const searchLine = (tree: Lines, head: string): string | undefined => {
 }
 
 /** A line for the place of the one with this head. An empty line removes that one. */
-export type Write = readonly [head: string, line: string]
+export interface Write {
+  readonly head: string
+  readonly line: string
+}
 
 /** The tree after these writes, which are sorted and have different heads. Each node is copied at most once. */
 export const withLines = (tree: Lines, writes: ReadonlyArray<Write>): Lines => {
@@ -194,7 +197,7 @@ const applyWrites = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<L
   if (node.children === null) return applyWritesToLeaf(node, writes)
   const children = node.children.slice()
   let { size, prefixes } = node
-  const places = writes.map(([head]) => childBelow(children, prefixes, above(head)))
+  const places = writes.map(({ head }) => childBelow(children, prefixes, above(head)))
   // From the last child to the first, so that the places stay right.
   for (let end = writes.length; end > 0;) {
     const at = places[end - 1]!
@@ -221,7 +224,7 @@ const applyWritesToLeaf = (leaf: Lines, writes: ReadonlyArray<Write>): ReadonlyA
   const parts: string[] = []
   let end = 0
   let size = leaf.size
-  for (const [head, line] of writes) {
+  for (const { head, line } of writes) {
     const start = offsetOf(leaf.text, head)
     parts.push(leaf.text.slice(end, start), line)
     end = leaf.text.startsWith(head, start) ? endOf(leaf.text, start) : start
@@ -247,7 +250,7 @@ const branchesOf = (nodes: ReadonlyArray<Lines>): ReadonlyArray<Lines> => {
  */
 export const flat = (parts: ReadonlyArray<string>): string => {
   const text = parts.join('')
-  return parts.some(({ length }) => length === text.length) ? [text.slice(0, 1), text.slice(1)].join('') : text
+  return parts.includes(text) ? [text.slice(0, 1), text.slice(1)].join('') : text
 }
 
 const leafOf = (lines: ReadonlyArray<string>): Lines => ({ text: flat(lines), size: lines.length, children: null, prefixes: '' })

@@ -45,10 +45,11 @@ export class DraftedTable extends Searchable {
   readonly #dropped: RowDraft[] = []
   /** By their heads. */
   readonly #open = new Map<string, OpenRow>()
-  readonly #used = new Set<string>()
-  readonly #loose: LooseRows
+  /** The heads that were used since the last search, and the loose rows. Both are made by the first search. */
+  #used: Set<string> | undefined
+  #loose: LooseRows | undefined
   /** The JSON of heavy rows, by their heads. They enter the contents when it is known that all of them fit. */
-  readonly #heavy = new Map<string, string>()
+  #heavy: Map<string, string> | undefined
   #heavyGrowth = 0
   readonly #room: () => number
   /** False in a format before `plainDrafts`. */
@@ -64,7 +65,6 @@ export class DraftedTable extends Searchable {
     this.#runs = runs
     this.#room = room
     this.#isPlain = supports(run, 'plainDrafts')
-    this.#loose = new LooseRows(this.#isPlain ? contents.indexes.flatMap(({ fields }) => fields) : [], path, runs)
   }
 
   has(key: string): boolean {
@@ -104,30 +104,33 @@ export class DraftedTable extends Searchable {
   clear(): void {
     for (const head of this.#open.keys()) this.#drop(head)
     this.#open.clear()
-    this.#used.clear()
-    this.#heavy.clear()
+    this.#used?.clear()
+    this.#heavy = undefined
     this.#heavyGrowth = 0
     this.#isCleared = true
     this.#contents = withoutRows(this.#contents)
   }
 
   /** Asks for another run if a search may have missed a change. */
-  static checkSearches(table: DraftedTable): void {
-    table.#loose.checkAll()
+  static checkSearches(this: void, table: DraftedTable): void {
+    table.#loose?.checkAll()
   }
 
-  /** The contents at the end of the reducer. */
-  static finish(table: DraftedTable): Contents {
-    for (const [head, open] of table.#open) table.#writeOpen(head, open, table.#isPlain)
+  /** Writes all open rows, at the end of the reducer. */
+  static finish(this: void, table: DraftedTable): void {
+    table.#open.forEach((open, head) => table.#writeOpen(head, open, table.#isPlain))
     for (const draft of table.#dropped) draft.changed(true)
     if (table.#heavyGrowth > 0 && table.#growth() > table.#room()) throw new Error(stateIsFull)
     table.#writeHeavy()
     if (!table.#isPlain) for (const open of table.#open.values()) if (open._tag === 'Given') freeze(open.row, true)
+  }
+
+  static contentsOf(table: DraftedTable): Contents {
     return table.#contents
   }
 
   /** Hands over the objects that the reducer has put into rows, to be frozen. */
-  static release(table: DraftedTable): void {
+  static release(this: void, table: DraftedTable): void {
     for (const open of table.#open.values()) {
       if (open._tag === 'Given') table.#runs.openGiven().store(open.row)
       if (open._tag === 'Drafted' && (open.source !== undefined || open.draft.given.length > 0))
@@ -141,6 +144,8 @@ export class DraftedTable extends Searchable {
   }
 
   protected contentsWith(index?: string): Contents {
+    this.#used ??= new Set(this.#open.keys())
+    this.#loose ??= new LooseRows(this.#isPlain ? this.#contents.indexes.flatMap(({ fields }) => fields) : [], this.#path, this.#runs)
     for (const head of new Set([...this.#used, ...(index === undefined ? [] : this.#loose.changed())])) {
       const open = this.#open.get(head)
       this.#writeOpen(head, open)
@@ -167,7 +172,7 @@ export class DraftedTable extends Searchable {
       return this.#hold(head, { _tag: 'Drafted', row: draft.row, draft, source: open.row }).row
     }
     if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row
-    if (this.#heavy.has(head)) this.#writeHeavy()
+    if (this.#heavy?.has(head)) this.#writeHeavy()
     const line = lineAt(this.#contents.rows, head)
     if (line === undefined) return undefined
     const base = rowOfLine(line)
@@ -182,13 +187,13 @@ export class DraftedTable extends Searchable {
     const open = this.#open.get(head)
     if (open?.row === undefined || !this.#isPlain) return
     if (open._tag === 'Drafted' && this.#dropped.length < maxRowsPerCommand) this.#dropped.push(open.draft)
-    this.#loose.check(head)
-    this.#loose.written(head, null)
+    this.#loose?.check(head)
+    this.#loose?.written(head, null)
   }
 
   #use(head: string): void {
-    this.#loose.check(head)
-    this.#used.add(head)
+    this.#loose?.check(head)
+    this.#used?.add(head)
   }
 
   #hold(head: string, open: OpenRow): OpenRow {
@@ -209,7 +214,8 @@ export class DraftedTable extends Searchable {
     const json = this.#jsonOf(head, row)
     const hasArray = json.includes('[')
     if (hasArray) checkRow(this.#contents, `${head}${json}\n`)
-    if (this.#isPlain && hasArray && json.length > maxLightLength && !this.#heavy.has(head)) {
+    if (this.#isPlain && hasArray && json.length > maxLightLength && !this.#heavy?.has(head)) {
+      this.#heavy ??= new Map()
       this.#heavy.set(head, json)
       this.#heavyGrowth += growthBy(this.#contents, head, json)
     } else this.#put(head, json)
@@ -217,13 +223,14 @@ export class DraftedTable extends Searchable {
   }
 
   #put(head: string, json: string | undefined): void {
-    if (this.#heavy.has(head)) this.#writeHeavy()
+    if (this.#heavy?.has(head)) this.#writeHeavy()
     this.#contents = withRow(this.#contents, head, json)
   }
 
   #writeHeavy(): void {
+    if (this.#heavy === undefined) return
     for (const [head, json] of this.#heavy) this.#contents = withRow(this.#contents, head, json)
-    this.#heavy.clear()
+    this.#heavy = undefined
     this.#heavyGrowth = 0
   }
 
@@ -234,15 +241,17 @@ export class DraftedTable extends Searchable {
   /** A row may have one text a million times. So its length is looked at before its JSON is made. */
   #jsonOf(head: string, row: unknown): string {
     const { maxGrowth } = this.#run
-    const exceeds = (length: number): boolean => minJsonLength(row, length) > length
-    if (this.#isPlain && exceeds(maxGrowth) && exceeds(lineAt(this.#contents.rows, head)?.length ?? 0)) throw new Error(stateIsFull)
+    if (this.#isPlain && exceeds(row, maxGrowth) && exceeds(row, lineAt(this.#contents.rows, head)?.length ?? 0))
+      throw new Error(stateIsFull)
     return jsonOfRow(this.#path, keyOfHead(head), row, supports(this.#run, 'jsonValues'))
   }
 }
 
+const exceeds = (row: unknown, length: number): boolean => minJsonLength(row, length) > length
+
 /** Null for a row whose changes are all noted. */
 const peekOf = (open: OpenRow | undefined): Peek | null => {
-  if (open?._tag === 'Drafted') return open.draft.isFlat() ? null : open.draft.peek
+  if (open?._tag === 'Drafted') return open.draft.isFlat() ? null : (field): unknown => open.draft.peek(field)
   const { row } = open ?? {}
   return typeof row === 'object' && row !== null ? (field): unknown => Reflect.get(row, field) : null
 }

@@ -34,6 +34,8 @@ const rowsProperty: PropertyDescriptor = {
   },
 }
 
+export const inspectKey = Symbol.for('nodejs.util.inspect.custom')
+
 /** `console.log` shows this many rows. */
 const maxShown = 100
 
@@ -83,7 +85,7 @@ abstract class AnyRows {
     return typeof other === 'object' && other !== null && spanKey in other && isSameSpan(this[spanKey], (other as AnyRows)[spanKey])
   }
 
-  [Symbol.for('nodejs.util.inspect.custom')](_: number, options: object, inspect: (value: unknown, options: object) => string): string {
+  [inspectKey](_: number, options: object, inspect: (value: unknown, options: object) => string): string {
     const shown = new Map<string, unknown>()
     for (const line of rowLinesIn(this[spanKey])) if (shown.set(keyOfHead(headOfLine(line)), frozenRowOfLine(line)).size === maxShown) break
     const more = this.size > shown.size ? ` and ${this.size - shown.size} more` : ''

@@ -42,7 +42,7 @@ export class Runs {
   }
 
   /** Repeats a run until its end can be trusted. Returns or throws as that run has. */
-  settle(once: () => unknown, withCloneInput?: WithCloneInput): unknown {
+  settle<T>(once: () => T, withCloneInput?: WithCloneInput): T {
     let run = once
     for (let count = 0; count < maxRuns; count++) {
       const end = this.#attempt(run)
@@ -53,7 +53,7 @@ export class Runs {
     throw new Error(`The reducer has not settled after ${maxRuns} runs: after \`set\`, use a row only through \`get\`.`)
   }
 
-  #attempt(run: () => unknown, purpose: RunPurpose = 'Result'): either.Either<unknown, unknown> {
+  #attempt<T>(run: () => T, purpose: RunPurpose = 'Result'): either.Either<unknown, T> {
     this.#purpose = purpose
     this.#given = undefined
     this.#misses = 0
@@ -75,13 +75,13 @@ export class Runs {
   }
 
   /** Throws if a new row is a spread of a source that showed a change. Otherwise the reducer gets its last run. */
-  #probe(run: () => unknown): either.Either<unknown, unknown> {
+  #probe<T>(run: () => T): either.Either<unknown, T> {
     this.#attempt(run, 'Probe')
     this.#given?.checkUnambiguous()
     return this.#attempt(run)
   }
 
-  #accept(settled: either.Either<unknown, unknown>, run: () => unknown): unknown {
+  #accept<T>(settled: either.Either<unknown, T>, run: () => T): T {
     const end = (this.#given?.lookalikes ?? 0) > 0 ? this.#probe(run) : settled
     this.#given?.checkUnambiguous()
     if (either.isLeft(end)) throw end.left

@@ -1,10 +1,11 @@
 import { type Immer, isDraft, original } from 'immer'
 import { currentOf } from '../values/current.js'
 import { isBytes } from '../values/plain.js'
+import { inspectKey } from './reads.js'
 
 /** The draft of one row. */
 export interface RowDraft {
-  /** What the reducer gets: immer's draft, behind a proxy. */
+  /** What the reducer gets: a proxy that behaves as immer's draft. */
   readonly row: object
   /** The row as it is now; undefined if the reducer has only read it. `isLast`: the reducer has ended. */
   readonly changed: (isLast?: boolean) => unknown
@@ -23,7 +24,7 @@ export type AccessListener = (key: PropertyKey | null, access: Access) => void
 
 type MutableRecord = Record<PropertyKey, unknown>
 
-const isScalar = (value: unknown): boolean => Object(value) !== value
+const isScalar = (value: unknown): boolean => value === null || (typeof value !== 'object' && typeof value !== 'function')
 
 /** A slice is frozen, and the parsed line of a row is not. */
 const isSliceDraft = (value: object): boolean => isDraft(value) && Object.isFrozen(original(value))
@@ -34,56 +35,107 @@ const detachFromSlice = (parent: object, key: PropertyKey, part: object): void =
 }
 
 /**
- * Drafts a row. It calls `onAccess` at each use, because immer does not tell when a draft changes.
+ * The draft of a row, and the handler of its proxy. It calls `onAccess` at each use, because immer does not tell
+ * when a draft changes.
  *
- * Immer's `current` takes an eighth of a command. Most reducers only read and assign fields with texts and numbers. As
- * long as a reducer does no more, these assignments say all that has changed.
+ * Most reducers only read and assign fields with texts and numbers, and a shallow copy can hold that. So immer's draft
+ * is made when a reducer does more.
  */
-export const draftRow = (immer: Immer, base: object, onAccess: AccessListener): RowDraft => {
-  const draft = immer.createDraft(base) as MutableRecord
-  let isFlat = Object.getPrototypeOf(base) === Object.prototype
-  let assigned: MutableRecord | undefined
-  const given: unknown[] = []
-  const row = new Proxy(draft, {
-    get: (_, key): unknown => {
-      onAccess(key, 'Read')
-      const value = draft[key]
-      isFlat &&= isScalar(value)
-      return value
-    },
-    set: (_, key, value: unknown) => {
-      onAccess(key, 'Write')
-      if (!isScalar(value)) given.push(value)
-      draft[key] = value
-      isFlat &&= isScalar(value) && Object.hasOwn(base, key)
-      if (isFlat) (assigned ??= { ...base })[key] = value
-      return true
-    },
-    has: (_, key) => {
-      onAccess(key, 'Read')
-      return key in draft
-    },
-    ownKeys: () => {
-      onAccess(null, 'Read')
-      return Reflect.ownKeys(draft)
-    },
-    deleteProperty: (_, key) => {
-      onAccess(key, Object.hasOwn(draft, key) ? 'Write' : 'Read')
-      isFlat = false
-      return Reflect.deleteProperty(draft, key)
-    },
-  })
-  const changed = (isLast = false): unknown => {
-    if (isFlat) return assigned
-    const now = currentOf(draft, isLast ? detachFromSlice : undefined)
-    return now === base ? undefined : now
+class WatchedRow implements RowDraft, ProxyHandler<MutableRecord> {
+  readonly row: object
+  readonly given: unknown[] = []
+  #copy: MutableRecord | undefined
+  /** The copy, and later immer's draft. */
+  #fields: MutableRecord
+
+  /** `written` is what `changed` returns while immer has seen no change. */
+  constructor(
+    private readonly immer: Immer,
+    private readonly base: object,
+    private readonly onAccess: AccessListener,
+    private written?: object,
+  ) {
+    if (Object.getPrototypeOf(base) === Object.prototype) this.#copy = { ...base }
+    this.#fields = this.#copy ?? this.#createDraft()
+    this.row = new Proxy(this.#fields, this)
   }
-  return { row, changed, given, peek: (key) => draft[key], isFlat: () => isFlat }
+
+  changed(isLast = false): unknown {
+    if (this.isFlat()) return this.written
+    const now = currentOf(this.#fields, isLast ? detachFromSlice : undefined)
+    return now === this.base ? this.written : now
+  }
+
+  peek(key: PropertyKey): unknown {
+    const value = this.#fields[key]
+    return this.isFlat() && (typeof key === 'symbol' || !isScalar(value)) ? this.#draft()[key] : value
+  }
+
+  isFlat(): boolean {
+    return this.#copy !== undefined
+  }
+
+  get(_: object, key: PropertyKey): unknown {
+    this.onAccess(key, 'Read')
+    return this.peek(key)
+  }
+
+  set(_: object, key: PropertyKey, value: unknown): boolean {
+    this.onAccess(key, 'Write')
+    if (!isScalar(value)) this.given.push(value)
+    const fields = isScalar(value) && Object.hasOwn(this.base, key) ? this.#fields : this.#draft()
+    fields[key] = value
+    if (this.isFlat()) this.written = fields
+    return true
+  }
+
+  has(_: object, key: PropertyKey): boolean {
+    this.onAccess(key, 'Read')
+    return key in this.#fields
+  }
+
+  ownKeys(): Array<string | symbol> {
+    this.onAccess(null, 'Read')
+    return Reflect.ownKeys(this.#fields)
+  }
+
+  deleteProperty(_: object, key: PropertyKey): boolean {
+    this.onAccess(key, Object.hasOwn(this.#fields, key) ? 'Write' : 'Read')
+    return Reflect.deleteProperty(this.#draft(), key)
+  }
+
+  getOwnPropertyDescriptor(_: object, key: PropertyKey): PropertyDescriptor | undefined {
+    return Reflect.getOwnPropertyDescriptor(this.#fields, key)
+  }
+
+  defineProperty(_: object, key: PropertyKey, descriptor: PropertyDescriptor): boolean {
+    return Reflect.defineProperty(this.#draft(), key, descriptor)
+  }
+
+  setPrototypeOf(_: object, prototype: object | null): boolean {
+    return Reflect.setPrototypeOf(this.#draft(), prototype)
+  }
+
+  #createDraft(): MutableRecord {
+    return this.immer.createDraft(this.base) as MutableRecord
+  }
+
+  #draft(): MutableRecord {
+    if (this.#copy === undefined) return this.#fields
+    this.#fields = Object.assign(this.#createDraft(), this.written)
+    // A search may have stored a value that was assigned back since.
+    this.written &&= this.base
+    // `console.log` looks behind the proxy, where the copy is outdated from now on.
+    Reflect.set(this.#copy, inspectKey, () => currentOf(this.#fields))
+    this.#copy = undefined
+    return this.#fields
+  }
 }
+
+export const draftRow = (immer: Immer, base: object, onAccess: AccessListener): RowDraft => new WatchedRow(immer, base, onAccess)
 
 /** The same for a row that is bytes, or has some. No draft notices a write into them, so it is always written. */
 export const draftWithBytes = (immer: Immer, base: object, onAccess: AccessListener): RowDraft => {
   if (isBytes(base)) return { row: base, changed: () => base, given: [], peek: () => undefined, isFlat: () => true }
-  const draft = draftRow(immer, base, onAccess)
-  return { ...draft, changed: (isLast) => draft.changed(isLast) ?? base }
+  return new WatchedRow(immer, base, onAccess, base)
 }

@@ -18,7 +18,14 @@ import { InvalidOption } from '../../options/invalidOption.js'
 import { stateToJson } from '../values/json.js'
 import { changesBetween } from './changes.js'
 import { sharedRowOfLine } from './identity.js'
-import { type AnyTable, internals, type RowChange, type TableInternals, type TableRun } from '../values/tableInternals.js'
+import {
+  type AnyTable,
+  internals,
+  type ProducedSlice,
+  type RowChange,
+  type TableInternals,
+  type TableRun,
+} from '../values/tableInternals.js'
 import { produceWithTables } from './produce.js'
 import { Searchable } from './reads.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
@@ -166,7 +173,7 @@ class LazyInternals implements TableInternals {
     return changesBetween(before[internals].contents, this.contents, maxLeaves)?.rows ?? null
   }
 
-  produce(slice: unknown, run: TableRun): unknown {
+  produce(slice: unknown, run: TableRun): ProducedSlice {
     return produceWithTables(slice, run)
   }
 }

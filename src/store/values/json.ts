@@ -121,9 +121,13 @@ export const escapeKey = (key: string): string => (key.startsWith('$') ? `$${key
 const needsNoMark = (value: unknown, levels = 8): boolean => {
   if (typeof value !== 'object' || value === null) return typeof value !== 'function'
   if (levels === 0 || 'toJSON' in value) return false
-  if (Array.isArray(value)) return value.every((item) => needsNoMark(item, levels - 1))
+  if (Array.isArray(value)) {
+    for (const item of value) if (!needsNoMark(item, levels - 1)) return false
+    return true
+  }
   if (Object.getPrototypeOf(value) !== Object.prototype) return false
-  return Object.keys(value).every((key) => !key.startsWith('$') && needsNoMark(Reflect.get(value, key), levels - 1))
+  for (const key in value) if (key.startsWith('$') || !needsNoMark(Reflect.get(value, key), levels - 1)) return false
+  return true
 }
 
 /** JSON has asked the `toJSON` of a value already, which a `Buffer` has. So look at the value itself. */

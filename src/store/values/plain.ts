@@ -29,7 +29,7 @@ const flawBelow = (value: unknown, depth: number, asJson: boolean): Flaw | null 
   const what = asJson && value === 0 ? null : whatIsUnfit(value, depth)
   if (what !== null) return { path: '', what }
   if (typeof value !== 'object' || value === null || isBytes(value)) return null
-  for (const key of Array.isArray(value) ? value.keys() : Reflect.ownKeys(value)) {
+  for (const key of Array.isArray(value) ? value.keys() : ownKeysOf(value)) {
     const unfit = whatIsUnfitKey(key)
     if (unfit !== null) return { path: '', what: unfit }
     const part: unknown = Reflect.get(value, key)
@@ -38,6 +38,10 @@ const flawBelow = (value: unknown, depth: number, asJson: boolean): Flaw | null 
   }
   return Array.isArray(value) && hasNames(value) ? { path: '', what: arrayWithNames } : null
 }
+
+/** The same as `Reflect.ownKeys`, for which the engine builds a hash table each time. */
+const ownKeysOf = (value: object): ReadonlyArray<PropertyKey> =>
+  Object.getOwnPropertySymbols(value).length === 0 ? Object.getOwnPropertyNames(value) : Reflect.ownKeys(value)
 
 /** What a value is, if it cannot be replicated whatever its parts are. Else null. */
 export const whatIsUnfit = (value: unknown, depth: number): string | null => {

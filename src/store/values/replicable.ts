@@ -49,6 +49,7 @@ export interface ReplicableOptions {
 /** Checks the slice that was made from `before`. */
 export const checkReplicable = (before: unknown, next: unknown, options: ReplicableOptions): Replicable | Flaw => {
   measureIfNew(before)
+  if (next === before && typeof next === 'object') return { value: next, growth: 0, addsBytes: false }
   const walk = new Walk(options)
   try {
     const value = walk.visit(before, next)

@@ -30,7 +30,25 @@ export const partAt = (state: unknown, path: PlacedTable['path']): unknown =>
 export const withPartAt = (state: State, [name, field]: PlacedTable['path'], part: unknown): State =>
   withField(state, name, field === undefined ? part : withField(state[name] as State, field, part))
 
-export const withField = (record: State, key: string, part: unknown): State => Object.freeze(Object.assign(copyOf(record), { [key]: part }))
+export const withField = (record: State, key: string, part: unknown): State => {
+  const copy = copyOf(record)
+  copy[key] = part
+  return Object.freeze(copy)
+}
+
+/** The slice with these tables at their places. It is copied at most once. */
+export const placeTables = (
+  slice: unknown,
+  places: ReadonlyArray<Pick<PlacedTable, 'path'> & { readonly table: AnyTable | null }>,
+): unknown => {
+  let copy: Record<string, unknown> | undefined
+  for (const { path, table } of places) {
+    if (path[1] === undefined) return table
+    copy ??= copyOf(slice as State)
+    copy[path[1]] = table
+  }
+  return Object.freeze(copy) ?? slice
+}
 
 /** A copy that has a prototype only if the record has one. */
 export const copyOf = (record: State): Record<string, unknown> =>

@@ -41,7 +41,7 @@ export interface RowChange {
 }
 
 /** Until `run` returns, `structuredClone` passes its input through `prepare`. The core touches no global itself. */
-export type WithCloneInput = (prepare: (value: unknown) => unknown, run: () => unknown) => unknown
+export type WithCloneInput = <T>(prepare: (value: unknown) => unknown, run: () => T) => T
 
 /** A reducer's run on a slice with tables. */
 export interface TableRun {
@@ -55,12 +55,22 @@ export interface TableRun {
   readonly room: number
   readonly logFormat: number
   readonly withCloneInput?: WithCloneInput | undefined
-  /** The run fills it. */
-  readonly usedRows: UsedRows
 }
 
-/** By the field of a table: the heads of the rows that a reducer has accessed. None if it has replaced all rows. */
-export type UsedRows = Map<string | undefined, ReadonlyArray<string>>
+/** The result of a run. Its two parts stay apart, so that no later step looks at a table that has not changed. */
+export interface ProducedSlice {
+  /** The next slice with its former tables. It is the former slice if only rows have changed. */
+  readonly fields: unknown
+  readonly tables: ReadonlyArray<ChangedTable>
+}
+
+export interface ChangedTable {
+  readonly path: readonly [slice: string, field?: string]
+  readonly before: AnyTable
+  readonly table: AnyTable
+  /** The heads of the rows that the reducer has accessed. Null if it has replaced all rows. */
+  readonly usedHeads: ReadonlyArray<string> | null
+}
 
 export interface TableInternals {
   readonly contents: Contents
@@ -88,7 +98,7 @@ export interface TableInternals {
   /** The rows in which it differs from another table. Null: it would have to read more than `maxLeaves` leaves. */
   changesSince(before: AnyTable, maxLeaves: number): ReadonlyArray<RowChange> | null
   /** The slice that has this table, after a reducer. */
-  produce(slice: unknown, run: TableRun): unknown
+  produce(slice: unknown, run: TableRun): ProducedSlice
 }
 
 export const isTable = (value: unknown): value is AnyTable => typeof value === 'object' && value !== null && internals in value

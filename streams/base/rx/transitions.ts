@@ -16,15 +16,16 @@ export const transitions =
   (event$) =>
     new Observable((subscriber) => {
       let state = initial instanceof Function ? initial() : initial
-      const queue: Array<() => void> = []
+      let queue: Array<() => void> | null = null
       const inTurn = (task: () => void): void => {
-        if (queue.push(task) > 1) return
+        if (queue !== null) return void queue.push(task)
+        queue = [task]
         try {
           for (const next of queue) if (!subscriber.closed) next()
         } catch (error) {
           subscriber.error(error)
         }
-        queue.length = 0
+        queue = null
         onIdle?.()
       }
       const take = (event: Event): void => {

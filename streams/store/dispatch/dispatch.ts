@@ -1,4 +1,4 @@
-import { AsyncSubject, type Observable, takeUntil } from 'rxjs'
+import { takeUntil } from 'rxjs'
 import { type Either, left, right } from '../../../src/either.js'
 import { stateIsFull } from '../../../src/store/format/size.js'
 import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
@@ -99,6 +99,10 @@ const describeFailure = (reason: DispatchFailure): string => {
   }
 }
 
+type EndListener = (event: DispatchEvent) => void
+
+const nobody: ReadonlyArray<EndListener> = []
+
 const dispatchKind: CallKind<DispatchFailure> = { name: 'store.dispatch(…)', Error: DispatchError }
 
 /**
@@ -112,11 +116,20 @@ const dispatchKind: CallKind<DispatchFailure> = { name: 'store.dispatch(…)', E
  * await dispatched.result() // committed, and applied here
  */
 export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEvent<V, E>, number, DispatchFailure> {
-  private readonly end$ = new AsyncSubject<DispatchEvent>()
+  private ending: DispatchEvent | undefined
+  /** A promise waits without a subscription, which would take most of the memory of this call. */
+  private listeners = nobody
 
   /** @internal `withdraw` ends the command as `Aborted`, or as `Indeterminate` if it is too late for that. */
   constructor(private readonly withdraw: () => void = () => undefined) {
-    super((subscriber) => (this.end$ as Observable<DispatchEvent<V, E>>).subscribe(subscriber))
+    super((subscriber) => {
+      const listener = (event: DispatchEvent<V, E>): void => {
+        subscriber.next(event)
+        subscriber.complete()
+      }
+      this.listen(listener)
+      return () => (this.listeners = this.listeners.filter((other) => other !== listener))
+    })
   }
 
   /**
@@ -148,7 +161,7 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
   override abortWith(signal: WaitOptions['signal']): this {
     if (signal === undefined) return this
     whenAborted(signal)
-      .pipe(takeUntil(this.end$))
+      .pipe(takeUntil(this))
       .subscribe((cause) => {
         this.abortion = { cause }
         this.withdraw()
@@ -158,8 +171,17 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
 
   /** @internal */
   end(event: DispatchEvent): this {
-    this.end$.next(event)
-    this.end$.complete()
+    const { listeners } = this
+    this.ending ??= event
+    this.listeners = nobody
+    for (const listener of listeners) listener(event)
     return this
+  }
+
+  /** @internal */
+  protected override listen(onEnd: (event: DispatchEvent<V, E>) => void): void {
+    const listener = onEnd as EndListener
+    if (this.ending === undefined) this.listeners = this.listeners.concat(listener)
+    else listener(this.ending)
   }
 }

@@ -34,7 +34,6 @@ import { aborted, type Signal } from '../../base/abort.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 import { encodeUtf8 } from '../../../src/platform.js'
-import { whyNoUsers } from '../../../src/store/format/users.js'
 import { Dispatched } from './dispatch.js'
 import type { RootReducer, ValidatedCommand } from '../../../src/store/reduce/rootReducer.js'
 import { reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
@@ -60,9 +59,8 @@ export type Send = (entry: StoreEntry, onAttempt?: (mayBeApplied: boolean) => vo
 
 /** A command that has not ended. */
 export interface PendingCommand extends QueuedCommand {
-  /** The command as it is sent, and its JSON. */
+  /** The command as it is sent. */
   readonly sent: LoggedCommand
-  readonly text: string
   /** The version that it was made for. */
   readonly version?: number | undefined
   readonly dispatched: Dispatched
@@ -85,7 +83,7 @@ export interface Journal {
  *   propose    ---A---B--B-----     B is sent twice: the leader was lost
  *   reduced    ------a-----(bc)
  */
-export class Outbox<R extends { readonly version: number; readonly appliedIndex?: number; readonly logFormat?: number }> {
+export class Outbox<R extends { readonly version: number; readonly appliedIndex?: number }> {
   /** Emits when commands came or went. */
   readonly changed$ = new Subject<void>()
   readonly event$ = new Subject<OutboxEvent<PendingCommand>>()
@@ -103,7 +101,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
 
   constructor(protected readonly options: OutboxOptions<R>) {
     const callBack = (): void => {
-      for (const call of this.callbacks.splice(0)) call()
+      if (this.callbacks.length > 0) for (const call of this.callbacks.splice(0)) call()
     }
     this.event$.pipe(transitions(stepOutbox<PendingCommand>, this.state, callBack)).subscribe(([state, effects]) => {
       this.state = state
@@ -118,14 +116,13 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
 
   add({ sent: given, command }: ValidatedCommand, signal?: Signal, user?: string, version?: number): Dispatched {
     if (signal?.aborted === true && this.state.phase._tag !== 'Stopped') return abortedWith(signal)
-    const sent = normalizeCommand({ ...(given ?? command), user, version })
-    const text = toJson(sent)
+    const { type, payload } = given ?? command
+    const sent = normalizeCommand({ type, payload, user, version })
     const pending: PendingCommand = {
       command: user === undefined ? command : { ...command, user },
       version,
       sent,
-      text,
-      bytes: given === null ? Infinity : encodeUtf8(text).length,
+      bytes: given === null ? Infinity : encodeUtf8(toJson(sent)).length,
       since: Math.max(this.options.rootReducer.reducerOf(command.type)!.since, version ?? 1),
       dispatched: new Dispatched(() => this.event$.next({ _tag: 'Withdrawn', commands: [pending], outcome: aborted })),
     }
@@ -154,22 +151,29 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
 
   protected perform(effect: OutboxEffect<PendingCommand>): void {
     const { journal } = this.options
-    const later = (call: () => void): void => void this.callbacks.push(call)
     switch (effect._tag) {
       case 'Keep':
         journal?.keep(effect.command)
-        return later(() => this.changed$.next())
+        return this.announceChange()
       case 'Unbatch':
         return journal?.unbatch(effect.commands)
       case 'End':
-        later(() => this.changed$.next())
-        later(() => notifyCallers(journal === undefined ? effect.outcomes : effect.outcomes.filter(([, outcome]) => 'index' in outcome)))
+        this.announceChange()
+        this.notifyCallers(journal === undefined ? effect.outcomes : effect.outcomes.filter(([, outcome]) => 'index' in outcome))
         return journal?.end(effect.outcomes)
       case 'Reject':
-        return later(() => notifyCallers(effect.outcomes))
+        return this.notifyCallers(effect.outcomes)
       default:
         return this.request$.next(effect)
     }
+  }
+
+  private announceChange(): void {
+    if (this.changed$.observed) this.callbacks.push(() => this.changed$.next())
+  }
+
+  private notifyCallers(outcomes: Outcomes<PendingCommand>): void {
+    this.callbacks.push(() => outcomes.forEach(([{ dispatched }, outcome]) => dispatched.end(outcome)))
   }
 
   private performRequest(request: OutboxRequest<PendingCommand>): Observable<OutboxEvent<PendingCommand>> {
@@ -196,17 +200,13 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
       lingerMs,
       maxCommandBytes: maxCommandBytes(),
       tooLong: tooLong?.(),
-      whyNoUsers: whyNoUsers(replica$.value),
+      whyNoUsers: null,
     }
   }
 }
 
 const entryOf = ({ id, commands }: Batch<PendingCommand>): StoreEntry =>
   reduceEntry({ session: id.session, serial: id.first, commands: commands.map(({ sent }) => sent) })
-
-const notifyCallers = (outcomes: Outcomes<PendingCommand>): void => {
-  for (const [{ dispatched }, outcome] of outcomes) dispatched.end(outcome)
-}
 
 const abortedWith = (signal: Signal): Dispatched => {
   const dispatched: Dispatched = new Dispatched(() => dispatched.end(aborted))

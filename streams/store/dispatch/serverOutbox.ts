@@ -1,10 +1,11 @@
 import { budgetOf } from '../../../src/store/changes/footprint.js'
 import type { OutboxContext, OutboxEffect } from '../../../src/store/dispatch/outbox.js'
+import { whyNoUsers } from '../../../src/store/format/users.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { Outbox, type PendingCommand } from './outbox.js'
 
 /** The JSON of the pending commands may have this size, or a quarter of `maxStateBytes` if that is more. */
-export const minPendingLimit = 4 << 20
+export const minPendingLimit = 8 << 20
 
 /** An outbox that also counts bytes. Without that, `maxPending` commands of `maxCommandBytes` would take gigabytes. */
 export class ServerOutbox extends Outbox<ReplicaState> {
@@ -18,7 +19,9 @@ export class ServerOutbox extends Outbox<ReplicaState> {
   /** A batch takes several times its length in memory. With this limit, those of an import seldom need a split. */
   protected override context(): OutboxContext {
     const context = super.context()
-    return Object.assign(context, { maxBatchBytes: Math.min(context.maxCommandBytes, budgetOf(this.options.replica$.value) / 8) })
+    const replica = this.options.replica$.value
+    const maxBatchBytes = Math.min(context.maxCommandBytes, budgetOf(replica) / 8)
+    return Object.assign(context, { maxBatchBytes, whyNoUsers: whyNoUsers(replica) })
   }
 
   protected override perform(effect: OutboxEffect<PendingCommand>): void {

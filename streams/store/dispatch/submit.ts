@@ -53,8 +53,10 @@ export const createSubmitter = ({ route$, restored$, result$, send, resendMs, sc
       const again$ = restored$.pipe(tap(() => (mayBeApplied ||= firstTerm !== null)))
       const tries$ = merge(again$, of(null)).pipe(
         switchMap(() => route$),
-        tap((route) => route === null && firstTerm === null && onAttempt?.(false)),
-        switchMap((route) => (route === null ? EMPTY : sendRepeatedly(route))),
+        switchMap((route) => {
+          if (route === null && firstTerm === null) onAttempt?.(false)
+          return route === null ? EMPTY : sendRepeatedly(route)
+        }),
       )
       return merge(resultOf({ ...batch, hash }), tries$).pipe(
         take(1),

@@ -18,11 +18,15 @@ export const warnOfMissingBranches = (code: AppCode, onTrouble: (warning: string
     if (!answers.has(key)) answers.set(key, isChangedByMigration(code, part, version, state))
     return answers.get(key)!
   }
-  return (state, command, version, rules, now) => {
+  return (state, command, version, rules, now, adaptContext) => {
     if (version >= code.version || !supports(rules ?? {}, 'changes') || warned.has(command.type))
-      return reduce(state, command, version, rules, now)
+      return reduce(state, command, version, rules, now, adaptContext)
     const read = { hasVersion: false }
-    const reduced = reduce(state, command, version, rules, now, () => (read.hasVersion = true))
+    const get = (): number => {
+      read.hasVersion = true
+      return version
+    }
+    const reduced = reduce(state, command, version, rules, now, (context) => Object.defineProperty(context, 'version', { get }))
     if (read.hasVersion || reduced.state === state) return reduced
     const part = changedFields(initial, state, reduced.state).find((one) => isChanged(one, version, reduced.state))
     if (part === undefined) return reduced

@@ -58,7 +58,7 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     const indexed = atOnce(buildOwnIndexes(rootReducer, freeze(before, true)))
     const reduced = rootReducer.reduce(indexed, { ...command, ...(user !== null && { user }) }, version, newestRules, now)
     const { state, problem, reply } = reduced
-    const [, patches] = computeEdit(indexed, reduced, sliceOf(command.type))
+    const { patches } = computeEdit(indexed, reduced, sliceOf(command.type))
     if (reply?.isDeclined === true) return { _tag: 'Declined', state, reason: reply.value }
     return problem === null
       ? { _tag: 'Reduced', state, answer: reply?.value, patches: patches() }

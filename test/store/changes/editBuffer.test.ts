@@ -5,7 +5,10 @@ import type { Edit, RowEdit } from '../../../src/store/changes/edits.js'
 import { tableFrom } from '../../../streams/store.js'
 
 const state = { box: { count: 0, rows: tableFrom({ a: { n: 0 } }).index('n') } }
-const ofRows = (...rows: RowEdit[]): Edit => ({ delta: null, tables: [{ field: 'rows', isCleared: false, rows }] })
+const ofRows = (...rows: [string, RowEdit['next']][]): Edit => ({
+  delta: null,
+  tables: [{ field: 'rows', isCleared: false, rows: rows.map(([head, next]) => ({ head, next })) }],
+})
 const written = (editing: EditBuffer) => (atOnce(editing.flush()) as typeof state).box
 
 it('gives each command the patches from the row before it, and writes the last one', () => {

@@ -10,6 +10,8 @@ import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { slice, type StoreCommand, tableFrom } from '../../../streams/store.js'
 import { minPendingLimit } from '../../../streams/store/dispatch/serverOutbox.js'
+import { minBacklogLimit } from '../../../streams/store/read/storeReader.js'
+import { IteratorOverrun } from '../../../streams/base/rx/iterable.js'
 import { record } from '../../kvService/cluster.js'
 import { heavyChanges, notes } from '../../mutations/scenarios/heavyChanges.js'
 import { storeCluster } from '../cluster.js'
@@ -95,6 +97,30 @@ it('commands are `Overloaded` while the pending ones have too many bytes', () =>
     return ends.flat().map(({ _tag }) => _tag)
   }
   expect([...endsOf(5), ...endsOf(2)]).toEqual(['Reduced', 'Reduced', 'Reduced', 'Reduced', 'Overloaded', 'Reduced', 'Reduced'])
+})
+
+it('a small store takes 600 commands of 10 kB at once', () => {
+  const sink = slice({ name: 'sink', initial: 0, reducers: (reducer) => ({ got: reducer(t.string, (count) => count + 1) }) })
+  const cluster = storeCluster({ sink }, { maxStateBytes: 16 << 20 })
+  const [store] = cluster.startAll()
+  for (let i = 0; i < 600; i++) store!.dispatch(sink.got('x'.repeat(10_000)))
+  cluster.run(5_000)
+  expect(store!.getState().sink).toBe(600)
+})
+
+it.each(['patches$', 'history$'] as const)('a loop over %s is cut off by the bytes that it has not read', async (stream) => {
+  const grown = (text: string) => (text || ' '.repeat(minBacklogLimit / 8)) + '.'
+  const note = slice({ name: 'note', initial: '', reducers: (reducer) => ({ grown: reducer(grown) }) })
+  const cluster = storeCluster({ note }, { maxStateBytes: minBacklogLimit })
+  const [store] = cluster.startAll()
+  const fast = store![stream][Symbol.asyncIterator]()
+  const slow = store![stream][Symbol.asyncIterator]()
+  for (let i = 0; i < 10; i++) {
+    store!.dispatch(note.grown())
+    cluster.run(500)
+    expect((await fast.next()).done).toBe(false)
+  }
+  await expect(Promise.all(Array.from({ length: 10 }, () => slow.next()))).rejects.toThrow(IteratorOverrun)
 })
 
 it.each([

@@ -7,5 +7,5 @@ import type { StoreCommand } from '../../../src/store/format/command.js'
 export const withPatches = (rootReducer: RootReducer, before: State, command: StoreCommand) => {
   const reduced = rootReducer.reduce(before, command, 1)
   const { state, problem, reply } = reduced
-  return { state, problem, reply, patches: computeEdit(before, reduced, sliceOf(command.type))[1]() }
+  return { state, problem, reply, patches: computeEdit(before, reduced, sliceOf(command.type)).patches() }
 }

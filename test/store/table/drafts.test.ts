@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { current } from 'immer'
 import { z } from 'zod'
@@ -38,6 +39,51 @@ const after = (recipe: (draft: Shop) => unknown, terms: Partial<LogRules> = {}) 
   return { ...plain, problem, answer: reply?.value, shop: state['shop'] as typeof initial }
 }
 const former = { logFormat: 3 }
+
+describe('a draft that is made on demand', () => {
+  it('is the same through `current`, and another one in each command', () => {
+    const seen = new Set()
+    const recipe = (draft: Shop) => answer([current(draft).rows === draft.rows, seen.add(draft.rows).size])
+    expect([after(recipe).answer, after(recipe).answer]).toEqual([
+      [true, 1],
+      [true, 2],
+    ])
+  })
+
+  it('shows its latest values in `console.log`', () => {
+    const { answer: shown } = after(({ rows }) => {
+      const old = rows.get('old')!
+      old.n = 2
+      const flat = inspect(old)
+      old.tags.push('a')
+      return answer([flat, inspect(old), inspect(rows)])
+    })
+    expect(shown).toEqual(
+      ['{ n: 2, tags: [] }', "{ n: 2, tags: [ 'a' ] }", "Table(1) { 'old' => { n: 2, tags: [ 'a' ] } }"].map((text) =>
+        expect.stringContaining(text),
+      ),
+    )
+  })
+
+  it('takes back an assignment that a search has stored', () => {
+    const { rows } = after((draft) => {
+      const old = draft.rows.get('old')!
+      old.n = 2
+      old.n = draft.rows.by('n', 2).size
+      return answer(old.tags.length)
+    })
+    expect(rows['old']).toEqual(row(1))
+  })
+
+  it('counts the entries of an untouched index anew when a row gets a wide character', () => {
+    const grown = (note: string) => measureOf(after(({ rows }) => void (rows.get('old')!.note = note)).shop).bytes
+    const remade = after(({ rows }) => {
+      rows.clear()
+      rows.set('old', { ...row(1), note: '€' })
+    })
+    expect(grown('€')).toBe(measureOf(remade.shop).bytes)
+  })
+})
 
 describe('an object that is given to `set`', () => {
   const paying = (empty: Row) => (draft: Shop) => {

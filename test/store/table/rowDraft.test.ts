@@ -21,17 +21,17 @@ describe('the draft of a row', () => {
     fc.assert(
       fc.property(fc.array(edit, { maxLength: 5 }), (all) => {
         const recipe = (row: Row) => all.forEach(([apply, key, n]) => apply(row, key, n))
-        const { row, changed } = draftRow(new Immer(), base(), () => undefined)
-        recipe(row as Row)
-        expect(JSON.stringify(changed() ?? base())).toBe(JSON.stringify(produce(base(), recipe)))
-        expect(isDraft(row)).toBe(true)
+        const draft = draftRow(new Immer(), base(), () => undefined)
+        recipe(draft.row as Row)
+        expect(JSON.stringify(draft.changed() ?? base())).toBe(JSON.stringify(produce(base(), recipe)))
+        expect(isDraft(draft.row)).toBe(true)
       }),
       { numRuns: 500 },
     ))
 
   it.each(['a', 'list'])('has no change after a read of %s', (key) => {
-    const { row, changed } = draftRow(new Immer(), base(), () => undefined)
-    edits.read(row as Row, key)
-    expect(changed()).toBeUndefined()
+    const draft = draftRow(new Immer(), base(), () => undefined)
+    edits.read(draft.row as Row, key)
+    expect(draft.changed()).toBeUndefined()
   })
 })

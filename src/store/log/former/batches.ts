@@ -11,6 +11,7 @@ import { supports } from '../../format/formats.js'
 import type { AppliedResult, CommittedEntry, MachineConfig, ReplicaDraft, StoreResult } from '../replica.js'
 import { isPaused } from '../../versions/rollout.js'
 import { detectCodeSkew, type Replay, withDeletedPaths } from './codeSkew.js'
+import { withoutTime } from './context.js'
 import { type LazyPatches, replacePatch } from '../../changes/patches.js'
 
 /** Up to format 3 the log held only commands, and every replica reduced them with the code that it had. */
@@ -28,6 +29,7 @@ export function* reduceFormerBatch(
   if (decided !== null) return decided
   if (supports(draft, 'changes')) return { _tag: 'Stale' }
   if (isPaused(draft)) return { _tag: 'Paused' }
+  const adaptContext = now === undefined ? withoutTime(draft) : undefined
   const results: AppliedResult[] = []
   draft.codeIndex = index
   for (const [at, logged] of entry.commands.entries()) {
@@ -37,7 +39,7 @@ export function* reduceFormerBatch(
     const reduced: ReduceResult =
       converted === null
         ? { state: draft.state, problem: outdatedProblem }
-        : (config.reduce ?? config.rootReducer.reduce)(draft.state, command, draft.version, draft, now)
+        : (config.reduce ?? config.rootReducer.reduce)(draft.state, command, draft.version, draft, now, adaptContext)
     const { state, problem, reply, growth = 0 } = reduced
     const result = {
       command,
@@ -47,7 +49,8 @@ export function* reduceFormerBatch(
       isEdit: state !== draft.state,
       patches: patchesOf(draft, reduced, sliceOf(command.type)),
     }
-    const problemOn: Replay['problemOn'] = (other) => config.rootReducer.reduce(other, command, draft.version, draft, now).problem
+    const problemOn: Replay['problemOn'] = (other) =>
+      config.rootReducer.reduce(other, command, draft.version, draft, now, adaptContext).problem
     watchCodeSkew(config, draft, { index, command, before: draft.state, after: state, problem, problemOn })
     draft.state = state
     recordCommand(config, draft, { index, term: msg.term, checksum, now: now ?? null }, batch, at, result)
@@ -71,7 +74,7 @@ const missingReducerError = (type: string, index: number): CannotApply =>
 /** A slice of an old release may be deeper than the stack. */
 const patchesOf = ({ state }: ReplicaDraft, reduced: ReduceResult, name: string): LazyPatches => {
   try {
-    return computeEdit(state, reduced, name)[1]
+    return computeEdit(state, reduced, name).patches
   } catch {
     return replacePatch([name], reduced.state[name])
   }

@@ -1,4 +1,5 @@
 import type { BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
+import { toJson } from '../../../../src/store/values/json.js'
 import { Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
@@ -80,7 +81,7 @@ export class CommandRecords {
   private async put(records: Records, commands: ReadonlyArray<PendingCommand>, others: ReadonlyArray<RecordWrite>): Promise<void> {
     for (const command of commands) if (!this.keys.has(command)) this.keys.set(command, commandKey(this.tab, this.count++))
     const written = commands.map((command) => [command, this.wanted.get(command) ?? null] as const)
-    const puts = written.map(([command, batch]) => put(this.keys.get(command)!, { text: command.text, batch }))
+    const puts = written.map(([command, batch]) => put(this.keys.get(command)!, { text: toJson(command.sent), batch }))
     try {
       await write(records, [...others, ...puts, ...(puts.length > 0 ? [put(tabKey(this.tab), this.tab)] : [])])
     } catch (error) {

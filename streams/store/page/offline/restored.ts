@@ -35,11 +35,10 @@ export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: Ro
     const { batch } = stored
     const { version = formerVersion } = given
     const sent = normalizeCommand({ ...given, version })
-    const text = toJson(sent)
     const logged = validatePageCommand(rootReducer, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
     const since = rootReducer.reducerOf(given.type)?.since ?? 1
-    const pending = { command, version, sent, text, bytes: encodeUtf8(text).length, since, dispatched: new Dispatched() }
+    const pending = { command, version, sent, bytes: encodeUtf8(toJson(sent)).length, since, dispatched: new Dispatched() }
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })

@@ -27,7 +27,7 @@ import { repeatAfter } from '../../../base/rx/repeating.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
-import { fromJson } from '../../../../src/store/values/json.js'
+import { clonePlain } from '../../../../src/store/values/json.js'
 import { loadingState } from '../pageState.js'
 import { CommandRecords } from './commandRecords.js'
 import { commandsOf, database, inTime, isLost, removeKey, tabs, valueIn, write } from './database.js'
@@ -134,7 +134,7 @@ export class TabJournal implements PageJournal {
       const isOwn = this.own.delete(command)
       if (this.setAside.has(command)) continue
       this.commands.end(command)
-      const sent = fromJson(command.text) as StoreCommand
+      const sent = clonePlain(command.sent)
       if (!isOwn) this.announce(sent, outcome)
       if (outcome._tag === 'Indeterminate') this.handBack(sent, isOwn)
     }
