@@ -16,6 +16,7 @@ import { simulation } from './simulate.js'
 import { emptied, grown, type SizeRow } from './size.js'
 import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
+import { commandCost } from './cost/cost.js'
 import { dueSpeed } from './store/due.js'
 import { largeState } from './store/large.js'
 import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
@@ -40,6 +41,7 @@ export const parts = {
   release: releaseSpeed,
   store: storeSpeed,
   large: largeState,
+  cost: commandCost,
   due: dueSpeed,
   queries: queriesSpeed,
   step: () => {

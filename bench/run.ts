@@ -23,6 +23,7 @@ const unasked: ReadonlyArray<string> = [
   'size',
   'store',
   'large',
+  'cost',
   'due',
   'queries',
   'release',
