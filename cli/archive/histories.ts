@@ -18,13 +18,14 @@ export const list: Command = async (call) => {
   return done({ histories: details }, `${histories.flatMap(linesOf).join('\n')}\n`)
 }
 
-const linesOf = ({ history, ranges, lastIndex, version, bytes }: ArchiveHistory): ReadonlyArray<string> => [
+const linesOf = ({ history, ranges, lastIndex, version, bytes, incomplete }: ArchiveHistory): ReadonlyArray<string> => [
   `${history}  version ${version}  ${size(bytes)}`,
   ...(ranges.length === 0 ? ['  It has no base, so it reaches no moment.'] : []),
   ...ranges.flatMap(({ first, last }, at) => [
     `  ${timeWithZone(first.timeMs)} to ${timeWithZone(last.timeMs)}  entries ${first.index} to ${last.index}`,
     ...(last.index < lastIndex ? [`  gap: entries ${last.index + 1} to ${ranges[at + 1]?.first.index ?? lastIndex}`] : []),
   ]),
+  ...incomplete.map((name) => `  incomplete: ${name}`),
 ]
 
 export const verify: Command = (call) =>

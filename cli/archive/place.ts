@@ -9,6 +9,7 @@ import { longWork } from '../client/progress.js'
 import { textOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'
 import { type Outcome, refused } from '../outcome.js'
+import { print } from '../print.js'
 import { count, timeWithZone } from '../view/format.js'
 import { parseTypedTime } from './time.js'
 
@@ -30,6 +31,7 @@ export const sinkOf = ({ args: [, place = ''], io: { env } }: CommandCall): Arch
 /** Opens the history of the command, and shows the progress of long work on it. */
 export const withArchive = async (call: CommandCall, use: (archive: Archive<unknown>) => Promise<Outcome>): Promise<Outcome> => {
   const archive = await openArchive(sinkOf(call), { history: textOption(call, 'history') ?? undefined })
+  for (const name of archive.incomplete) await print(call.io.stderr, `rxraft: the archive ends before ${name}, which is incomplete\n`)
   const report = longWork(call.io, 'Reading the archive')
   archive.progress$.subscribe((index) => report(`entry ${count(index)} of ${count(archive.lastIndex)}`))
   return use(archive).catch((error: unknown) => {

@@ -17,11 +17,18 @@ export interface ChangedRow {
 
 type Path = ChangedRow['path']
 
+const overlaps = (path: Patch['path'] | Path, other: Path): boolean =>
+  path.every((key, at) => at >= other.length || String(key) === other[at])
+
+/** A quick check that needs no state. The items of a list move, so a patch in one may change any of them. */
+export const mayChange = (patches: ReadonlyArray<Patch>, within: Path): boolean =>
+  patches.some(({ path }) => path.some((key) => typeof key === 'number') || overlaps(path, within))
+
 /** The rows that patches have changed at or below the path `within`. */
 export const findChangedRows = (before: State, after: State, patches: ReadonlyArray<Patch>, within: Path): ReadonlyArray<ChangedRow> => {
   const paths = patches
     .map(({ path }) => cutAtRow(before, path.map(String)))
-    .filter((path) => path.every((key, at) => key === (within[at] ?? key)))
+    .filter((path) => overlaps(path, within))
     .map((path) => (path.length < within.length ? within : path))
   const distinct = new Map(paths.map((path) => [JSON.stringify(path), path]))
   return [...distinct.values()].flatMap((path) =>

@@ -31,6 +31,8 @@ export interface ArchiveHistory {
   readonly version: number
   /** The stored size of its objects. */
   readonly bytes: number
+  /** The names of objects after `lastIndex` that are cut short, or are still being uploaded. */
+  readonly incomplete: ReadonlyArray<string>
 }
 
 export const takeInventories = (listing: ReadonlyArray<ListedObject>): ReadonlyArray<Inventory> => {
@@ -46,6 +48,9 @@ export const takeInventories = (listing: ReadonlyArray<ListedObject>): ReadonlyA
 
 export const lastIndexOf = ({ bases, segments }: Inventory): number => Math.max(bases.at(-1)?.index ?? 0, segments.at(-1)?.index ?? 0)
 
+export const findIncompleteEnd = (inventory: Inventory): ReadonlyArray<string> =>
+  inventory.incomplete.filter(({ index }) => index > lastIndexOf(inventory)).map(({ name }) => name)
+
 export const summarize = (inventory: Inventory): ArchiveHistory => {
   const { history, bases, segments } = inventory
   return {
@@ -54,6 +59,7 @@ export const summarize = (inventory: Inventory): ArchiveHistory => {
     lastIndex: lastIndexOf(inventory),
     version: Math.max(bases.at(-1)?.version ?? 0, segments.at(-1)?.version ?? 0),
     bytes: [...bases, ...segments].reduce((sum, { bytes }) => sum + bytes, 0),
+    incomplete: findIncompleteEnd(inventory),
   }
 }
 

@@ -1,8 +1,9 @@
 import { list, optional, text } from '../../../src/options/checks.js'
 import type { ArchiveTime } from '../../../src/store/archive/archiveError.js'
-import { type ChangedRow, findChangedRows } from '../../../src/store/archive/changedRows.js'
+import { type ChangedRow, findChangedRows, mayChange } from '../../../src/store/archive/changedRows.js'
 import { type Inventory, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { type ArchivedEntry, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
+import type { ReplicaChange } from '../../../src/store/log/replica.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { isAfter, type Position, statePosition } from '../../raft/server/position.js'
@@ -127,14 +128,18 @@ const selectBase = (selection: Selection, base: Replayed, cause: Pick<Change, 'i
   ]
 }
 
+const mayMatch = ({ type = '', user, row }: Selection, { command, patches }: ReplicaChange): boolean => {
+  if (command === null) return true
+  return command.type.startsWith(type) && (user === undefined || command.user === user) && (row === undefined || mayChange(patches(), row))
+}
+
 const selectChanges = (selection: Selection, before: Replayed, after: Replayed): ReadonlyArray<Change> => {
-  const { last, untilMs, user, type = '', row } = selection
+  const { last, untilMs, row } = selection
   const { replica, timeMs: now } = after
   checkBounds(selection, after)
   const isSelected = replica.changes.map((change) => {
-    const { command } = change
     const isInBounds = hasBegun(selection, change, now) && now <= untilMs && (last === null || !isAfter(change, last))
-    return isInBounds && (command === null || (command.type.startsWith(type) && (user === undefined || command.user === user)))
+    return isInBounds && mayMatch(selection, change)
   })
   if (!isSelected.includes(true)) return []
   return [...changesIn(replica, before.replica.state, after.index)].flatMap((change, at, changes): ReadonlyArray<Change> => {

@@ -1,6 +1,6 @@
 import { ArchiveError } from '../../../src/store/archive/archiveError.js'
 import type { Base } from '../../../src/store/archive/names.js'
-import { describeGap, lastIndexOf } from '../../../src/store/archive/ranges.js'
+import { describeGap, findIncompleteEnd, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { matchesReplicas, type Replayed } from '../../../src/store/archive/replay.js'
 import { digestOf, hashOfDigest } from '../../../src/store/values/digest.js'
 import { skipsChanges } from './changes.js'
@@ -29,8 +29,7 @@ const judge = (isSame: boolean, index: number, witness: string): ReadonlyArray<A
 /** Replays from each base to the next, and then reads the segments that no replay has needed. */
 export async function* verifyHistory(reader: ArchiveReader): Findings {
   const { inventory } = reader
-  const { bases, segments, incomplete } = inventory
-  const end = lastIndexOf(inventory)
+  const { bases, segments } = inventory
   if (bases.length === 0) yield problemOf(noBaseError(inventory))
   let hash: number | null = null
   for (const [at, base] of bases.entries()) {
@@ -43,8 +42,8 @@ export async function* verifyHistory(reader: ArchiveReader): Findings {
   }
   for (const segment of segments.filter((one) => !reader.verified.has(one)))
     yield await reader.readSegment(segment, { index: segment.after, checksum: null }).then(() => [], problemOf)
-  for (const { name, index } of incomplete)
-    if (index > end) yield problem(`The object ${name} is incomplete. If a replica is uploading it now, verify again.`)
+  for (const name of findIncompleteEnd(inventory))
+    yield problem(`The object ${name} is incomplete. If a replica is uploading it now, verify again.`)
 }
 
 /** Returns the hash that the next base must have, or null after a migration. Only one state is in memory at a time. */

@@ -75,6 +75,13 @@ describe('rxraft archive', () => {
     expect(await (await archiveOf(...whole, bad))('verify')).toMatchObject({ code: 1, message: saying(bad.object.name) })
   })
 
+  it('does not pass over a last object that is cut short', async () => {
+    const half = { ...segment(begun, founded), data: Uint8Array.of(1) }
+    const cut = await archiveOf(base(begun), half)
+    expect(await cut(`backup ${join(site.root, 'cut')} --latest`)).toMatchObject({ index: begun, err: saying(half.object.name) })
+    expect((await cut('list')).out).toContain(half.object.name)
+  })
+
   it('forgets one history, and the newest only with --force', async () => {
     const several = await archiveOf(...whole, base(begun, 'shop-10'), base(begun, 'shop-2'))
     expect(await several('verify')).toMatchObject({ code: 1, message: saying('--history') })

@@ -20,7 +20,7 @@ export const teams = slice({
       draft.rows.set(id, { name, text: id === 'large' ? 'x'.repeat(2_000) : '' })
     }),
     deleted: reducer(z.string(), ({ rows }, id) => (rows.has(id) ? void rows.delete(id) : decline('unknown'))),
-    cleared: reducer(({ rows }) => void rows.clear()),
+    cleared: reducer(({ rows }) => rows.clear()),
   }),
 })
 
