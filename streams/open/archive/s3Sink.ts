@@ -51,7 +51,7 @@ export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
       method,
       url: bucket + path,
     }).sign()
-    const { status, bytes } = await send(signed.url, { method, headers: signed.headers, body: body ?? null }, wait)
+    const { status, bytes } = await send(signed.url, { method, headers: signed.headers, body: body?.slice() ?? null }, wait)
     if (status < 300) return bytes
     const [code = '', message = ''] = ['Code', 'Message'].map((tag) => textOf(bytes.toString('utf8', 0, 4_096), tag))
     if (method === 'DELETE' && code === 'NoSuchKey') return bytes
