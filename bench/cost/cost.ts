@@ -36,7 +36,7 @@ const measureRoles = async (folder: string): Promise<Record<string, Cost>> => {
   const ports = free.slice(3)
   const peers = free.slice(0, 3).map((port, n) => `n${n}=127.0.0.1:${port}`)
   const children = ports.map((port, n) =>
-    fork(new URL('replica.js', import.meta.url), [`n${n}`, peers.join(), join(folder, `n${n}`), String(port), String(size)]),
+    fork(new URL('costReplica.js', import.meta.url), [`n${n}`, peers.join(), join(folder, `n${n}`), String(port), String(size)]),
   )
   const askAll = <T>(name: string): Promise<T[]> => Promise.all(ports.map((port) => ask<T>(port, name, size)))
   const findLeader = async (): Promise<number> => (await askAll('role')).indexOf('Leader')
