@@ -19,6 +19,7 @@ import { killsUnderLoad, steadyLoad } from './steady.js'
 import { commandCost } from './cost/cost.js'
 import { dueSpeed } from './store/due.js'
 import { largeState } from './store/large.js'
+import { countMessages } from './store/messages.js'
 import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
 import { queriesSpeed } from './store/rooms.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
@@ -44,6 +45,7 @@ export const parts = {
   cost: commandCost,
   due: dueSpeed,
   queries: queriesSpeed,
+  messages: countMessages,
   step: () => {
     const figures = stepNs()
     table('step: one event', figures, 'ns')

@@ -26,6 +26,7 @@ const unasked: ReadonlyArray<string> = [
   'cost',
   'due',
   'queries',
+  'messages',
   'release',
   'shards',
   'machines',
@@ -38,7 +39,7 @@ const program = tool('bench', 'Benchmarks.')
   .option('--etcd <PATH>', 'the program etcd, for the parts that compare with it; etcd, steady and peers also need Go', 'etcd')
   .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
   .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
-  .option('--seconds <N>', 'how long each measurement of the parts etcd, store and release lasts', amount, 3)
+  .option('--seconds <N>', 'how long each measurement of the parts etcd, messages, store and release lasts', amount, 3)
   .option('--rounds <N>', 'how often the parts shards, store and release repeat each measurement', count, 5)
   .option('--keys <N>', 'the largest store of the part size: 100000, 1000000 or 10000000', count, 1_000_000)
   .option('--rows <N>', 'the rows of the parts store, large, due, queries and release', count, 1_000_000)
@@ -49,6 +50,7 @@ const program = tool('bench', 'Benchmarks.')
     ),
   )
   .option('--clients <N...>', 'of the parts etcd, store and release; default: 1 to 256, or 64 for workloads other than row', counts)
+  .option('--warm-up <N>', 'the seconds for which each system of the parts store and release warms up', amount, 15)
   .option('--large', 'the part release also compares a steady load, the peak memory and a restart')
   .option('--against <COMMIT>', 'the former commit of the part release', 'd0dd6440')
   .option('--largest-only', 'the part size leaves the smaller stores out')

@@ -1,11 +1,14 @@
 import { createServer } from 'node:http'
+import { countTraffic, type Traffic } from './traffic.js'
 
 /** The operations of a service. Each gets the numbers at the end of its path. */
 export type Operations = Readonly<Record<string, (first: number, second: number) => Promise<unknown>>>
 
 /** The same HTTP server in front of each system: `POST /add/7` runs `add(7)`, and answers with its JSON. */
 export const serve = (port: number, operations: Operations): void => {
-  const all: Operations = { ping: () => Promise.resolve(), ...operations }
+  // Counting takes time, so only the first question starts it.
+  let traffic: Traffic | undefined
+  const all: Operations = { ping: () => Promise.resolve(), traffic: () => Promise.resolve((traffic ??= countTraffic(port))), ...operations }
   const server = createServer(({ url = '' }, response) => {
     const [, name = '', first, second] = url.split('/')
     all[name]!(Number(first), Number(second)).then(

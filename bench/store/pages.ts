@@ -5,7 +5,7 @@ import { memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { createStore } from '../../streams/store.js'
 import { serveStore, where } from '../../streams/ws.js'
 import { collectGarbage, perSecond } from '../measure.js'
-import { accounts, fill } from './accounts.js'
+import { bank, fill } from './accounts.js'
 
 const users = 1_000
 
@@ -14,7 +14,7 @@ const users = 1_000
  * for each of 1,000 users, who share the rows evenly.
  */
 export const usPerChange = async (rows: number): Promise<number> => {
-  const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { accounts } })
+  const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { bank } })
   store.start()
   await fill(store, rows, users)
   const served$ = serveStore(store, {
@@ -22,7 +22,7 @@ export const usPerChange = async (rows: number): Promise<number> => {
     heartbeatMs: 600_000,
     reauthenticateMs: 600_000,
     authenticate: (token) => token,
-    view: (state, { id }) => ({ accounts: where(state.accounts, 'owner', id) }),
+    view: (state, { id }) => ({ bank: { ...state.bank, accounts: where(state.bank.accounts, 'owner', id) } }),
     mayDispatch: () => true,
   }).pipe(share({ resetOnRefCountZero: false }))
   const { port } = await firstValueFrom(served$)
@@ -32,7 +32,7 @@ export const usPerChange = async (rows: number): Promise<number> => {
   const rate = await perSecond(async (changes) => {
     for (let i = 0; i < changes; i++) {
       const id = Math.floor(Math.random() * rows)
-      await Promise.all([once(pages[id % users]!, 'message'), store.dispatch(accounts.added(String(id))).result()])
+      await Promise.all([once(pages[id % users]!, 'message'), store.dispatch(bank.added(String(id))).result()])
     }
   }, 2_000)
   await firstValueFrom(store.close())
@@ -48,6 +48,6 @@ const pageOf = (port: number, token: string): Promise<WebSocket> =>
       if (parts === Infinity) parts = (JSON.parse(data.toString()) as { parts?: number }).parts ?? Infinity
       else if (--parts === 0) resolve(socket.off('message', read))
     }
-    const hello = { _tag: 'Hello', format: 1, token, session: null, has: null, slices: ['accounts'], logFormat: 3 }
+    const hello = { _tag: 'Hello', format: 1, token, session: null, has: null, slices: ['bank'], logFormat: 3 }
     socket.on('message', read).on('open', () => socket.send(JSON.stringify(hello)))
   })

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { firstValueFrom } from 'rxjs'
 import { openStore } from '../../streams/node.js'
 import type { Sums } from './account.js'
-import { accounts, fill } from './accounts.js'
+import { bank, fill } from './accounts.js'
 import { serve } from './front.js'
 
 /* One replica of the service on `openStore`, with default settings. */
@@ -20,7 +20,7 @@ export interface Usage {
 }
 
 const [id, peers, data, port] = process.argv.slice(2)
-const store = await openStore({ id, peers, data, log: null, slices: { accounts } })
+const store = await openStore({ id, peers, data, log: null, slices: { bank } })
 const delay = monitorEventLoopDelay()
 delay.enable()
 
@@ -35,7 +35,7 @@ const usage = async (): Promise<Usage> => {
 }
 
 const sums = async (): Promise<Sums> => {
-  const rows = await store.read((state) => state.accounts)
+  const rows = await store.read((state) => state.bank.accounts)
   let [money, writes, count] = [0, 0, 0]
   for (const { balance, changes, points } of rows.values()) {
     money += balance
@@ -53,22 +53,22 @@ const answerOf = (outcome: { readonly _tag: string; readonly answer?: number }):
 serve(Number(port), {
   add: (id) =>
     store
-      .dispatch(accounts.added(String(id)))
+      .dispatch(bank.added(String(id)))
       .outcome()
       .then(answerOf),
   score: (id) =>
     store
-      .dispatch(accounts.scored(String(id)))
+      .dispatch(bank.scored(String(id)))
       .outcome()
       .then(answerOf),
   transfer: (from, to) =>
     store
-      .dispatch(accounts.transferred([String(from), String(to)]))
+      .dispatch(bank.transferred([String(from), String(to)]))
       .outcome()
       .then(answerOf),
-  get: (id) => store.read((state) => state.accounts.get(String(id))!.balance),
+  get: (id) => store.read((state) => state.bank.accounts.get(String(id))!.balance),
   fill: (rows) => fill(store, rows),
-  size: () => store.read((state) => state.accounts.size),
+  size: () => store.read((state) => state.bank.accounts.size),
   sums,
   usage,
 })

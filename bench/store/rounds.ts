@@ -12,6 +12,8 @@ export interface RoundsOptions {
   readonly rounds: number
   /** The length of each turn. */
   readonly seconds: number
+  /** The seconds for which each service first runs its workloads, so that Node has compiled what runs often. */
+  readonly warmUp: number
 }
 
 /** One workload with so many clients. Each service has a turn for each round. */
@@ -21,9 +23,6 @@ export interface Contest {
   readonly turns: Readonly<Record<string, ReadonlyArray<Turn>>>
 }
 
-/** Node compiles what runs often. So each service first runs its workloads for at least so many turns in all. */
-const warmUpTurns = 3
-
 /** No service is always the first. */
 export const orderIn = <S>(round: number, services: ReadonlyArray<S>): ReadonlyArray<S> =>
   round % 2 === 0 ? services : services.toReversed()
@@ -32,14 +31,13 @@ export const orderIn = <S>(round: number, services: ReadonlyArray<S>): ReadonlyA
 export const contestsOf = async (
   services: ReadonlyArray<Service>,
   chosen: ReadonlyArray<Workload>,
-  { rows, clients, rounds, seconds }: RoundsOptions,
+  { clients, rounds, seconds, warmUp }: RoundsOptions,
   takes: (name: string, workload: Workload) => boolean = () => true,
 ): Promise<ReadonlyArray<Contest>> => {
-  const requests = new Map(chosen.map((workload) => [workload, workloads[workload](rows)]))
   tell('warming up')
-  for (const { name, turn } of services) {
+  for (const { name, rows, turn } of services) {
     const own = chosen.filter((workload) => takes(name, workload))
-    for (const workload of own) await turn(requests.get(workload)!, 64, seconds * Math.max(0.5, warmUpTurns / own.length))
+    for (const workload of own) await turn(workloads[workload](rows), 64, warmUp / own.length)
   }
   const contests = chosen.flatMap((workload) =>
     (clients ?? (workload === 'row' ? [1, 64, 256] : [64])).map((clients) => ({ workload, clients, turns: {} as Record<string, Turn[]> })),
@@ -47,8 +45,8 @@ export const contestsOf = async (
   for (let round = 0; round < rounds; round++) {
     tell(`round ${round + 1} of ${rounds}`)
     for (const { workload, clients, turns } of contests)
-      for (const { name, turn } of orderIn(round, services))
-        if (takes(name, workload)) (turns[name] ??= []).push(await turn(requests.get(workload)!, clients, seconds))
+      for (const { name, rows, turn } of orderIn(round, services))
+        if (takes(name, workload)) (turns[name] ??= []).push(await turn(workloads[workload](rows), clients, seconds))
   }
   return contests
 }

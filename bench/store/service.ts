@@ -23,6 +23,8 @@ export interface Site {
 /** What all systems have in common: the ports of HTTP. */
 export interface Started {
   readonly ports: ReadonlyArray<number>
+  /** It gets no more rows than these, whatever the others get. */
+  readonly maxRows?: number
 }
 
 /** Starts the processes of a system, and resolves when they take writes. */
@@ -37,6 +39,7 @@ export interface Turn extends Load {
 /** A system with its accounts. */
 export type Service<S extends Started = Started> = S & {
   readonly name: string
+  readonly rows: number
   /** Resolves when the system is idle again, so that the next turn has the machine for itself. */
   readonly turn: (request: Request, clients: number, seconds: number) => Promise<Turn>
 }
@@ -63,7 +66,7 @@ export const withServices = <S extends Started, A>(
         const processes: ChildProcess[] = []
         const own: Site['own'] = (child, signal = 'SIGKILL') => (processes.push(child), signals.set(child, signal), child)
         const started = await start({ folder, ports: free.slice(portsEach * running.length).slice(0, portsEach), own })
-        running.push(runningOf(name, started, processes, rows))
+        running.push(runningOf(name, started, processes, Math.min(rows, started.maxRows ?? rows)))
       }
       tell(`filling ${rows.toLocaleString('en')} rows`)
       await Promise.all(running.map(({ fill }) => fill()))
@@ -98,7 +101,7 @@ const runningOf = <S extends Started>(name: string, started: S, processes: Reado
     return { ...done, cpuUs: Math.round(((await cpuUsWhenIdle(processes)) - before) / done.answered) }
   }
   return {
-    service: { ...started, name, turn },
+    service: { ...started, name, rows, turn },
     fill: async () => {
       await ask(ports[0]!, 'fill', rows)
       for (const port of ports) await until(`${name} has all rows`, async () => (await ask(port, 'size')) === rows)

@@ -15,6 +15,7 @@ import {
   summaryOf,
   titleOf,
 } from './rounds.js'
+import { maxScanRows, startScan } from './scan.js'
 import { type Start, withServices } from './service.js'
 import { startValkey } from './valkey.js'
 import { type Workload, workloadNames } from './workloads.js'
@@ -37,11 +38,12 @@ interface System {
   readonly workloads: ReadonlyArray<Workload>
 }
 
-export const systemNames = ['rxraft', 'floor', 'postgres', 'transaction', 'valkey'] as const
+export const systemNames = ['rxraft', 'scan', 'floor', 'postgres', 'transaction', 'valkey'] as const
 type SystemName = (typeof systemNames)[number]
 
 const systems: Readonly<Record<SystemName, System>> = {
   rxraft: { start: () => startReplicas(), workloads: workloadNames },
+  scan: { start: () => startScan, workloads: ['row'] },
   floor: { start: () => startFloor, workloads: ['row'] },
   postgres: { start: ({ postgres }) => startPostgres(postgres, 'procedure'), workloads: workloadNames },
   transaction: { start: ({ postgres }) => startPostgres(postgres, 'transaction'), workloads: ['transfers', 'skewed'] },
@@ -79,6 +81,7 @@ export const storeSpeed = async (options: StoreBenchOptions): Promise<StoreSpeed
   const figures = summaryOf(contests)
   say(`\nstore: ${rows.toLocaleString('en')} rows; the median and the range of ${rounds} rounds of ${seconds} s`)
   saySummary(figures)
+  if (names.includes('scan') && rows > maxScanRows) say(`scan has only ${maxScanRows.toLocaleString('en')} rows.`)
   say('\nstore: the ratios of rxraft to others within each round')
   const ratios: Record<string, Spread> = {}
   for (const { figure, beside, goal, ...contest } of goals) {
