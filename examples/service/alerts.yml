@@ -45,9 +45,16 @@ groups:
         for: 1m
         annotations:
           summary: The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}, so it does not lead. Check NTP.
-      # For a daily backup. A job that is younger than this period is left out.
+      - alert: ArchiveFailing
+        expr: rxraft_archive_failing == 1
+        for: 5m
+        annotations:
+          summary: '{{ $labels.instance }} has a problem with its archive, which may lack recent changes. Its /readyz says why.'
+      # For a daily backup. A job that is younger than this period, or that has an archive, is left out.
       - alert: BackupMissing
-        expr: sum by (job) (increase(rxraft_backups_total[26h])) == 0 and on (job) last_over_time(rxraft_backups_total[7d] offset 26h)
+        expr: |
+          sum by (job) (increase(rxraft_backups_total[26h])) == 0 and on (job) last_over_time(rxraft_backups_total[7d] offset 26h)
+          unless on (job) rxraft_archive_failing
         annotations:
           summary: No backup of {{ $labels.job }} was saved for 26 hours.
       - alert: ServerUnreachable

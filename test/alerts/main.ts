@@ -52,7 +52,10 @@ if (names[0] === 'replica') {
   Date.now = () => realNow() + Number(process.env['CLOCK_ERROR_MS'] ?? 0)
   const note = slice({ name: 'note', initial: '', reducers: (reducer) => ({ written: reducer(z.string(), (_, text) => text) }) })
   const electionTimeoutMs = { min: 2_000, max: 4_000 } // a busy machine must cause no election
-  const store = await openStore({ id, peers, data, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })
+  const { SINK_ERROR } = process.env
+  const fail = (): Promise<never> => Promise.reject(new Error(SINK_ERROR))
+  const archive = SINK_ERROR === undefined ? undefined : { sink: { put: fail, get: fail, list: fail, delete: fail } }
+  const store = await openStore({ id, peers, data, archive, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })
   createServer((request, response) => void store.handle(request, response)).listen(Number(port), '127.0.0.1')
 } else {
   const failed = (name: string) => (error: unknown) => {

@@ -187,5 +187,15 @@ export const outages: Readonly<Record<string, Outage>> = {
     afterSeconds: 27 * 3_600,
     fires: ['BackupMissing'],
   },
+  'app-archive-fails': {
+    ...apps,
+    cause: async (cluster) => {
+      await cluster.kill(['n3'])
+      cluster.start('n3', { SINK_ERROR: 'Access denied' })
+      await cluster.until(3, 'rxraft_ready', 1)
+    },
+    afterSeconds: 27 * 3_600,
+    fires: ['ArchiveFailing'],
+  },
   'app-all-down': { ...apps, cause: (cluster) => cluster.kill(), fires: ['ClusterDown'] },
 }

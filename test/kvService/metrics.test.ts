@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { asyncScheduler } from 'rxjs'
 import { countedBackups } from '../../streams/open/backup/counted.js'
+import { archiveFamilies } from '../../streams/open/archive/health.js'
 import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
 import { noLines } from '../../src/store/rows/lines.js'
 import { clockFamily } from '../../streams/store/lead/wrongClock.js'
@@ -22,6 +23,7 @@ beforeAll(async () => {
   const families = [
     backups,
     clockFamily({ _tag: 'Unknown' }),
+    ...archiveFamilies({ position: null, lagMs: 0, problem: null }),
     ...sizeFamilies({ bytes: 0, maxBytes: 1 }),
     ...pageFamilies({ pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }),
     ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never),
