@@ -17,6 +17,7 @@ import { emptied, grown, type SizeRow } from './size.js'
 import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
 import { commandCost } from './cost/cost.js'
+import { archiveCosts } from './store/archive.js'
 import { dueSpeed } from './store/due.js'
 import { largeState } from './store/large.js'
 import { countMessages } from './store/messages.js'
@@ -43,6 +44,7 @@ export const parts = {
   store: storeSpeed,
   large: largeState,
   cost: commandCost,
+  archive: archiveCosts,
   due: dueSpeed,
   queries: queriesSpeed,
   messages: countMessages,

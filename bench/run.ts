@@ -24,6 +24,7 @@ const unasked: ReadonlyArray<string> = [
   'store',
   'large',
   'cost',
+  'archive',
   'due',
   'queries',
   'messages',
@@ -39,10 +40,10 @@ const program = tool('bench', 'Benchmarks.')
   .option('--etcd <PATH>', 'the program etcd, for the parts that compare with it; etcd, steady and peers also need Go', 'etcd')
   .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
   .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
-  .option('--seconds <N>', 'how long each measurement of the parts etcd, messages, store and release lasts', amount, 3)
-  .option('--rounds <N>', 'how often the parts shards, store and release repeat each measurement', count, 5)
+  .option('--seconds <N>', 'how long each measurement of the parts etcd, messages, store, archive and release lasts', amount, 3)
+  .option('--rounds <N>', 'how often the parts shards, store, archive and release repeat each measurement', count, 5)
   .option('--keys <N>', 'the largest store of the part size: 100000, 1000000 or 10000000', count, 1_000_000)
-  .option('--rows <N>', 'the rows of the parts store, large, due, queries and release', count, 1_000_000)
+  .option('--rows <N>', 'the rows of the parts store, large, archive, due, queries and release', count, 1_000_000)
   .addOption(new Option('--systems <NAME...>', 'what the part store compares').choices(systemNames).default(systemNames))
   .addOption(
     new Option('--workloads <NAME...>', 'of the parts store and release; default: all, and for release row, skewed and reads').choices(

@@ -112,6 +112,7 @@ const replicaAt = async (commit: string, folder: string): Promise<string> => {
     platform: 'node',
     format: 'esm',
     packages: 'external',
+    logOverride: { 'import-is-undefined': 'silent' },
   })
   return outfile
 }

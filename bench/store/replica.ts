@@ -1,7 +1,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { firstValueFrom } from 'rxjs'
-import { openStore } from '../../streams/node.js'
+import * as rxraft from '../../streams/node.js'
 import type { Sums } from './account.js'
 import { bank, fill } from './accounts.js'
 import { serve } from './front.js'
@@ -19,8 +19,10 @@ export interface Usage {
   readonly isVoter: boolean
 }
 
-const [id, peers, data, port] = process.argv.slice(2)
-const store = await openStore({ id, peers, data, log: null, slices: { bank } })
+const [id, peers, data, port, archiveFolder] = process.argv.slice(2)
+// The part `release` builds this file with releases that do not export `directorySink`.
+const archive = archiveFolder === undefined ? undefined : { sink: rxraft.directorySink(archiveFolder) }
+const store = await rxraft.openStore({ id, peers, data, archive, log: null, slices: { bank } })
 const delay = monitorEventLoopDelay()
 delay.enable()
 

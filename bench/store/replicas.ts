@@ -17,11 +17,11 @@ export interface Replicas extends Started {
 
 /** `program` is that of a replica. */
 export const startReplicas =
-  (program: string | URL = new URL('replica.js', import.meta.url)): Start<Replicas> =>
+  (program: string | URL = new URL('replica.js', import.meta.url), moreArgs: ReadonlyArray<string> = []): Start<Replicas> =>
   async ({ folder, ports: all, own }) => {
     const [ports, peers] = [all.slice(3), all.slice(0, 3).map((port, n) => `n${n}=127.0.0.1:${port}`)]
     const dataOf = (n: number): string => join(folder, `n${n}`)
-    const start = (n: number) => own(fork(program, [`n${n}`, peers.join(), dataOf(n), String(ports[n])]))
+    const start = (n: number) => own(fork(program, [`n${n}`, peers.join(), dataOf(n), String(ports[n]), ...moreArgs]))
     const children = [0, 1, 2].map(start)
     const votes = async (port: number): Promise<boolean> => (await ask<Usage>(port, 'usage')).isVoter
     const comeBack = async (n: number, isWiped: boolean): Promise<number> => {

@@ -126,7 +126,9 @@ const unpack = <Contents>(
     if (!fitsName(contents)) throw new Error('it holds other entries than its name says')
     return contents
   } catch (cause) {
-    throw new Error(`The object ${object.name} cannot be read: ${cause instanceof Error ? cause.message : describeThrown(cause)}.`, { cause })
+    throw new Error(`The object ${object.name} cannot be read: ${cause instanceof Error ? cause.message : describeThrown(cause)}.`, {
+      cause,
+    })
   }
 }
 
