@@ -4,11 +4,12 @@ import { tunedOptions } from '../../streams/testing/app/checkOptions.js'
 import { SimulationError } from '../../streams/testing/app/result.js'
 import { runOnce } from '../../streams/testing/app/run.js'
 import { simulateStore } from '../../streams/testing/app/simulateStore.js'
+import { archivedOf } from './archived.js'
 import { bankOf, options } from './bank.js'
 import { chatOf } from './chat.js'
 import { tillOf } from './till.js'
 
-const { minutes, seeds, firstSeed, explain, versions, queries } = tool(
+const { minutes, seeds, firstSeed, explain, versions, queries, archive } = tool(
   'apps',
   'Runs an application under faults, with fresh seeds. Exits with 1 at a failure.',
 )
@@ -18,14 +19,15 @@ const { minutes, seeds, firstSeed, explain, versions, queries } = tool(
   .option('--explain', 'shrink each failure, and print its story')
   .option('--versions', 'an application whose next version changes its state and its commands')
   .option('--queries', 'an application whose pages follow queries')
+  .option('--archive', 'applications with an archive, whose sink fails')
   .parse()
-  .opts<{ minutes: number; seeds: number; firstSeed: number; explain?: true; versions?: true; queries?: true }>()
+  .opts<{ minutes: number; seeds: number; firstSeed: number; explain?: true; versions?: true; queries?: true; archive?: true }>()
 
 const total = { seeds: 0, failed: 0, commands: 0, simulatedMs: 0 }
 const effects: Record<string, number> = {}
 while (total.seeds < seeds && performance.now() < minutes * 60_000) {
   const seed = firstSeed + total.seeds++
-  const app = (versions ? tillOf : queries ? chatOf : bankOf)(seed) as never
+  const app = ((versions && tillOf) ?? (queries && chatOf) ?? (archive && archivedOf) ?? bankOf)(seed) as never
   try {
     const { result, failure } = await runOnce(seed, app, tunedOptions(options))
     // Only some seeds are repeated, so that more are tried.

@@ -5,6 +5,7 @@ import type { Querying } from '../../store/page/queries/types.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import type { Authenticated, PartOf, UserOf } from '../../store/serve/user.js'
 import type { WaitOptions } from '../../base/abort.js'
+import type { ArchiveOptions } from '../../open/archive/options.js'
 import type { Store } from '../../store/createStore.js'
 import type { Dispatched } from '../../store/dispatch/dispatch.js'
 import type { HostSignal } from '../../store/jobs/singleton.js'
@@ -84,6 +85,8 @@ export interface SimulatedRelease<Slices extends AnySlices> extends Omit<
   StoreOptions<Slices>,
   'id' | 'network' | 'storage' | 'scheduler' | 'random' | 'lost' | 'group'
 > {
+  /** With it, the replicas write an archive, which is checked. A simulated sink replaces the given one. */
+  readonly archive?: Partial<ArchiveOptions> | undefined
   /** Runs at each start of each replica, such as your jobs. It may return an Observable, or a list of them. */
   readonly replica?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
   /** Runs once at a replica of the new cluster, before the users and the faults. */

@@ -80,6 +80,7 @@ export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStor
   check({ slices, users, serve, previous }, { slices: record, users: each(fn), serve: record, previous: optional(record) })
   checkFunctions(app)
   checkFunctions(previous ?? {}, 'previous.')
+  optional(record)('archive', app.archive)
   optional(each(fn))('previous.users', previous?.users)
   if (previous !== undefined) checkChangedReducers(previous)
   const namesIn = (all: object): string => Object.keys(all).sort().join(', ')

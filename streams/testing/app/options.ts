@@ -11,6 +11,7 @@ export type StoreFaultName =
   | ('silentSocket' | 'sleep' | 'missingToken' | 'otherToken' | 'secondTab' | 'logout')
   | ('transfer' | 'rollingRestart' | 'replaceMachines' | 'scale' | 'removeServer' | 'clone' | 'deploy' | 'restore' | 'recover')
   | ('cleanStop' | 'slowSuccessor')
+  | ('failingSink' | 'hungSink' | 'lossySink')
 
 /** A fault of a run, with the time of its beginning, its length, and the seed of its details. */
 export type PlannedStoreFault = readonly [name: StoreFaultName, atMs: number, forMs: number, seed: number]

@@ -16,6 +16,7 @@ export type StoreRule =
   | 'pages show their view'
   | 'pages show their queries'
   | 'members'
+  | 'archive'
   | 'Raft'
   | 'progress'
   | 'checked nothing'

@@ -2,6 +2,7 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { AnyApp } from './application.js'
 import { checkApp } from './checkOptions.js'
+import { checkArchive } from './checks/archive.js'
 import { culpritText } from './checks/difference.js'
 import { type Breach, breach } from './checks/rule.js'
 import { Cluster } from './cluster/cluster.js'
@@ -112,6 +113,8 @@ const play = async (nemesis: Nemesis): Promise<void> => {
   closing.unsubscribe()
   await cluster.allEqual()
   await pagesCatchUp(cluster, browsers)
+  const hadWrongClock = nemesis.begun.some(([name]) => name === 'wrongClock' || name === 'wrongLeaderClock')
+  if (app.archive !== undefined) await checkArchive(cluster, hadWrongClock ? options.maxClockErrorMs : 0)
 
   if (checks.reducedCount === 0)
     story.fail('checked nothing', 'No command was reduced after `setup`. Give `users` or jobs whose commands are not all declined.')

@@ -7,6 +7,7 @@ import { faultNames, lackOf } from '../../../streams/testing/app/faults/plan.js'
 import { journalOf } from '../../../streams/testing/app/journal/app.js'
 import type { StoreFaultName } from '../../../streams/testing/app/options.js'
 import { runOnce } from '../../../streams/testing/app/run.js'
+import { archivedOf, singleChainOf, threatensArchive } from '../../app/archived.js'
 import { bankOf, bankWithLoginsOf, options } from '../../app/bank.js'
 import { canvasOf } from '../../app/canvas.js'
 import { chatOf } from '../../app/chat.js'
@@ -53,6 +54,9 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with queries', (fault) => isPageFault(fault) || fault === 'crash', chatOf),
   applicationUnder('application with stale rights', (fault) => ['reload', 'isolate', 'longIsolation'].includes(fault), chatOf),
   applicationUnder('application with bursts', (fault) => isPageFault(fault) || fault === 'crash', canvasOf),
+  applicationUnder('application with an archive', threatensArchive, archivedOf),
+  applicationUnder('application with a failing sink', (fault) => fault === 'failingSink', singleChainOf),
+  applicationUnder('application with a hung sink', (fault) => fault === 'hungSink' || fault === 'blackout', singleChainOf),
   applicationUnder('application'),
 ]
 

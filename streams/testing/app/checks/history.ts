@@ -8,6 +8,7 @@ import { Checks } from '../../checkers/checker.js'
 
 /** A change of the store, as the first replica has applied it. */
 export interface Change extends Omit<StoreChange, 'patches'> {
+  readonly now: number | null
   /** The state after it. */
   readonly state: State
   /** The version of that state. */

@@ -12,6 +12,7 @@ import type { AnyApp } from '../application.js'
 import { StoreChecks } from '../checks/checks.js'
 import { type Process, randomFor, type Run } from '../runtime/process.js'
 import { userCodes } from '../users/code.js'
+import { Bucket } from './bucket.js'
 import { AppMachine, type Proposal, type Running } from './machine.js'
 
 /** The time without faults after which the cluster must have done what is awaited. */
@@ -28,6 +29,7 @@ export class Cluster implements Target<AppMachine> {
   readonly network: MemoryNetwork
   readonly conditions: Target['conditions']
   readonly observer = { unreachable: 0 }
+  readonly bucket = new Bucket()
   readonly checks: StoreChecks
   readonly userCodeOf: ReturnType<typeof userCodes>
   /** Emits each replica when it is open. */

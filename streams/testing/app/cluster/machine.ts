@@ -1,4 +1,4 @@
-import { BehaviorSubject, type Subject, type SchedulerLike, Subscription } from 'rxjs'
+import { BehaviorSubject, type Subject, type SchedulerLike, Subscription, switchMap } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
@@ -17,6 +17,7 @@ import type { AnySlices, SimulatedRelease } from '../application.js'
 import { falseReadiness } from '../checks/readiness.js'
 import type { StoreChecks } from '../checks/checks.js'
 import { Process, ProcessGate, randomFor, type Run } from '../runtime/process.js'
+import type { Bucket } from './bucket.js'
 import { SimulatedPort } from './port.js'
 import { openSimulated, type SimulatedReplica } from './replica.js'
 import { emptyVolume } from './volume.js'
@@ -46,6 +47,7 @@ interface Surroundings {
   readonly operator: Process
   readonly network: MemoryNetwork
   readonly observer: { unreachable: number }
+  readonly bucket: Bucket
   readonly checks: StoreChecks
   readonly opened$: Subject<Running>
   readonly proposing$: Subject<Proposal>
@@ -113,9 +115,10 @@ export class AppMachine implements TargetMachine {
     process.enter(() => {
       const port = new SimulatedPort(id, host, process, scheduler, around)
       const fileSystem = disk.mount(volume.directory, process)
+      const sink = around.bucket.connect(process, around.checks.history)
       const watch = (store: Store<State>): void => this.supervise(process, store)
       const beforeProposal = (command: Uint8Array): void => around.proposing$.next({ machine: this, command })
-      openSimulated({ id, release, options, process, scheduler, port, fileSystem, random, watch, beforeProposal, isApplying$ }).then(
+      openSimulated({ id, release, options, process, scheduler, port, fileSystem, sink, random, watch, beforeProposal, isApplying$ }).then(
         (store) => process.enter(() => this.opened({ host, process, store }, scheduler)),
         (error: unknown) => error instanceof OpenError || process.threw(error), // The supervisor has its reason.
       )
@@ -190,7 +193,8 @@ export class AppMachine implements TargetMachine {
       if (this.crashAfterSteps > 0 && --this.crashAfterSteps === 0) this.crash('kept', this.downMs)
     })
     store.raft.role$.subscribe((role) => role === 'Leader' && run.story.tell(this.id, 'leads'))
-    store.stopped$.subscribe((reason) => process.after(0, () => this.exit(reason)))
+    // An archive replaces `stopped$` by one that waits for its last upload.
+    store.raft.stopped$.pipe(switchMap(() => store.stopped$)).subscribe((reason) => process.after(0, () => this.exit(reason)))
   }
 
   private opened(running: Running, scheduler: SchedulerLike): void {
@@ -198,7 +202,7 @@ export class AppMachine implements TargetMachine {
     const { run, checks } = this.around
     /** The calls of a store that stops are rejected, and its process ends anyway. */
     const error = (thrown: unknown): void => {
-      if (present(store.stopped$) === null) process.threw(thrown)
+      if (present(store.raft.stopped$) === null) process.threw(thrown)
     }
     this.running = running
     store.raft.state$.pipe(process.whileAlive()).subscribe((server) => (this.server = server))

@@ -1,5 +1,6 @@
 import { delayWhen, first, NEVER, type Observable, type SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
+import type { ArchiveSink } from '../../../open/archive/sink.js'
 import { openStoreOn } from '../../../open/open.js'
 import type { ReplicaOptions } from '../../../open/options.js'
 import type { Replica } from '../../../open/replica.js'
@@ -29,6 +30,7 @@ interface Parts {
   readonly scheduler: SchedulerLike
   readonly port: PeerPort
   readonly fileSystem: FileSystem
+  readonly sink: ArchiveSink
   readonly random: () => number
   /** Gets the store before it starts. */
   readonly watch: (store: Store<State>) => void
@@ -83,6 +85,7 @@ export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
   }
   const disk = { fileSystem, scheduler, segmentBytes: oneOf(random, [20_000, 1 << 20]), growBytes: 4_096 }
   const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heap: heapOf(Infinity) }
-  const options = { ...defaults, ...release, ...ofMachines, id, log, random, scheduler, ...parts.options }
+  const archive = release.archive && { ...release.archive, sink: parts.sink }
+  const options = { ...defaults, ...release, ...ofMachines, id, archive, log, random, scheduler, ...parts.options }
   return openStoreOn({ disk, port, stall$: NEVER, createStore }, options)
 }

@@ -20,7 +20,7 @@ export interface StoreFault {
   /** The operator does one thing at a time, beside other faults. While an act is `alone`, all others wait. */
   readonly turn?: 'operator' | 'alone'
   /** The option of the application without which it cannot happen. */
-  readonly needs?: 'serve' | 'serve.offline' | 'previous'
+  readonly needs?: 'serve' | 'serve.offline' | 'previous' | 'archive'
   /** Resolves when it is over: with true if it had an effect. */
   readonly act: (scene: Scene, random: () => number, forMs: number) => Promise<boolean>
 }

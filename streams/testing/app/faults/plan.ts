@@ -9,6 +9,7 @@ import { leaderFaults } from './leaders.js'
 import { machineFaults } from './machines.js'
 import { operatorActs } from './operator.js'
 import { pageFaults } from './pages.js'
+import { sinkFaults } from './sinks.js'
 
 export const faults: Readonly<Record<StoreFaultName, StoreFault>> = {
   ...machineFaults,
@@ -16,6 +17,7 @@ export const faults: Readonly<Record<StoreFaultName, StoreFault>> = {
   ...pageFaults,
   ...operatorActs,
   ...jobFaults,
+  ...sinkFaults,
 }
 
 export const faultNames = Object.keys(faults) as ReadonlyArray<StoreFaultName>
@@ -23,9 +25,14 @@ export const faultNames = Object.keys(faults) as ReadonlyArray<StoreFaultName>
 const weights = Object.fromEntries(faultNames.map((name) => [name, faults[name].weight]))
 
 /** The option that the application lacks for this fault; null if there is none. */
-export const lackOf = (name: StoreFaultName, { serve, previous }: AnyApp): string | null => {
+export const lackOf = (name: StoreFaultName, { serve, previous, archive }: AnyApp): string | null => {
   const { needs } = faults[name]
-  const has = { serve: serve !== undefined, 'serve.offline': serve?.offline === true, previous: previous !== undefined }
+  const has = {
+    serve: serve !== undefined,
+    'serve.offline': serve?.offline === true,
+    previous: previous !== undefined,
+    archive: archive !== undefined,
+  }
   return needs === undefined || has[needs] ? null : needs
 }
 
@@ -41,7 +48,8 @@ export const planOf = (
   const random = randomFor(seed, 'plan')
   const isAllowed = (name: StoreFaultName): boolean =>
     lackOf(name, app) === null && (disasters || (name !== 'restore' && name !== 'recover'))
-  const names = asked ?? faultNames.filter((name) => random() < 0.5 && isAllowed(name))
+  // The sink's faults draw no number here, so that seeds without an archive keep their plans.
+  const names = asked ?? faultNames.filter((name) => (name in sinkFaults || random() < 0.5) && isAllowed(name))
   const gapMs = { min: 1, max: Math.min(oneOf(random, gapsMs), Math.ceil(durationMs / 4)) }
   const plan: PlannedStoreFault[] = []
   for (let atMs = whole(random, gapMs); atMs < durationMs && names.length > 0; atMs += whole(random, gapMs)) {

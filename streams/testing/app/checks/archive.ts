@@ -1,0 +1,76 @@
+import { isBase, isSegment, parseListing, parseName } from '../../../../src/store/archive/names.js'
+import { maxClockSkewMs } from '../../../../src/store/lead/clockVerdict.js'
+import type { State } from '../../../../src/store/values/state.js'
+import { memorySink } from '../../../open/archive/memorySink.js'
+import { listHistories, openArchive } from '../../../open/archive/openArchive.js'
+import { tunedArchive } from '../../../open/archive/options.js'
+import { type Cluster, patienceMs } from '../cluster/cluster.js'
+import { messageOf } from '../story.js'
+import { differenceText } from './difference.js'
+import { isEqual } from './fingerprint.js'
+import type { History } from './history.js'
+
+/**
+ * The rule `archive`, which is checked after the faults, with the reader that users have. `clockErrorMs` is the most by
+ * which a clock was wrong.
+ */
+export const checkArchive = async (cluster: Cluster, clockErrorMs: number): Promise<void> => {
+  const { app, bucket, checks, operator, run } = cluster
+  const { everyMs, keepMs } = tunedArchive({ ...app.archive, sink: memorySink() })
+  const { index, position } = checks.history.last
+  const findLate = (): ReadonlyArray<string> =>
+    cluster.servers.flatMap(({ id, running }) => {
+      const health = running?.store.health().archive
+      const isSaved = health?.problem === null && Number.parseInt(health.position ?? '') >= index
+      return isSaved ? [] : `${id} has not archived ${position}: ${JSON.stringify(health)}`
+    })
+  try {
+    if (!(await operator.until(() => findLate().length === 0, patienceMs + 3 * everyMs))) throw new Error(findLate().join(' '))
+    checkDeletions(cluster, keepMs - (clockErrorMs === 0 ? 0 : 2 * clockErrorMs + maxClockSkewMs))
+    // The replicas go on writing and deleting meanwhile.
+    for (const objects of [new Map(bucket.objects), new Map(bucket.written)]) {
+      const reached = await checkMoments(cluster, objects)
+      if (reached < index) throw new Error(`The health says that the archive has entry ${index}, but it ends at ${reached}.`)
+    }
+  } catch (error) {
+    run.story.fail('archive', messageOf(error), error)
+  }
+}
+
+const checkDeletions = ({ bucket }: Cluster, keepMs: number): void => {
+  for (const [name, deletedAt] of bucket.deletedAt) {
+    const object = parseName(name)!
+    const { changes } = bucket.histories.get(object.history)!
+    const isRecent = isSegment(object) && changes.some(({ index, now }) => index <= object.index && (now ?? 0) > deletedAt - keepMs)
+    if (isRecent) throw new Error(`${name} was deleted before its changes had expired.`)
+  }
+}
+
+/** Compares each moment that these objects offer with the truth. Returns the last entry of the present history. */
+const checkMoments = async ({ bucket, checks, operator: { scheduler } }: Cluster, objects: Map<string, Uint8Array>): Promise<number> => {
+  const sink = memorySink(objects)
+  let reached = 0
+  for (const { history, ranges } of await listHistories(sink, { scheduler })) {
+    const truth = bucket.histories.get(history)!
+    const archive = await openArchive<State>(sink, { history, scheduler })
+    for (const { first, last } of ranges) {
+      const start = await archive.stateAt({ index: first.index })
+      const end = await archive.stateAt({ index: last.index })
+      const states = new Map<number, State>()
+      for await (const { index, state } of archive.changes({ after: start.position, until: end.position })) states.set(index, state)
+      for (const [index, state] of states) checkState(truth, index, state)
+      for (const { index, state } of [start, end]) checkState(truth, index, state)
+      if (truth === checks.history) reached = last.index
+    }
+  }
+  for (const base of parseListing(await sink.list('', '')).filter(isBase)) {
+    const archive = await openArchive<State>(memorySink(new Map([[base.name, objects.get(base.name)!]])), { scheduler })
+    checkState(bucket.histories.get(base.history)!, base.index, (await archive.stateAt({ latest: true })).state)
+  }
+  return reached
+}
+
+const checkState = (truth: History, index: number, state: State): void => {
+  const expected = truth.stateAt(index)
+  if (!isEqual(expected, state)) throw new Error(`The archive has another state after entry ${index}:\n${differenceText(expected, state)}`)
+}
