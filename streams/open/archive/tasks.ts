@@ -124,7 +124,7 @@ const attempt = (context: TaskContext, effect: WriterEffect): Observable<WriterE
 
 export const performEffect = (context: TaskContext, effect: WriterEffect): Observable<WriterEvent> =>
   defer(() => attempt(context, effect)).pipe(
-    catchError((error) =>
+    catchError((error: unknown) =>
       of<WriterEvent>({
         _tag: effect._tag === 'WriteBase' ? 'BaseFailed' : 'RoundFailed',
         problem: `The archive cannot be written: ${describeThrown(error)}`,
@@ -151,7 +151,7 @@ export const prune = (context: TaskContext, keepMs: number): Observable<WriterEv
     concatMap((kept) => (kept === undefined ? EMPTY : deleteBefore(kept))),
     ignoreElements(),
     endWith(null),
-    catchError((error) => of(`The archive cannot delete expired objects: ${describeThrown(error)}`)),
+    catchError((error: unknown) => of(`The archive cannot delete expired objects: ${describeThrown(error)}`)),
     map((problem) => ({ _tag: 'Pruned', problem })),
   )
 }
