@@ -52,7 +52,7 @@ const checkMoments = async ({ bucket, checks, operator: { scheduler } }: Cluster
   let reached = 0
   for (const { history, ranges } of await listHistories(sink, { scheduler })) {
     const truth = bucket.histories.get(history)!
-    const archive = await openArchive<State>(sink, { history, scheduler })
+    const archive = await openArchive(sink, { history, scheduler })
     for (const { first, last } of ranges) {
       const start = await archive.stateAt({ index: first.index })
       const end = await archive.stateAt({ index: last.index })
@@ -64,7 +64,7 @@ const checkMoments = async ({ bucket, checks, operator: { scheduler } }: Cluster
     }
   }
   for (const base of parseListing(await sink.list('', '')).filter(isBase)) {
-    const archive = await openArchive<State>(memorySink(new Map([[base.name, objects.get(base.name)!]])), { scheduler })
+    const archive = await openArchive(memorySink(new Map([[base.name, objects.get(base.name)!]])), { scheduler })
     checkState(bucket.histories.get(base.history)!, base.index, (await archive.stateAt({ latest: true })).state)
   }
   return reached
