@@ -97,9 +97,10 @@ export const findRanges = (inventory: Inventory): ReadonlyArray<ArchiveRange> =>
 const findRange = (inventory: Inventory, base: Base): ArchiveRange => {
   const first = { index: base.index, timeMs: base.timeMs }
   let last = first
-  for (const { index, timeMs, version } of followChain(inventory, base.index)) {
+  for (const { index, timeMs, version, commands } of followChain(inventory, base.index)) {
     if (!inventory.bases.some((one) => one.version === version && one.index <= index)) break
-    last = { index, timeMs: Math.max(last.timeMs, timeMs) }
+    // A segment without changes may have the time of its upload, which can lie beyond a gap.
+    last = { index, timeMs: commands === 0 ? last.timeMs : Math.max(last.timeMs, timeMs) }
   }
   return { first, last }
 }

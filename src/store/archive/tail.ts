@@ -71,3 +71,7 @@ export const findForks = (tail: Tail, segments: ReadonlyArray<Segment>): Readonl
     return own !== undefined && own.previous.index < index && (own.index !== index || checksumOf(own) !== checksum)
   })
 }
+
+/** A segment that ends at the same index as the one before it, but with another entry. */
+export const findRival = (segments: ReadonlyArray<Segment>): Segment | undefined =>
+  segments.find(({ index, checksum }, at) => index === segments[at - 1]?.index && checksum !== segments[at - 1]?.checksum)

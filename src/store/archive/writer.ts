@@ -1,10 +1,23 @@
 import type { Transition } from '../../transition.js'
+import { itemsOf } from '../dispatch/queue.js'
 import { supports } from '../format/formats.js'
 import { coverageOf, extendCoverage, isReplayLong, reachOf } from './coverage.js'
 import type { Base, Segment } from './names.js'
 import type { Checkpoint, Progress } from './progress.js'
-import { appendEntries, dropArchived, findForks, maxTailBytes, nextSegment, oldestOf, type TailEntry } from './tail.js'
-import { baseDueAt, baseGraceMs, baseIntervalMs, checkIntervalMs, roundDueAt, segmentDueAt, type WriterState } from './writerState.js'
+import { appendEntries, dropArchived, findForks, findRival, maxTailBytes, nextSegment, oldestOf, type TailEntry } from './tail.js'
+import { describeFork, describeGapBefore, describeLostBase } from './warnings.js'
+import {
+  appliedIndexOf,
+  baseDueAt,
+  baseGraceMs,
+  baseIntervalMs,
+  checkIntervalMs,
+  dayMs,
+  isBehindBase,
+  roundDueAt,
+  segmentDueAt,
+  type WriterState,
+} from './writerState.js'
 
 /*
  * The writer of an archive. Every replica runs one, and they coordinate only through listings: each uploads what is due
@@ -47,16 +60,17 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
     case 'TimerFired':
       return roundDueAt(state) <= now ? beginRound(state, now) : [state, []]
     case 'BasesListed':
-      return takeBases(state, event.bases)
+      return takeBases(expireCoverage(state, now), event.bases)
     case 'SegmentsListed': {
       const forks = new Set(findForks(state.tail, event.segments))
       const own = event.segments.filter((segment) => !forks.has(segment))
-      const [planned, baseEffects] = planBase(takeSegments(noteFork(state, forks), own), own, event.wallMs, now)
-      const [next, effects] = continueRound(planned, now)
+      const [fork = findRival(own)] = forks
+      const [planned, baseEffects] = planBase(takeSegments(noteFork(state, fork), own), own, event.wallMs, now)
+      const [next, effects] = continueRound(planned, Infinity, now)
       return [next, [...effects, ...baseEffects]]
     }
     case 'SegmentWritten':
-      return continueRound(takeSegments(state, [event.segment]), now)
+      return continueRound(takeSegments(state, [event.segment]), state.round._tag === 'Running' ? state.round.endsAt : now, now)
     case 'RoundFailed': {
       const notBefore = now + Math.ceil(state.everyMs / (state.problems.round === null ? 10 : 2))
       return [{ ...withProblems(state, { round: event.problem }), round: { _tag: 'Idle', notBefore }, checkAt: now }, []]
@@ -103,23 +117,26 @@ const beginClosing = (state: WriterState, now: number): WriterState => ({
 const beginRound = (state: WriterState, now: number): Next => [
   {
     ...state,
-    round: { _tag: 'Running' },
+    round: { _tag: 'Running', endsAt: now + state.everyMs },
     ...(state.baseTask._tag === 'Written' && { baseTask: { _tag: 'Wanted', dueAt: now + Math.ceil(state.everyMs / 4) } }),
   },
   [{ _tag: 'ListBases', from: state.coverage?.base.index ?? 0 }],
 ]
 
-const appliedIndexOf = ({ head }: WriterState): number => head?.last.index ?? 0
+const expireCoverage = (state: WriterState, now: number): WriterState =>
+  now < state.recountAt
+    ? state
+    : { ...state, coverage: state.coverage && coverageOf(state.coverage.base), recountAt: now + checkIntervalMs(state) }
 
 const takeBases = (state: WriterState, listed: ReadonlyArray<Base>): Next => {
   const known = state.coverage
-  const bases = listed.filter(({ index }) => index <= appliedIndexOf(state))
-  const newest = bases.at(-1) ?? null
+  const newest = listed.filter(({ index }) => index <= appliedIndexOf(state)).at(-1) ?? null
   const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
-  const oldestIndex = known === null ? (bases[0]?.index ?? 0) : state.oldestIndex
+  const oldestIndex = known === null ? (listed[0]?.index ?? 0) : state.oldestIndex
+  const newestIndex = listed.at(-1)?.index ?? 0
   const after = Math.min(coverage?.index ?? Infinity, oldestOf(state.tail)?.previous.index ?? appliedIndexOf(state))
-  const warnings = known !== null && newest === null ? [warnOfLostBase(known.base)] : []
-  return [{ ...state, coverage, oldestIndex }, [...warnings, { _tag: 'ListSegments', after }]]
+  const warnings = known !== null && listed.length === 0 ? warn(describeLostBase(known.base)) : []
+  return [{ ...state, coverage, oldestIndex, newestIndex }, [...warnings, { _tag: 'ListSegments', after }]]
 }
 
 /** A segment that is ahead of this replica may belong to a fork, so it takes nothing from the tail. */
@@ -133,10 +150,11 @@ const takeSegments = (state: WriterState, segments: ReadonlyArray<Segment>): Wri
 })
 
 /** Uploads the next segment, or ends the round. */
-const continueRound = (state: WriterState, now: number): Next => {
+const continueRound = (state: WriterState, endsAt: number, now: number): Next => {
   const { tail, head } = state
   const saved = state.baseMissingAt === null ? (oldestOf(tail)?.previous ?? head?.last ?? null) : state.saved
-  if (segmentDueAt(state) > now) return [{ ...withProblems(state, { round: null }), saved, round: { _tag: 'Idle', notBefore: now } }, []]
+  if (segmentDueAt(state) > now || now >= endsAt)
+    return [{ ...withProblems(state, { round: null }), saved, round: { _tag: 'Idle', notBefore: now } }, []]
   return [{ ...state, saved }, [{ _tag: 'WriteSegment', entries: nextSegment(tail), timeMs: head?.timeMs ?? null }]]
 }
 
@@ -150,14 +168,16 @@ const planBase = (listed: WriterState, segments: ReadonlyArray<Segment>, wallMs:
     ? { ...listed, baseMissingAt: listed.baseMissingAt ?? now, checkAt: now + listed.everyMs }
     : { ...listed, baseMissingAt: null, anchor: null, checkAt: now + checkIntervalMs(listed) }
   if (baseTask._tag === 'Writing' || baseTask._tag === 'Written') return [state, []]
-  if (wallMs === null || !needsBase(state, head, wallMs))
+  if (wallMs === null || isBehindBase(state) || !needsBase(state, head, wallMs))
     return [{ ...withProblems(state, { base: null }), baseTask: { _tag: 'Idle' } }, []]
   const wanting: WriterState = baseTask._tag === 'Wanted' ? state : { ...state, baseTask: { _tag: 'Wanted', dueAt: now } }
   if (baseDueAt(wanting) > now) return [wanting, []]
 
   const source = state.anchor ?? head
   const timeMs = state.anchor?.timeMs ?? Math.max(wallMs, source.timeMs ?? 0)
-  const warnings = coverage === null ? [] : warnOfGap(coverage.base, reach, source)
+  const migration =
+    coverage && [...segments, ...itemsOf(state.tail.entries), source.replica].find(({ version }) => version > coverage.base.version)
+  const warnings = warn(coverage && describeGapBefore(source.replica, reach, migration?.version))
   return [{ ...state, baseTask: { _tag: 'Writing' } }, [...warnings, { _tag: 'WriteBase', ...source, timeMs }]]
 }
 
@@ -171,29 +191,11 @@ const needsBase = (state: WriterState, head: Checkpoint, wallMs: number): boolea
   if (state.baseMissingAt !== null)
     return role === 'Closing' || supports(head.replica, 'changes') || ageMs >= intervalsPerFormerBase * state.everyMs
   if (role === 'Closing' || head.last.index === coverage.base.index) return false
-  return isReplayLong(coverage) || (coverage.commands > 0 && ageMs >= baseIntervalMs(state))
+  const isMisdated = ageMs <= -dayMs && (head.timeMs ?? 0) <= wallMs
+  return isReplayLong(coverage) || (coverage.commands > 0 && (ageMs >= baseIntervalMs(state) || isMisdated))
 }
 
-const noteFork = (state: WriterState, [fork]: ReadonlySet<Segment>): WriterState =>
-  fork === undefined || state.problems.fork !== null
-    ? state
-    : withProblems(state, {
-        fork:
-          `The archive has other entries than this cluster in ${fork.name}, so a copy of its disks has run too. ` +
-          'Give this cluster an empty archive of its own.',
-      })
+const noteFork = (state: WriterState, fork: Segment | undefined): WriterState =>
+  fork === undefined ? state : withProblems(state, { fork: state.problems.fork ?? describeFork(fork) })
 
-/** Entries are missing, or commands have changed the result of a migration before a base could save it. */
-const warnOfGap = (newest: Base, reach: number, { replica }: Checkpoint): ReadonlyArray<WriterEffect> => {
-  const { appliedIndex, version, stateId } = replica
-  const lacksEntries = reach < appliedIndex
-  const lacksMigration = newest.version < version && !stateId.startsWith('@')
-  if (!supports(replica, 'changes') || !(lacksEntries || lacksMigration)) return []
-  const start = lacksEntries ? `entry ${reach}` : `the migration to version ${version}`
-  return [{ _tag: 'Warn', message: `The archive has a gap after ${start}. It continues with a base at entry ${appliedIndex}.` }]
-}
-
-const warnOfLostBase = ({ name }: Base): WriterEffect => ({
-  _tag: 'Warn',
-  message: `The archive has lost its base ${name}. Make sure that nothing else deletes objects there, such as an expiry rule.`,
-})
+const warn = (message: string | null): ReadonlyArray<WriterEffect> => (message === null ? [] : [{ _tag: 'Warn', message }])

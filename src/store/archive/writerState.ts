@@ -10,7 +10,10 @@ export interface WriterSettings {
 }
 
 /** A round lists the bases, lists the segments, and uploads the entries that are due. */
-type Round = { readonly _tag: 'Idle'; readonly notBefore: number } | { readonly _tag: 'Running' }
+type Round =
+  | { readonly _tag: 'Idle'; readonly notBefore: number }
+  /** It ends with the first upload after `endsAt`. Otherwise a slow sink would never be listed, and get no base. */
+  | { readonly _tag: 'Running'; readonly endsAt: number }
 
 /** A base is written beside the rounds, so that a large one delays no segment. */
 type BaseTask =
@@ -33,6 +36,10 @@ export interface WriterState extends WriterSettings {
   /** Since this time, segments alone may not lead to the present state. */
   readonly baseMissingAt: number | null
   readonly coverage: Coverage | null
+  /** The first round after this time lists the whole coverage again, and so notices a deleted segment. */
+  readonly recountAt: number
+  /** The index of the newest base, which this replica may not have reached. */
+  readonly newestIndex: number
   /** The index of the oldest base. A restart applies expired entries again, and must not bring them back. */
   readonly oldestIndex: number
   /** The last entry whose state is known to be restorable. */
@@ -53,18 +60,25 @@ export const initialWriterState = ({ everyMs, keepMs }: WriterSettings): WriterS
   anchor: null,
   baseMissingAt: null,
   coverage: null,
+  recountAt: 0,
+  newestIndex: 0,
   oldestIndex: 0,
   saved: null,
   checkAt: Infinity,
   problems: { fork: null, round: null, base: null, retention: null },
 })
 
+export const appliedIndexOf = ({ head }: WriterState): number => head?.last.index ?? 0
+
+/** Such a replica is catching up, or runs on an old copy of a disk. It neither writes a base nor deletes anything. */
+export const isBehindBase = (state: WriterState): boolean => appliedIndexOf(state) < state.newestIndex
+
 export const dayMs = 86_400_000
 
 /** A store with changes gets a base at least this often, because only a base lets older data expire. */
 export const baseIntervalMs = ({ keepMs }: WriterSettings): number => Math.min(dayMs, keepMs)
 
-/** An idle store lists its archive this often, to expire data and to notice a deleted base. The default is an hour. */
+/** Even an idle store lists its archive this often, to expire data and to notice a loss. The default is an hour. */
 export const checkIntervalMs = (settings: WriterSettings): number => Math.max(settings.everyMs, Math.ceil(baseIntervalMs(settings) / 24))
 
 /** The time in which the leader should have written a base, at a megabyte of state a second. */

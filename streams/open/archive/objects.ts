@@ -106,6 +106,7 @@ export function* packSegment(
 
 /** Returns true if these are the bytes that were written under the object's name. */
 export function* isIntact({ bytes, crc }: ArchiveObject, data: Uint8Array): TimeSliced<boolean> {
+  if (!ArrayBuffer.isView(data)) throw new Error("the sink's get must resolve with a Uint8Array")
   let sum = 0
   for (let at = 0; at < data.length; at += sliceBytes) {
     sum = crc32(data.subarray(at, at + sliceBytes), sum)

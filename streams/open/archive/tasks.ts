@@ -13,6 +13,7 @@ import {
   type SchedulerLike,
   takeWhile,
   throwError,
+  throwIfEmpty,
   timeout,
 } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
@@ -31,6 +32,7 @@ import {
 import { findExpired, findOldestKept } from '../../../src/store/archive/retention.js'
 import { checksumOf } from '../../../src/store/archive/tail.js'
 import type { WriterEffect, WriterEvent } from '../../../src/store/archive/writer.js'
+import { maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -70,6 +72,7 @@ const call = <T>({ scheduler }: TaskContext, request: (options: WaitOptions) => 
     const first = timeoutMsFor(bytes)
     return defer(() => request({ signal: controller.signal })).pipe(
       timeout({ first, scheduler, with: () => throwError(() => new Error(`The sink has not answered within ${first} ms.`)) }),
+      throwIfEmpty(() => new Error('Each function of the sink must return a promise.')),
       finalize(() => controller.abort()),
     )
   })
@@ -135,7 +138,8 @@ export const performEffect = (context: TaskContext, effect: WriterEffect): Obser
 /** Deletes what has expired in this replica's own history. First it reads back the base that replaces it. */
 export const prune = (context: TaskContext, keepMs: number): Observable<WriterEvent> => {
   const { sink, history, mayPrune, scheduler } = context
-  const windowFromMs = wallNowOf(scheduler)() - keepMs
+  const wallMs = wallNowOf(scheduler)()
+  const window = { fromMs: wallMs - keepMs, toMs: wallMs + maxClockSkewMs }
   const listAll = (): Observable<ReadonlyArray<ListedObject>> =>
     call(context, (options) => sink.list(`${history()}/`, '', options), wholeListingBytes)
   const deleteBefore = (kept: Base): Observable<unknown> =>
@@ -143,11 +147,11 @@ export const prune = (context: TaskContext, keepMs: number): Observable<WriterEv
       concatMap((data) => compute(context, () => isIntact(kept, data))),
       concatMap((isWhole) => (isWhole ? listAll() : throwError(() => new Error(`${kept.name} is damaged: delete it.`)))),
       takeWhile(mayPrune),
-      concatMap((listing) => findExpired(listing, kept)),
+      concatMap((listing) => findExpired(listing, kept, window)),
       concatMap(({ name }) => call(context, (options) => sink.delete(name, options))),
     )
   return listBases(context, 0).pipe(
-    map((bases) => findOldestKept(bases, windowFromMs)),
+    map((bases) => findOldestKept(bases, window)),
     concatMap((kept) => (kept === undefined ? EMPTY : deleteBefore(kept))),
     ignoreElements(),
     endWith(null),

@@ -19,6 +19,7 @@ import { stepWriter, type WriterEffect, type WriterEvent } from '../../../src/st
 import {
   checkIntervalMs,
   initialWriterState,
+  isBehindBase,
   roundDueAt,
   unsavedSince,
   type WriterSettings,
@@ -59,12 +60,14 @@ export const writeArchive = (input$: Observable<WriterEvent>, context: TaskConte
   })
 
 /** After a fork nothing is deleted, because the newest base may be that of the other cluster. */
+const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null && state.problems.fork === null && !isBehindBase(state)
+
 const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskContext & WriterSettings): Observable<WriterEvent> => {
   const { scheduler, keepMs, mayPrune } = context
   const intervalMs = checkIntervalMs(context)
   const soonMs = Math.min(pruneSoonMs, intervalMs)
   return timer(soonMs, scheduler).pipe(
-    filter(() => state$.value.coverage !== null && state$.value.problems.fork === null && mayPrune()),
+    filter(() => ownsNewestBase(state$.value) && mayPrune()),
     exhaustMap(() => prune(context, keepMs)),
     repeat({ delay: () => timer(state$.value.problems.retention === null ? intervalMs - soonMs : 0, scheduler) }),
   )

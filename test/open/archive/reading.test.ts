@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { lastValueFrom, type Observable, toArray } from 'rxjs'
+import { formatName } from '../../../src/store/archive/names.js'
 import { type ArchiveChangesOptions, type ArchiveSink, listHistories, openArchive } from '../../../streams/node.js'
 import { contentsIn } from '../../../streams/open/backup/format.js'
 import { inMemory } from '../../../streams/raft/storage/disk/largeBytes.js'
@@ -111,6 +112,14 @@ describe('an archive with a fault', () => {
     expect(await all(holed.changes({ since: timeAt(renamed), until: timeAt(renamed), user: 'ann' }))).toMatchObject([{ isGap: true }])
     expect(await problemsOf(...objects)).toEqual([saying(gap)])
     await expect((await open(...objects.slice(0, 3))).stateAt({ latest: true })).rejects.toThrow(gap)
+  })
+
+  it('refuses a time in a gap, although the segment before it was uploaded later', async () => {
+    const quiet = [begun, founded, renamed].find((index, at) => index + 1 < [founded, renamed, deleted][at]!)!
+    const { object, data } = segment(quiet, quiet + 1)
+    const name = formatName({ ...object, commands: 0, fromMs: timeAt(declined), timeMs: timeAt(declined) }, object, '0')
+    const holed = await open(base(quiet), { object: { ...object, name }, data }, base(declined))
+    await expect(holed.stateAt({ at: timeAt(deleted) })).rejects.toThrow('lacks the entries')
   })
 
   it('names a damaged object, and uses another one if it can', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
-import { NEVER, of, throwError } from 'rxjs'
+import { map, NEVER, of, throwError, timer } from 'rxjs'
 import { timeOfEntry } from '../../../src/store/archive/contents.js'
-import { type Base, isBase, isSegment, parseListing } from '../../../src/store/archive/names.js'
+import { type ArchiveObject, type Base, formatName, isBase, isSegment, parseListing } from '../../../src/store/archive/names.js'
 import { findOldestKept } from '../../../src/store/archive/retention.js'
 import { maxTailBytes } from '../../../src/store/archive/tail.js'
 import { stepWriter } from '../../../src/store/archive/writer.js'
@@ -25,11 +25,15 @@ const archived = (keepMs = 86_400_000) => {
   const answer = (act: () => unknown) => {
     world.calls++
     if (world.sink === 'hangs') return NEVER
+    if (world.sink === 'returns arrays') return []
     return world.sink === 'fails' ? throwError(() => new Error(`request ${world.calls}`)) : of(act())
   }
   const sink = {
-    put: (name: string, bytes: Uint8Array) => answer(() => objects.set(name, bytes)),
-    get: (name: string) => answer(() => objects.get(name)),
+    put: (name: string, bytes: Uint8Array) =>
+      world.sink === 'is slow'
+        ? timer(2_000, cluster.scheduler).pipe(map(() => objects.set(name, bytes)))
+        : answer(() => objects.set(name, bytes)),
+    get: (name: string) => answer(() => (world.sink === 'reads ArrayBuffers' ? objects.get(name)!.buffer : objects.get(name))),
     list: (prefix: string, after: string) => answer(() => listing().filter(({ name }) => name.startsWith(prefix) && name > after)),
     delete: (name: string) => answer(() => objects.delete(name)),
   } as never
@@ -57,7 +61,25 @@ const archived = (keepMs = 86_400_000) => {
   const bases = () => parseListing(listing()).filter(isBase)
   const segments = () => parseListing(listing()).filter(isSegment)
   const commands = () => segments().reduce((sum, segment) => sum + segment.commands, 0)
-  return { ...cluster, objects, world, notices, restartAll, write, bases, segments, commands, health: (id = 'n1') => healths.get(id)!() }
+  /** Copies an object to a name with other fields. */
+  const copy = <Kind extends ArchiveObject>(object: Kind, fields: Partial<Kind>) => {
+    const name = formatName({ ...object, ...fields }, object, 'c')
+    objects.set(name, objects.get(object.name)!)
+    return name
+  }
+  return {
+    ...cluster,
+    copy,
+    objects,
+    world,
+    notices,
+    restartAll,
+    write,
+    bases,
+    segments,
+    commands,
+    health: (id = 'n1') => healths.get(id)!(),
+  }
 }
 
 describe('the archive of a cluster', () => {
@@ -127,6 +149,50 @@ describe('the archive of a cluster', () => {
     expect(notices[0]).toMatch(/has lost its base/)
   })
 
+  it('gets a new base, and reports the gap, if a segment is deleted', () => {
+    const { write, run, objects, bases, segments, notices } = archived(96_000)
+    write(8)
+    run(2_000)
+    objects.delete(segments()[1]!.name)
+    run(5_000)
+    expect([bases().at(-1)!.index, notices]).toEqual([segments().at(-1)!.index, [expect.stringContaining('has a gap')]])
+  })
+
+  it('gets its bases from replicas whose uploads never catch up', () => {
+    const { write, world, bases } = archived(8_000)
+    const [first] = bases()
+    world.sink = 'is slow'
+    write(24)
+    expect(bases().at(-1)!.index).toBeGreaterThan(first!.index)
+  })
+
+  it('names a sink that returns no promise', () => {
+    const { write, world, health } = archived()
+    world.sink = 'returns arrays'
+    write(4)
+    expect(health().problem).toMatch(/must return a promise/)
+  })
+
+  it('names the fork of a clone that is behind', () => {
+    const { write, run, copy, segments, health } = archived(96_000)
+    write(8)
+    copy(segments()[0]!, { checksum: 1 })
+    run(6_000)
+    expect(health().problem).toMatch(/a copy of its disks/)
+  })
+
+  it('loses nothing to a cluster on older copies of the disks, whose leader names the problem', () => {
+    const { write, run, copy, bases, objects, leader, health } = archived(4_000)
+    copy(bases()[0]!, { index: 1_000 })
+    const before = bases()
+    write(12)
+    run(6_000)
+    expect([bases(), health(leader().id).problem]).toEqual([before, expect.stringContaining('has entry 1000')])
+    objects.clear()
+    run(3_000)
+    expect(health(leader().id).problem).toBeNull()
+  })
+
   it.each([
     ['has skipped a change', { mismatch: { index: 1, type: 'counter/added' } }],
     ['is outvoted', { hashCheck: { replicas: ids.map((id) => ({ id, incarnation: null, standing: 'Outvoted' })) } }],
@@ -186,6 +252,34 @@ describe('retention', () => {
     expect([bases().length, health().problem]).toEqual([1, null])
   })
 
+  it('does not call a base damaged because the sink reads it as another type', () => {
+    const { write, world, health } = archived(4_000)
+    world.sink = 'reads ArrayBuffers'
+    write(24)
+    expect(health().problem).toMatch(/must resolve with a Uint8Array/)
+  })
+
+  it('goes on after a base from a clock that was years ahead', () => {
+    const { write, copy, objects, bases, restartAll } = archived(4_000)
+    const [first] = bases()
+    const future = copy(first!, { timeMs: 1e12 })
+    objects.delete(first!.name)
+    restartAll()
+    write(24)
+    expect(objects.has(future)).toBe(false)
+  })
+
+  it('keeps recent segments before a base from a clock that was behind', () => {
+    const { write, run, copy, bases, segments } = archived(8_000)
+    run(8_000)
+    write(4)
+    run(2_000)
+    const before = segments()
+    copy(bases()[0]!, { index: bases()[1]!.index, timeMs: 1 })
+    run(2_000)
+    expect(segments()).toEqual(before)
+  })
+
   it.each([
     [[], undefined],
     [[1], undefined],
@@ -193,11 +287,13 @@ describe('retention', () => {
     [[1, 2, 20], 1],
     [[1, 2, 3], 2],
     [[1, 20, 2, 30], undefined],
-  ])('with bases at the times %j and a window from 10, deletes before base %s', (times, index) => {
+    [[99, 2, 20], 1],
+    [[1, 99], undefined],
+  ])('with bases at the times %j and a window from 10 to 30, deletes before base %s', (times, index) => {
     expect(
       findOldestKept(
         times.map((timeMs, at) => ({ index: at, timeMs }) as Base),
-        10,
+        { fromMs: 10, toMs: 30 },
       )?.index,
     ).toBe(index)
   })
@@ -233,6 +329,22 @@ describe('the step', () => {
     const state = applied(2, 5)
     expect(effectsAt(state, 0)).toEqual([])
     expect(effectsAt({ ...state, coverage: { ...state.coverage!, ...counts } }, 0)).toMatchObject([{ last: { index: 2 } }])
+  })
+
+  it('brings no expired state back while the replica is behind all bases', () => {
+    const [state, effects] = stepWriter(applied(2, 5), { _tag: 'BasesListed', bases: [{ index: 9, version: 1 } as Base] }, 0)
+    expect([...effects, ...effectsAt(state, 0)].map(({ _tag }) => _tag)).toEqual(['ListSegments'])
+  })
+
+  it('reports the gap if a second migration comes before the base of the first', () => {
+    let state = applied(1, 5)
+    for (const version of [2, 3]) {
+      const { replica, last: previous } = state.head!
+      const last = { index: version, term: 1, command: Uint8Array.of(0) }
+      const checkpoint = { replica: { ...replica, appliedIndex: version, version, stateId: `@${version}` }, last, timeMs: 0 }
+      state = stepWriter(state, { _tag: 'Applied', checkpoint, entries: [{ ...last, previous, version, commands: 1, appliedAt: 0 }] }, 0)[0]
+    }
+    expect(effectsAt(state, 0)).toMatchObject([{ message: expect.stringContaining('migration to version 2') }, { _tag: 'WriteBase' }])
   })
 
   it('writes only occasional bases before format 4, and the health says so', () => {

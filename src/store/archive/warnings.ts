@@ -1,0 +1,25 @@
+import { supports } from '../format/formats.js'
+import type { ReplicaState } from '../log/replica.js'
+import type { Base, Segment } from './names.js'
+
+/* What the writer tells the operator about the objects of its archive. */
+
+export const describeFork = ({ name }: Segment): string =>
+  `The archive has contradicting entries in ${name}, so this cluster and a copy of its disks have both run. ` +
+  'Give this cluster an empty archive of its own.'
+
+export const describeLostBase = ({ name }: Base): string =>
+  `The archive has lost its base ${name}. Make sure that nothing else deletes objects there, such as an expiry rule.`
+
+/**
+ * Describes the gap before a base of this replica, or returns null. The entries after `reach` are missing, or the
+ * result of a migration has changed before a base could save it. `migrated` is the first version without a base.
+ */
+export const describeGapBefore = (replica: ReplicaState, reach: number, migrated: number | undefined): string | null => {
+  const { appliedIndex, version, stateId } = replica
+  const lacksEntries = reach < appliedIndex
+  const lacksMigration = migrated !== undefined && (migrated < version || !stateId.startsWith('@'))
+  if (!supports(replica, 'changes') || !(lacksEntries || lacksMigration)) return null
+  const start = lacksEntries ? `entry ${reach}` : `the migration to version ${migrated}`
+  return `The archive has a gap after ${start}. It continues with a base at entry ${appliedIndex}.`
+}
