@@ -45,7 +45,8 @@ export class LazyDraft implements PlacedTable {
 
   /** `console.log` looks for this method behind the proxy. */
   get [inspectKey](): unknown {
-    return Reflect.get(this.draft, inspectKey)
+    const inspect: unknown = Reflect.get(this.draft, inspectKey)
+    return inspect
   }
 }
 
