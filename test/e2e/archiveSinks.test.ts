@@ -28,6 +28,7 @@ it.each([
   ['memorySink', memorySink()],
   ['directorySink', directorySink(join(root, 'new', 'archive'), { reserveBytes: 0 })],
   ['s3Sink', s3Sink({ url: `${url}/R&D + more/`, credentials: () => Promise.resolve(credentials) })],
+  ['s3Sink with an encoded URL', s3Sink({ url: `${url}/B%C3%BCro%201`, credentials })],
 ])('%s puts, gets, lists and deletes', async (_, sink) => {
   const names = async (prefix: string, after = '') => (await sink.list(prefix, after)).map(({ name }) => name).sort()
   expect(await names('')).toEqual([])
@@ -56,6 +57,7 @@ describe('s3Sink', () => {
   it('says what is wrong with its key, its bucket or its options', async () => {
     await expect(s3Sink({ url, credentials: { ...credentials, secretAccessKey: 'wrong' } }).list('', '')).rejects.toThrow('403')
     await expect(s3Sink({ url: `${origin}/other`, credentials }).list('', '')).rejects.toThrow('NoSuchBucket')
+    expect(() => s3Sink({ url: `${url}/100%`, credentials })).toThrow('%25')
     for (const wrong of [undefined, origin, 's3://shop', url.replace('//', '//ann:secret@')])
       expect(() => s3Sink({ url: wrong, credentials })).toThrow('must have the form')
     expect(() => s3Sink({ url, credentials: { ...credentials, accessKeyId: undefined } })).toThrow('accessKeyId')

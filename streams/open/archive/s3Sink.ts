@@ -81,12 +81,16 @@ export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
 /** The error does not repeat the URL, which may hold a password. */
 const parseUrl = (given: unknown): { readonly bucket: string; readonly folder: string } => {
   const invalid = new InvalidOption('url', 'must have the form https://HOST/BUCKET/FOLDER, without a login or a query')
-  if (typeof given !== 'string' || !/^https?:\/\/[^@?#%]+$/.test(given) || !URL.canParse(given)) throw invalid
+  if (typeof given !== 'string' || !/^https?:\/\/[^@?#]+$/.test(given) || !URL.canParse(given)) throw invalid
   const { origin, hostname, pathname } = new URL(given)
   const parts = pathname.split('/').filter((part) => part !== '')
   const bucket = /\.s3[.-]/.test(hostname) ? '' : parts.shift()
   if (bucket === undefined) throw invalid
-  return { bucket: bucket === '' ? origin : `${origin}/${bucket}`, folder: parts.map((part) => `${decodeURIComponent(part)}/`).join('') }
+  try {
+    return { bucket: bucket === '' ? origin : `${origin}/${bucket}`, folder: parts.map((part) => `${decodeURIComponent(part)}/`).join('') }
+  } catch {
+    throw new InvalidOption('url', 'must be percent-encoded as UTF-8. Write a percent sign as %25')
+  }
 }
 
 const checkCredentials = (given: S3Credentials | undefined): { accessKeyId: string; secretAccessKey: string; sessionToken?: string } => {
