@@ -5,21 +5,21 @@ import type { ArchivedState } from '../../streams/open/archive/openArchive.js'
 import { bytesOf } from '../../streams/open/backup/restore.js'
 import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
 import { backupCommand } from '../client/savingBackup.js'
-import { textOption, wholeOption } from '../client/values.js'
+import { wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
 import { usage } from '../outcome.js'
 import { print } from '../print.js'
 import { checkReplicaBackup, refusing } from '../server/replicaBackup.js'
-import { timeOption, withArchive } from './place.js'
+import { positionOption, timeOption, withArchive } from './place.js'
 
 /** `rxraft archive backup`: the state at a moment, as an ordinary backup. */
 export const backup: Command = async (call) => {
   const index = wholeOption(call, 'index', null)
   if (either.isLeft(index)) return index.left
-  const before = textOption(call, 'before')
+  const before = positionOption(call, 'before')
   const at = timeOption(call, 'at')
   const moments: ArchiveMoment[] = []
-  if (before !== null) moments.push({ before })
+  if (before !== undefined) moments.push({ before })
   if (at !== undefined) moments.push({ at })
   if (index.right !== null) moments.push({ index: index.right })
   if (call.options['latest'] === true) moments.push({ latest: true })

@@ -1,7 +1,7 @@
 import { from, mergeMap } from 'rxjs'
 import type { ArchiveHistory } from '../../src/store/archive/ranges.js'
 import { realClock } from '../../streams/base/time/clock.js'
-import { chooseInventory, listHistories } from '../../streams/open/archive/openArchive.js'
+import { chooseInventory, listHistories, noArchive } from '../../streams/open/archive/openArchive.js'
 import { askSink } from '../../streams/open/archive/reader.js'
 import { longWork } from '../client/progress.js'
 import type { Command } from '../command.js'
@@ -13,7 +13,7 @@ import { sinkOf, withArchive } from './place.js'
 
 export const list: Command = async (call) => {
   const histories = await listHistories(sinkOf(call))
-  if (histories.length === 0) return refused('NoHistory', 'There is no archive in this place. Check the path or the URL.')
+  if (histories.length === 0) return refused('NoHistory', noArchive)
   const details = histories.map((one) => ({ ...one, ranges: one.ranges.map(({ first, last }) => ({ first, last })) }))
   return done({ histories: details }, `${histories.flatMap(linesOf).join('\n')}\n`)
 }
@@ -30,25 +30,28 @@ const linesOf = ({ history, ranges, lastIndex, version, bytes, incomplete }: Arc
 
 export const verify: Command = (call) =>
   withArchive(call, async (archive) => {
-    const { history, lastIndex } = archive
+    const { history, lastIndex, ranges } = archive
+    const first = ranges[0]?.first ?? null
     const problems: string[] = []
     let hashes = 0
     for await (const finding of archive.verify()) {
       if (finding._tag === 'Problem') problems.push(finding.message)
       else hashes++
     }
-    const details = { history, lastIndex, hashes, problems }
-    if (problems.length > 0) return refused('NotWhole', [`${history} is not whole.`, ...problems].join('\n'), details)
-    return done(details, `${history} is whole, up to entry ${count(lastIndex)}. Hashes confirm ${counted(hashes, 'state')}.\n`)
+    const details = { history, first, lastIndex, hashes, problems }
+    if (first === null || problems.length > 0) return refused('NotWhole', [`${history} is not whole.`, ...problems].join('\n'), details)
+    // The loss of the oldest or the newest objects leaves no gap, so only these times show it.
+    const reach = `from ${timeWithZone(first.timeMs)} to ${timeWithZone(ranges.at(-1)?.last.timeMs ?? first.timeMs)}`
+    return done(details, `${history} is whole ${reach}, up to entry ${count(lastIndex)}. Hashes confirm ${counted(hashes, 'state')}.\n`)
   })
 
 const parallelDeletes = 8
 
 export const forget: Command = async (call) => {
-  const [, , history = ''] = call.args
+  const [, , typed = ''] = call.args
   const sink = sinkOf(call)
   const access = { sink, scheduler: realClock }
-  const { bases, segments, incomplete } = await chooseInventory(access, history)
+  const { history, bases, segments, incomplete } = await chooseInventory(access, typed)
   if (call.options['force'] !== true && (await listHistories(sink)).at(-1)?.history === history)
     return refused(
       'InUse',

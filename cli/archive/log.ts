@@ -2,13 +2,14 @@ import { either } from 'fp-ts'
 import type { ChangedRow } from '../../src/store/archive/changedRows.js'
 import { toJson } from '../../src/store/values/json.js'
 import { printable } from '../../streams/base/text/printable.js'
-import type { ArchivedChange } from '../../streams/open/archive/changes.js'
+import type { ArchiveChangesOptions, ArchivedChange } from '../../streams/open/archive/changes.js'
 import { textOption, wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
 import { done, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { count, counted, timeWithZone } from '../view/format.js'
-import { timeOption, withArchive } from './place.js'
+import { positionOption, timeOption, withArchive } from './place.js'
+import { showDifference, showValue } from './values.js'
 
 type Change = ArchivedChange<unknown>
 
@@ -17,23 +18,36 @@ export const log: Command = async (call) => {
   const { io, json } = call
   const limit = wholeOption(call, 'limit', Infinity, { min: 1 })
   if (either.isLeft(limit)) return limit.left
-  const [after, user, type] = ['after', 'user', 'type'].map((name) => textOption(call, name) ?? undefined)
-  const [since, until] = ['since', 'until'].map((name) => timeOption(call, name))
+  const [user, type] = ['user', 'type'].map((name) => textOption(call, name) ?? undefined)
+  const after = positionOption(call, 'after')
+  const since = timeOption(call, 'since')
+  const until = textOption(call, 'until')?.includes('@') === true ? positionOption(call, 'until') : timeOption(call, 'until')
   if (since === undefined && after === undefined)
     return usage('Usage', 'Say where to begin, as in --since 1h. The search replays each command from there on.')
-  if ((since ?? -Infinity) > (until ?? Infinity)) return usage('Usage', '--until must not be earlier than --since.')
+  if (typeof until === 'number' && until < (since ?? until)) return usage('Usage', '--until must not be earlier than --since.')
   const keys: unknown = call.options['row']
   const row = Array.isArray(keys) ? keys.map(String) : undefined
   return withArchive(call, async (archive) => {
     let commands = 0
+    let gaps = 0
     for await (const change of archive.changes({ after, since, until, user, type, row })) {
       await print(io.stdout, `${json ? jsonOf(change) : textOf(change)}\n`)
+      if (change.isGap) gaps++
       if (change._tag === 'Command' && ++commands === limit.right) break
     }
     const end = archive.ranges.at(-1)?.last.timeMs ?? 0
     await print(io.stderr, `rxraft: found ${counted(commands, 'command')}. The archive ends at ${timeWithZone(end)}.\n`)
-    return done({ commands })
+    if (gaps > 0) await print(io.stderr, 'rxraft: The archive lacks a part of that time. `rxraft archive list` shows what it reaches.\n')
+    if (commands === 0) for (const hint of explainFilters({ user, type, row })) await print(io.stderr, `rxraft: ${hint}\n`)
+    return done({ commands, gaps })
   })
+}
+
+/** A filter in the wrong form finds nothing, which looks as if nobody had done it. */
+function* explainFilters({ user, type, row }: ArchiveChangesOptions): Generator<string, void> {
+  if (user !== undefined) yield '--user takes the whole id, and is case-sensitive.'
+  if (type !== undefined) yield '--type begins with the name of the slice, as in --type box/cancelled.'
+  if (row !== undefined) yield '--row takes the slice, its fields and the key as separate words, as in --row box bookings b17.'
 }
 
 const jsonOf = (change: Change): string => {
@@ -44,7 +58,6 @@ const jsonOf = (change: Change): string => {
 }
 
 const maxRows = 20
-const maxValueLength = 500
 
 const textOf = (change: Change): string => {
   const { rows } = change
@@ -58,15 +71,10 @@ const textOf = (change: Change): string => {
 }
 
 const fieldsOf = (change: Change): ReadonlyArray<string> => {
-  if (change._tag === 'Command') return [change.outcome, change.command.type, change.user ?? '–', show(change.command.payload)]
+  if (change._tag === 'Command') return [change.outcome, change.command.type, change.user ?? '–', showValue(change.command.payload)]
   const gap = change.isGap ? [`The archive lacks the commands that led to entry ${change.index}.`] : []
   if (change.migration !== null) return ['Migrated', ...gap]
   return change.isGap ? ['Skipped', ...gap] : ['Replaced', 'A release has added slices or fields.']
 }
 
-const rowFieldsOf = ({ path, before, after }: ChangedRow): ReadonlyArray<string> => ['', path.join(' '), `${show(before)} → ${show(after)}`]
-
-const show = (value: unknown): string => {
-  const text = value === undefined ? '–' : toJson(value)
-  return text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text
-}
+const rowFieldsOf = ({ path, before, after }: ChangedRow): ReadonlyArray<string> => ['', path.join(' '), showDifference(before, after)]

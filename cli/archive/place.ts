@@ -2,7 +2,8 @@ import { InvalidOption } from '../../src/options/invalidOption.js'
 import { ArchiveError } from '../../src/store/archive/archiveError.js'
 import type { ArchiveRange } from '../../src/store/archive/ranges.js'
 import { directorySink } from '../../streams/open/archive/directorySink.js'
-import { type Archive, openArchive } from '../../streams/open/archive/openArchive.js'
+import { parsePosition } from '../../streams/open/archive/moments.js'
+import { type Archive, noArchive, openArchive } from '../../streams/open/archive/openArchive.js'
 import { s3Sink } from '../../streams/open/archive/s3Sink.js'
 import type { ArchiveSink } from '../../streams/open/archive/sink.js'
 import { longWork } from '../client/progress.js'
@@ -49,6 +50,13 @@ export const timeOption = (call: CommandCall, name: string): number | undefined 
   return time
 }
 
+/** Checks the position in an option, so that a refusal names the flag. */
+export const positionOption = (call: CommandCall, name: string): string | undefined => {
+  const typed = textOption(call, name) ?? undefined
+  if (typed !== undefined) parsePosition(`--${name}`, typed)
+  return typed
+}
+
 export const refusalOf = ({ reason, problem, candidates }: ArchiveError, ranges: ReadonlyArray<ArchiveRange> = []): Outcome => {
   const flags = candidates
     .flatMap((moment) => Object.entries(moment))
@@ -56,7 +64,7 @@ export const refusalOf = ({ reason, problem, candidates }: ArchiveError, ranges:
   const reach = ranges.map(({ first, last }) => `It reaches from ${timeWithZone(first.timeMs)} to ${timeWithZone(last.timeMs)}.`)
   const lines = [
     problem,
-    ...(reason === 'NoHistory' ? ['`rxraft archive list` shows the histories, and --history chooses one.'] : []),
+    ...(reason === 'NoHistory' && problem !== noArchive ? ['`rxraft archive list` shows the histories, and --history chooses one.'] : []),
     ...(reason === 'OutOfReach' ? reach : []),
     ...(flags.length > 0 ? [`A backup is possible with ${flags.join(' or ')}.`] : []),
   ]

@@ -5,12 +5,13 @@ const dayMs = 86_400_000
 const unitMs: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs, w: 7 * dayMs }
 
 const span = /(\d{1,6}(?:\.\d+)?) ?(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?![a-z]) ?/g
-const calendar = /^(\d{4}-\d\d-\d\d|today|yesterday)?[t ]?(?:(\d\d?)(:\d\d(?::\d\d(?:\.\d+)?)?))? ?(z|utc|[+-]\d\d(?::?\d\d)?)?$/
+const clock12 = /(?<=^| )(0?[1-9]|1[0-2])(:[\d:.]+)? ?(am|pm)/
+const calendar = /^(\d{4}-\d\d-\d\d|today|yesterday)?(?:t| at |,? )?(?:(\d\d?)(:\d\d(?::\d\d(?:\.\d+)?)?))? ?(z|utc|[+-]\d\d(?::?\d\d)?)?$/
 
 /** Reads a time as people type it. Without a zone it is in that of this machine. Throws `InvalidOption`. */
 export const parseTypedTime = (flag: string, typed: string, now: number): number => {
-  const text = typed.trim().toLowerCase()
-  const time = text === 'now' ? now : (parseAge(text, now) ?? parseCalendarTime(text, now))
+  const text = typed.trim().toLowerCase().replace(/\s+/g, ' ')
+  const time = text === 'now' ? now : (parseAge(text, now) ?? parseCalendarTime(toClock24(text), now))
   if (Number.isFinite(time)) return time
   throw new InvalidOption(
     flag,
@@ -20,9 +21,12 @@ export const parseTypedTime = (flag: string, typed: string, now: number): number
 
 const parseAge = (text: string, now: number): number | null => {
   const spans = [...text.matchAll(span)]
-  if (spans.length === 0 || !['', 'ago'].includes(text.replace(span, ''))) return null
+  if (spans.length === 0 || !['', 'ago', '-'].includes(text.replace(span, ''))) return null
   return spans.reduce((time, [, amount, unit = '']) => time - Number(amount) * (unitMs[unit.charAt(0)] ?? NaN), now)
 }
+
+const toClock24 = (text: string): string =>
+  text.replace(clock12, (_, hours: string, rest = ':00', half: string) => `${(Number(hours) % 12) + (half === 'pm' ? 12 : 0)}${rest}`)
 
 const parseCalendarTime = (text: string, now: number): number => {
   const [, day, hours, rest = ':00', typedZone = ''] = calendar.exec(text) ?? []

@@ -90,8 +90,12 @@ const cellsOf = (one: Asked): ReadonlyArray<string> =>
 
 const notesOf = (one: Asked): ReadonlyArray<string> => {
   if (one.status === null) return [`${addressText(one.address)}: ${one.message}`]
-  const { id, reason, activation, formerCode, store } = one.status
-  return [reason && `${id} is not ready. ${reason}`, activation?.message, formerCode?.message, store?.hashAlarm].flatMap(
-    (note) => note ?? [],
-  )
+  const { id, reason, activation, formerCode, store, archive } = one.status
+  return [
+    reason && `${id} is not ready. ${reason}`,
+    activation?.message,
+    formerCode?.message,
+    store?.hashAlarm,
+    archive?.problem && `${id}: ${archive.problem}`,
+  ].flatMap((note) => note ?? [])
 }

@@ -103,7 +103,7 @@ export const store: ReadonlyArray<CommandSpec> = [
       ['--history <NAME>', 'the history to read, if the archive has several'],
       ['--since <TIME>', 'log: the commands from this time on'],
       ['--after <POSITION>', 'log: the commands after this one'],
-      ['--until <TIME>', 'log: the commands up to this time'],
+      ['--until <TIME>', 'log: the commands up to this time or position'],
       ['--user <ID>', 'log: the commands of this user'],
       ['--type <PREFIX>', 'log: the commands whose type begins with this'],
       ['--row <KEY...>', 'log: the commands that changed this part of the state, such as a row'],

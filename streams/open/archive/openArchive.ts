@@ -80,11 +80,14 @@ export const listHistories = async (
   return (await listInventories(accessTo(sink, options))).map(summarize).sort((a, b) => endOf(a) - endOf(b))
 }
 
+export const noArchive =
+  'There is no archive in this place. Give the path or the URL that the replicas write to, which has a folder for each history.'
+
+/** The name of the history may end with the slash that a shell adds to a folder. */
 export const chooseInventory = async (access: SinkAccess, history: string | undefined): Promise<Inventory> => {
-  const found = await listInventories(access, history === undefined ? '' : `${history}/`)
+  const found = await listInventories(access, history === undefined ? '' : history.replace(/\/?$/, '/'))
   const [only] = found
-  if (only === undefined)
-    throw new ArchiveError('NoHistory', history === undefined ? 'There is no archive in this place.' : `There is no history ${history}.`)
+  if (only === undefined) throw new ArchiveError('NoHistory', history === undefined ? noArchive : `There is no history ${history}.`)
   if (found.length === 1) return only
   const names = found.map((one) => one.history).join(', ')
   throw new ArchiveError('NoHistory', `Choose a history: ${names}. The newest one may be that of an empty cluster.`)

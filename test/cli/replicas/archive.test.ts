@@ -2,6 +2,7 @@ import { afterAll, describe, expect, it } from '@jest/globals'
 import { existsSync, mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseTypedTime } from '../../../cli/archive/time.js'
+import { showDifference, showValue } from '../../../cli/archive/values.js'
 import { timeWithZone } from '../../../cli/view/format.js'
 import { directorySink, openStore, restoreReplica } from '../../../streams/node.js'
 import {
@@ -10,6 +11,7 @@ import {
   cleared,
   damaged,
   deleted,
+  edited,
   founded,
   type Packed,
   positionAt,
@@ -18,7 +20,7 @@ import {
   timeAt,
   whole,
 } from '../../open/archive/recorded.js'
-import { Site, start } from './site.js'
+import { Site, start, until } from './site.js'
 
 const site = new Site()
 afterAll(() => site.close())
@@ -48,6 +50,39 @@ describe('rxraft archive', () => {
       { path: ['teams', 'rows', 't1'], before: { name: 'Acme', text: '' } },
     ])
     expect((await rxraft('log --since 1969-01-01 --user a:b')).out).toMatch(/^~.*Skipped.*\n~.*Migrated\n$/)
+  })
+
+  it('searches between two positions, and names the flag of a wrong one', async () => {
+    expect(await rxraft(`log --after ${positionAt(begun)} --until ${positionAt(founded)}`)).toMatchObject({ commands: 1, gaps: 0 })
+    expect(await rxraft('backup x --before 17')).toMatchObject({ code: 2, message: saying('--before') })
+  })
+
+  it('says why a search may have found nothing', async () => {
+    const { err } = await rxraft('log --since 1969-01-01 --user Bob --type deleted --row teams/t1')
+    expect(err).toMatch(/found 0.*\n.*lacks a part.*\n.*--user.*\n.*--type.*\n.*--row/)
+    expect((await rxraft(`log --since ${time(founded)} --user bob`)).err).not.toMatch(/lacks|--user/)
+  })
+
+  it.each(['', ' --json'])('escapes the control characters of users in log%s', async (flag) => {
+    const odd = await archiveOf(base(begun), segment(begun, founded, edited(founded, /"ann"/, '"a\u009b\u202e"')))
+    const { out } = await odd(`log --since ${time(founded)}${flag}`)
+    expect(out).toContain('202e')
+    expect(out).not.toMatch(/[\u009b\u202e]/)
+  })
+
+  it('shows where long rows differ, and cuts no character in two', () => {
+    const text = 'x'.repeat(600)
+    expect(showDifference({ text, name: 'A' }, { text, name: 'B' })).toMatch(/^…x+","name":"A"} → …x+","name":"B"}$/)
+    expect(showValue('😀'.repeat(300))).toMatch(/^"😀+…$/u)
+  })
+
+  it('says which times are whole, because a lost first base leaves no gap', async () => {
+    expect((await (await archiveOf(...whole.slice(1)))('verify')).out).toContain(`whole from ${time(deleted)} to ${time(cleared)}`)
+  })
+
+  it('takes a history as a shell completes it, and says what a place is', async () => {
+    expect(await rxraft('forget shop-1/')).toMatchObject({ reason: 'InUse' })
+    expect(await (await archiveOf())('verify')).toMatchObject({ message: expect.stringMatching(/a folder for each history\.$/) })
   })
 
   it('makes a backup that the old code restores, and says what a restore would lose or repeat', async () => {
@@ -108,12 +143,25 @@ describe('rxraft archive', () => {
   })
 })
 
+it('rxraft status names the problem of an archive', async () => {
+  const options = site.optionsOf('n1')
+  const archive = { sink: directorySink(site.file('plain', '')), everyMs: 1_000 }
+  const store = await openStore({ ...options, peers: 'local', slices: { teams }, archive })
+  site.opened.push(store)
+  await until(() => store.health().archive?.problem?.includes('ENOTDIR') === true)
+  expect((await start({}, `status --data ${options.data}`).ended).out).toMatch(/n1: The archive .*ENOTDIR/)
+}, 30_000)
+
 describe('a typed time', () => {
   const now = Date.parse('2026-03-01T10:00')
 
   it.each([
     ['90m', '2026-03-01T08:30'],
     ['1 hour 5 min ago', '2026-03-01T08:55'],
+    ['-2h', '2026-03-01T08:00'],
+    ['2pm', '2026-02-28T14:00'],
+    ['12:05 AM', '2026-03-01T00:05'],
+    ['yesterday at  12:30\u202fPM', '2026-02-28T12:30'],
     ['9:30', '2026-03-01T09:30'],
     ['14:03:07', '2026-02-28T14:03:07'],
     ['Yesterday 9:00', '2026-02-28T09:00'],
@@ -123,7 +171,8 @@ describe('a typed time', () => {
     [timeWithZone(now), '2026-03-01T10:00'],
   ])('%s is %s', (typed, meant) => expect(parseTypedTime('--at', typed, now)).toBe(Date.parse(meant)))
 
-  it.each(['', '5', '1 month', '10ms', '25:00', '2026-02-30', '03/01/2026', '14:03 CET', '14:03+99'])('"%s" is refused', (typed) =>
-    expect(() => parseTypedTime('--at', typed, now)).toThrow('must be a time'),
+  it.each(['', '5', '1 month', '10ms', '25:00', '14:03 am', '13pm', '2026-02-30', '03/01/2026', '14:03 CET', '14:03+99'])(
+    '"%s" is refused',
+    (typed) => expect(() => parseTypedTime('--at', typed, now)).toThrow('must be a time'),
   )
 })
