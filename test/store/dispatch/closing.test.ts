@@ -1,11 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
 import { present } from '../../../streams/base/rx/present.js'
+import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { counter, ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
 
+const directoryOf = (id: string) => memoryStorage(ids, { incarnation: id.slice(1).repeat(32) })
+
 const running = (drainMs = 5_000) => {
   const cluster = storeCluster({ counter }, { drainMs })
-  cluster.startAll()
+  for (const id of ids) cluster.start(id, { storage: directoryOf(id) })
   cluster.run(2_000)
   return cluster
 }
@@ -58,10 +61,10 @@ describe('a store that closes', () => {
 })
 
 describe('stores on machines', () => {
-  const onMachines = () => {
+  const onMachines = (storageOf = directoryOf) => {
     const cluster = storeCluster({ counter })
     const { schedulerAt } = machinesOf(cluster)
-    for (const id of ids) cluster.start(id, { scheduler: schedulerAt(id) })
+    for (const id of ids) cluster.start(id, { scheduler: schedulerAt(id), storage: storageOf(id) })
     cluster.run(2_000)
     return { ...cluster, stores: [cluster.leader(), ...cluster.followers()] }
   }
@@ -73,6 +76,19 @@ describe('stores on machines', () => {
     run(300)
     expect(taken.map((one) => present(one)?._tag)).toEqual(places.map(() => 'Reduced'))
     expect(stores.map(({ stopped$ }) => present(stopped$)?._tag)).toEqual(['Closed', 'Closed', 'Closed'])
+  })
+
+  it('close at once as idle followers in memory, so that a program can start them again', () => {
+    const { stores } = onMachines(() => memoryStorage(ids))
+    expect(present(stores[1]!.close())).toEqual({ _tag: 'Closed' })
+  })
+
+  it('keep the vote of a former leader in memory for its busy followers', () => {
+    const { stores, run } = onMachines(() => memoryStorage(ids))
+    const taken = stores.slice(1).map((store) => store.dispatch(counter.added(1)))
+    for (const store of stores) store.close()
+    run(300)
+    expect(taken.map((one) => present(one)?._tag)).toEqual(['Reduced', 'Reduced'])
   })
 
   it('leave a cluster whose log never rests', () => {
