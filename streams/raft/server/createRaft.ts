@@ -115,7 +115,6 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const tuning = tuned(options)
   checkParts(options)
   const id = checkedId(options.id)
-  const { linger, isStore = false } = options
   const { maxProposals, maxReads, maxCommandBytes, maxAppliesPerTurn, maxWaitingSends, maxEffectsPerTurn } = tuning
 
   const warn = warnOf(options)
@@ -163,7 +162,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const lifecycle: Lifecycle = new Lifecycle({ storage: location.storage, loop, onStep: observed.onStep, completes })
   const encode = (command: C): Uint8Array => commandBytes(codec, command)
   const isBusy = (): boolean => handOver?.drainFollowers() === true || clients.counts().pending + readers.counts().pending > 0
-  const { close, isSettling } = closing({ lifecycle, operators, state$, isBusy, scheduler, tuning, linger, isStore })
+  const { close, isSettling } = closing({ ...options, lifecycle, operators, state$, isBusy, scheduler, tuning })
   const calls = asking({ encode, lifecycle, isSettling, clients, readers, members, operators })
   const states = shown(observed)
   const sources = { observed, states, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }

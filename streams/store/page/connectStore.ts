@@ -78,7 +78,7 @@ export interface ConnectedStore<S, Type extends string = string> extends StateRe
 export function connectStore<Slices extends Readonly<Record<string, AnySlice>>, Q extends Queries = never>(
   options: ConnectOptions<Slices, Q>,
 ): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> & QueryingIf<Q>
-export function connectStore(options: ConnectOptions<Readonly<Record<string, AnySlice>>, Queries>): ConnectedStore<State> {
+export function connectStore(options: ConnectOptions<Readonly<Record<string, AnySlice>>>): ConnectedStore<State> {
   const { slices, maxPending, offline, queries: remote, ...tuned } = tunedConnect(options)
   record('slices', slices)
   const { scheduler, builtFor } = tuned

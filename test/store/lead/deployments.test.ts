@@ -215,7 +215,8 @@ describe('a field that came from the `initial` of another release', () => {
     deploy(former)
     expect(endOf(name, payload)).toMatchObject({ _tag })
     expect(states()).toEqual(thrice({ shop: { ...shop, tax: 19 } }))
-    expect(warn.mock.calls).toEqual(_tag === 'Threw' ? [] : [[expect.stringContaining('without shop.tax')]])
+    const warning = expect.stringContaining('without shop.tax')
+    expect(warn.mock.calls).toEqual(_tag === 'Threw' ? [] : [[warning]])
     warn.mockRestore()
   })
 
