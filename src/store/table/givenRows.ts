@@ -12,7 +12,7 @@ import { type FieldChanges, GivenRow, type GivenRowOptions } from './givenRow.js
  *   it is set under several keys         no: it is a template
  *   a former run has had the same one    no: it is a constant
  *   the reducer only reads it            yes, once a second run has shown that it is new (reruns.ts)
- *   it is read, and set or spread again  the command fails: it may be meant as a row or as a template
+ *   it is read, and goes to another key  the command fails: it may be meant as a row or as a template
  *   it is set again, its row is deleted  the command fails: that renames the row, and would lose the change
  */
 
@@ -51,10 +51,10 @@ export class GivenRows {
 
   /** Notes a call of `set`. `open` is the draft that the key has. Returns true if that draft stays. */
   add(table: object, head: string, source: object, open: unknown): boolean {
-    this.#checkSpread(table, source)
+    if (open !== this.#lastForwarded) this.#checkSpread(table, source)
     const linked = this.#linked.get(source)
     if (linked !== undefined && linked === open) {
-      if (linked.use !== 'Written' && linked.changes().length > 0) this.#ambiguous.add(source)
+      if (linked.use === 'None' && linked.changes().length > 0) linked.use = 'Read'
       return true
     }
     const place = this.#places.get(source)

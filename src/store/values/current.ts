@@ -1,5 +1,4 @@
-import { current, isDraft } from 'immer'
-import { isBytes } from './plain.js'
+import { current, isDraft, isDraftable } from 'immer'
 
 /**
  * Immer's `current`, which would take minutes after `list[1e9] = item`. Throws for such a list. `onDraft` is called for
@@ -17,8 +16,8 @@ export const currentOf = (draft: object, onDraft?: (parent: object, key: Propert
       if (part === undefined && typeof key === 'number' && ++holes > maxHoles)
         throw new TypeError('A list has holes, which cannot be replicated: is an index far beyond its end?')
       if (isDraft(part)) onDraft?.(value, key, part as object)
-      if (typeof part !== 'object' || part === null || isBytes(part) || (!isDraft(part) && Object.isFrozen(part)) || seen.has(part))
-        continue
+      if (typeof part !== 'object' || part === null || !isDraftable(part) || seen.has(part)) continue
+      if (!isDraft(part) && Object.isFrozen(part)) continue
       seen.add(part)
       open.push(part)
     }

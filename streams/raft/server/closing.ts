@@ -14,8 +14,8 @@ export interface ClosingOptions {
   readonly isBusy: () => boolean
   readonly scheduler: SchedulerLike
   /** A store refuses new commands itself, and its leader proposes those of the other servers. */
-  readonly isStore: boolean
-  readonly linger: Linger | undefined
+  readonly isStore?: boolean
+  readonly linger?: Linger | undefined
   /** Settling gets one election timeout, and the rest another. Then the server closes anyway. */
   readonly tuning: Pick<Tuning, 'electionTimeoutMs' | 'heartbeatMs'>
 }
@@ -43,7 +43,7 @@ export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observa
  * others need not wait for an election timeout. If no other voter answers, the transfer is refused at once.
  * A server that lingers after that may become the successor of one that closes too, and commit its last commands.
  */
-export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, linger, tuning, isStore }: ClosingOptions): Closing => {
+export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, linger, tuning, isStore = false }: ClosingOptions): Closing => {
   let phase: Phase = 'serving'
   const inTime = takeUntil(timer(tuning.electionTimeoutMs.max, scheduler))
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)

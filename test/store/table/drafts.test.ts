@@ -184,6 +184,25 @@ describe('an object that is given to `set`', () => {
     expect(after(renaming(() => constant)).rows['b']).toEqual(row())
   })
 
+  it.each([(one: Row) => one, (one: Row) => ({ ...one })])(
+    'can be saved again under its key, which resets only a constant (%#)',
+    (again) => {
+      const saving =
+        (source: () => Row) =>
+        ({ rows }: Shop) => {
+          const own = source()
+          rows.set('a', own)
+          rows.get('a')!.n = 5
+          rows.set('a', again(own))
+        }
+      const constant = row()
+      expect([after(saving(row)).rows['a'], after(saving(() => constant)).rows['a'], constant]).toEqual([row(5), row(), row()])
+    },
+  )
+
+  it('names `structuredClone` if that gets the whole slice', () =>
+    expect(after((draft) => void structuredClone(draft)).problem).toContain('`structuredClone` copies no'))
+
   it('gains no key if it is a constant', () => {
     const constant = row()
     const end = after(({ rows }) => {
