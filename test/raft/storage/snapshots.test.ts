@@ -355,6 +355,17 @@ describe('the log after a snapshot', () => {
     expect((await found(directory)).log.base).toEqual(base)
   })
 
+  it('takes a configuration that only its snapshot has, as that of a replica which joined a recovered cluster', async () => {
+    const directory = await dataDirectory()
+    const six = pointer(1, 10, 6)
+    const base = { ...six.base, configuration: votersOnly([nodeId('n1'), nodeId('n7')]) }
+    await withDisk(directory, async (disk) => {
+      await perform(disk, [ten])
+      await perform(disk, [persist({ snapshot: { ...six, base }, firstIndex: 11, commitIndex: 10 })])
+    })
+    expect((await found(directory)).log).toMatchObject({ base, lastIndex: 10 })
+  })
+
   it('is replaced by a snapshot of a leader, which may end after it (Figure 13, 7)', async () => {
     const directory = await dataDirectory()
     await withDisk(directory, async (disk) => {

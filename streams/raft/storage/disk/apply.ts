@@ -1,7 +1,7 @@
 import type { SnapshotPointer } from '../../../../src/raft/effect.js'
 import type { Entry } from '../../../../src/raft/state/entry.js'
 import { after, before, type LogIndex, maxIndex, term } from '../../../../src/raft/ids.js'
-import { logAfter, logFrom } from '../../../../src/raft/state/chunkedLog.js'
+import { logFrom } from '../../../../src/raft/state/chunkedLog.js'
 import type { LogBase } from '../../../../src/raft/state/log.js'
 import type { Recovered } from '../../../../src/raft/state/server.js'
 import type { Identity } from './identity.js'
@@ -117,9 +117,8 @@ const applyPointer = (state: State, pointer: SnapshotPointer): State | string =>
   const isKnown = unread === null || base.index > log.base.index
   if (keepsSuffix && isKnown && log.termAt(base.index) !== base.term)
     return `it keeps what follows entry ${base.index} of term ${base.term}, which the log does not hold`
-  // The missing entries may have held the configuration that the snapshot has (§6).
-  const left = unread === null ? logAfter(log, pointer) : logFrom(base, keepsSuffix ? log.from(after(base.index)) : [])
-  return { ...next, unread: null, log: left }
+  // The log may lack the snapshot's configuration (§6): entries are missing, or a replica's founding has supplied it.
+  return { ...next, unread: null, log: logFrom(base, keepsSuffix ? log.from(after(base.index)) : []) }
 }
 
 const ascending = (from: number, entries: ReadonlyArray<Entry>): boolean => {
