@@ -5,10 +5,10 @@ import { buildSync } from 'esbuild'
 export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 58_900 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 23_500 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 29_800 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 36_300 },
-  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 33_800 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 135_900 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 28_900 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 35_400 },
+  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 33_000 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 133_800 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */
