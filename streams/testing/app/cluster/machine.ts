@@ -7,6 +7,7 @@ import { OpenError } from '../../../open/replica.js'
 import type { MemoryNetwork } from '../../../raft/network/memory/memoryNetwork.js'
 import type { StopReason } from '../../../raft/server/stopReason.js'
 import type { Store } from '../../../store/createStore.js'
+import { internalsOfStore } from '../../../store/internals.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { TargetMachine } from '../../simulate/faults/fault.js'
 import type { Gate } from '../../simulate/gate.js'
@@ -95,6 +96,10 @@ export class AppMachine implements TargetMachine {
 
   get isUp(): boolean {
     return this.started !== null
+  }
+
+  get isClosing(): boolean {
+    return this.running !== null && internalsOfStore(this.running.store).isClosing$.value
   }
 
   /** The answer of `/readyz`; null if it is ready. */

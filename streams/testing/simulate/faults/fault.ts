@@ -19,6 +19,8 @@ export interface TargetMachine extends Pick<
   | 'goOn'
   | 'heldMessages'
 > {
+  /** True while a replica stops in good order, which may outlast its fault. */
+  readonly isClosing?: boolean
   readonly disk: Pick<SimulatedServer['disk'], 'stats' | 'onWrite' | 'setFaults'>
   readonly gate: Pick<SimulatedServer['gate'], 'isStopped' | 'postponed'>
   readonly clock: Pick<SimulatedServer['clock'], 'setRate' | 'moved'>

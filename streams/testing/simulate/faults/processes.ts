@@ -61,7 +61,7 @@ const restart: Fault<Target>['begin'] = (cluster, random) => {
   let hadEffect = false
   return {
     what: `${server.id} is stopped in good order and started again`,
-    hadEffect: () => (hadEffect ||= server.starts !== startNumber || !server.isUp),
+    hadEffect: () => (hadEffect ||= server.starts !== startNumber || !server.isUp || server.isClosing === true),
     end: () => undefined,
   }
 }
