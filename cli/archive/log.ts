@@ -43,7 +43,7 @@ export const log: Command = async (call) => {
   })
 }
 
-/** A filter in the wrong form finds nothing, which looks as if nobody had done it. */
+/** A filter in the wrong form finds nothing, which looks as if no command had run. */
 function* explainFilters({ user, type, row }: ArchiveChangesOptions): Generator<string, void> {
   if (user !== undefined) yield '--user takes the whole id, and is case-sensitive.'
   if (type !== undefined) yield '--type begins with the name of the slice, as in --type box/cancelled.'

@@ -53,15 +53,12 @@ export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, linge
       return work()
     })
   const settle$ = enter('settling', () => settle(isBusy, scheduler))
-  const leave$ = enter('handingOver', () => {
-    const wasLeader = isLeader()
-    const linger$ = enter('lingering', () => linger?.(state$, wasLeader, tuning.heartbeatMs, scheduler) ?? EMPTY)
-    return wasLeader ? concat(operators.transfer(null), linger$) : linger$
-  })
+  const handOver$ = enter('handingOver', () => (isLeader() ? operators.transfer(null) : EMPTY))
+  const linger$ = enter('lingering', () => linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
   return {
     isSettling: () => phase === 'settling' || (phase === 'lingering' && !(isStore && isLeader())),
     close: () => {
-      if (phase === 'serving') concat(inTime(settle$), inTime(leave$)).subscribe({ complete: () => lifecycle.close() })
+      if (phase === 'serving') concat(inTime(settle$), inTime(concat(handOver$, linger$))).subscribe({ complete: () => lifecycle.close() })
     },
   }
 }

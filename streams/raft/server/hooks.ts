@@ -23,12 +23,7 @@ export type HandOverOf = (
 ) => HandOver
 
 /** Completes when the others no longer need the vote of a server that closes. */
-export type Linger = (
-  state$: { readonly value: Server | null },
-  wasLeader: boolean,
-  heartbeatMs: number,
-  scheduler: SchedulerLike,
-) => Observable<unknown>
+export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>
 
 /** What a `scanMachine` or `openRaft` adds to the options of its server. */
 export interface ServerHooks {

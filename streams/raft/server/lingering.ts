@@ -13,7 +13,7 @@ const mayBeNeeded = (server: Server): boolean => {
   return voters.length > 1 && voters.includes(server.id) && !leads(server)
 }
 
-/** Programs start a follower without a data directory again, and do not wait for its `close()`. */
+/** Programs start a server without a data directory again, and do not wait for its `close()`. */
 const isInMemory = (server: Server): boolean => server.incarnation === null
 
 const hasRested = (before: Server, now: Server): boolean =>
@@ -23,10 +23,9 @@ const hasRested = (before: Server, now: Server): boolean =>
  * Keeps a closing voter in its cluster until the log has rested for a heartbeat. The others may be closing too, and
  * their last commands need a majority. It does not wait for the virtual time of a test, which may never move again.
  */
-export const linger: Linger = (state$, wasLeader, heartbeatMs, scheduler) => {
+export const linger: Linger = (state$, heartbeatMs, scheduler) => {
   const first = state$.value
-  if (first === null || !mayBeNeeded(first) || !isMachineClock(scheduler)) return EMPTY
-  if (isInMemory(first) && !wasLeader) return EMPTY
+  if (first === null || isInMemory(first) || !mayBeNeeded(first) || !isMachineClock(scheduler)) return EMPTY
   return interval(heartbeatMs, scheduler).pipe(
     take(maxHeartbeats),
     map(() => state$.value ?? first),

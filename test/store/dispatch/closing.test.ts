@@ -83,14 +83,6 @@ describe('stores on machines', () => {
     expect(present(stores[1]!.close())).toEqual({ _tag: 'Closed' })
   })
 
-  it('keep the vote of a former leader in memory for its busy followers', () => {
-    const { stores, run } = onMachines(() => memoryStorage(ids))
-    const taken = stores.slice(1).map((store) => store.dispatch(counter.added(1)))
-    for (const store of stores) store.close()
-    run(300)
-    expect(taken.map((one) => present(one)?._tag)).toEqual(['Reduced', 'Reduced'])
-  })
-
   it('leave a cluster whose log never rests', () => {
     const { stores, leader, run } = onMachines()
     stores[1]!.close()
