@@ -30,13 +30,14 @@ const actions: Readonly<Record<string, ReadonlyArray<string>>> = {
   user: ['add', 'delete', 'list', 'get', 'passwd', 'grant-role', 'revoke-role'],
   role: ['add', 'delete', 'list', 'get', 'grant-permission', 'revoke-permission'],
   auth: ['status', 'enable', 'disable'],
+  archive: ['list', 'log', 'backup', 'verify', 'forget'],
 }
 
 /** A command line for `spec`. All its paths are in `folder`. */
 const commandLine = ({ usage, options, settings }: CommandSpec, folder: string, random: Random): ReadonlyArray<string> => {
   const [name, ...places] = usage.split(' ')
   const valueOf = (place: string): string => {
-    if (/file|dir|path|trace/i.test(place))
+    if (/file|dir|path|place|trace/i.test(place))
       return join(folder, oneOf(['', 'text', 'text/below', 'new', 'n1', 'büro', 'x'.repeat(300)], random))
     if (place === '<json>') return mangledJson(oneOf(bodies['/v1/txn']!, random), random)
     if (place.includes('action') && random() < 0.9) return oneOf(actions[name!]!, random)
