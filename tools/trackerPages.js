@@ -73,8 +73,10 @@ const stories = {
 
   'an expired session': async (profile) => {
     const tab = await withTeam(profile, 'dan')
-    await tab.evaluate(() => sessionStorage.setItem('token', `dan:${Date.now() + 3_000}`))
+    await tab.evaluate(() => sessionStorage.setItem('token', `dan:${Date.now() + 25_000}`))
     await tab.reload()
+    // The session must expire while the tab is connected, and has no earlier command left to confirm.
+    await shows(tab, 'Live')
     await tab.getByText('Your session has expired').waitFor()
     await file(tab, 'After hours')
     await shows(tab, 'Offline · 1 to send')
