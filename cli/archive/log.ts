@@ -18,7 +18,8 @@ export const log: Command = async (call) => {
   const { io, json } = call
   const limit = wholeOption(call, 'limit', Infinity, { min: 1 })
   if (either.isLeft(limit)) return limit.left
-  const [user, type] = ['user', 'type'].map((name) => textOption(call, name) ?? undefined)
+  const user = textOption(call, 'user') ?? undefined
+  const type = textOption(call, 'type') ?? undefined
   const after = positionOption(call, 'after')
   const since = timeOption(call, 'since')
   const until = textOption(call, 'until')?.includes('@') === true ? positionOption(call, 'until') : timeOption(call, 'until')

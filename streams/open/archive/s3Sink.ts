@@ -53,7 +53,9 @@ export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
     }).sign()
     const { status, bytes } = await send(signed.url, { method, headers: signed.headers, body: body?.slice() ?? null }, wait)
     if (status < 300) return bytes
-    const [code = '', message = ''] = ['Code', 'Message'].map((tag) => textOf(bytes.toString('utf8', 0, 4_096), tag))
+    const errorXml = bytes.toString('utf8', 0, 4_096)
+    const code = textOf(errorXml, 'Code') ?? ''
+    const message = textOf(errorXml, 'Message') ?? ''
     if (method === 'DELETE' && code === 'NoSuchKey') return bytes
     throw new Error(`${bucket} answers ${method} with ${`${status} ${code}`.trim()}. ${message}`.trim())
   }

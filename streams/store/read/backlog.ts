@@ -14,7 +14,7 @@ export class BoundedBacklog<T> extends IterableObservable<T> {
   override [Symbol.asyncIterator](): AsyncIterableIterator<T> {
     const unread: number[] = []
     let bytes = 0
-    // One value may have any size, so that a large change does not cut off a fast reader.
+    // A single value always fits. Otherwise a large change would cut off a fast reader.
     let largest = 0
     const add = (value: T): void => {
       const footprint = this.footprintOf(value)
