@@ -57,6 +57,21 @@ const refused: ReadonlyArray<readonly [path: string, request: Uint8Array]> = [
 ]
 
 let root: Etcd3
+
+/** Lets ann wait in the line at n1. `joined` resolves with her next key, whenever those of former waiters go. */
+const admitToLine = async () => {
+  await root.role('of-ann').grant({ permission: 'Readwrite', range: root.range({ prefix: 'line/' }) })
+  const newest = Math.max(...[...cluster.servers.values()].map((server) => server.store().auth.revision))
+  const { store$ } = cluster.servers.get('n1')!
+  const { revision } = await firstValueFrom(store$.pipe(filter(({ auth }) => auth.revision >= newest)))
+  const watcher = await root
+    .watch()
+    .prefix('line/')
+    .startRevision(String(revision + 1))
+    .create()
+  return { joined: new Promise((resolve) => watcher.once('put', () => resolve(watcher.cancel()))).then(() => 'joined') }
+}
+
 beforeAll(async () => {
   cluster = await etcdCluster({ users: [{ name: 'operator', token: 'of-the-file', may: ['read', 'write', 'operate'] }] })
   // Followers pass requests on over HTTP, which has users already. So the first requests go to the leader itself.
@@ -172,7 +187,6 @@ describe('users in the store', () => {
     const ann = await tokenOf('ann', cluster.hosts[0]!)
     const { token } = await root.auth.authenticate({ name: 'root', password: 'pass' })
     const [, client] = [...cluster.clients][0]!
-    const { store$ } = cluster.servers.get(cluster.leaderId)!
     const line = { name: bytes('line'), lease: 0n }
     const campaign = turns.campaignRequest.encode({ ...line, value: nothing })
     const methods = [
@@ -182,10 +196,9 @@ describe('users in the store', () => {
     await lastValueFrom(client.call('/v3electionpb.Election/Campaign', of(campaign), token))
     for (const permission of ['Read', 'Write'] as const) {
       for (const [path, request] of methods) {
-        await root.role('of-ann').grant({ permission: 'Readwrite', range: root.range({ prefix: 'line/' }) })
-        const before = (await firstValueFrom(store$)).keys.size
+        const { joined } = await admitToLine()
         const waiting = lastValueFrom(client.call(path, of(request), ann)).catch((error: unknown) => (error as Error).message)
-        await firstValueFrom(store$.pipe(filter(({ keys }) => keys.size > before)))
+        expect(await Promise.race([joined, waiting])).toBe('joined')
         await root.role('of-ann').grant({ permission, range: root.range({ prefix: 'line/' }) })
         expect(await waiting).toBe('etcdserver: permission denied')
       }
@@ -195,11 +208,9 @@ describe('users in the store', () => {
   it('may leave a line after their token has ended', async () => {
     const ann = await tokenOf('ann', cluster.hosts[0]!)
     const client = cluster.clients.get('n1')!
-    const { store$ } = cluster.servers.get('n1')!
-    await root.role('of-ann').grant({ permission: 'Readwrite', range: root.range({ prefix: 'line/' }) })
-    const before = (await firstValueFrom(store$)).keys.size
+    const { joined } = await admitToLine()
     const waiting = client.call('/v3lockpb.Lock/Lock', of(turns.lockRequest.encode({ name: bytes('line'), lease: 0n })), ann).subscribe()
-    await firstValueFrom(store$.pipe(filter(({ keys }) => keys.size > before)))
+    await joined
     await root.user('ann').setPassword('pass')
     waiting.unsubscribe()
     expect(await answer(client, '/grpc.health.v1.Health/Check', [healthRequest, healthResponse], { service: '' })).toEqual({ status: 1 })
