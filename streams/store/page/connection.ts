@@ -29,7 +29,7 @@ import {
   type WholeSnapshot,
 } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
-import { countTries, firstLogin, noteAuthor, noteCommand, noteToken, type Token } from '../../../src/store/page/login.js'
+import { countTries, firstLogin, noteAuthor, noteCommand, noteRefusal, noteToken, type Token } from '../../../src/store/page/login.js'
 import { wakeUps } from '../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
@@ -89,12 +89,16 @@ export class ServerConnection {
   private readonly timer$ = new Subject<ArmTimer>()
   private readonly woken$ = new Subject<void>()
   private readonly renewed$ = new BehaviorSubject(null)
+  private readonly now: () => number
+  private readonly openedAt: number
   private login = firstLogin
   private state = initialClientState
   private urlIndex: number
 
   constructor(private readonly options: ServerConnectionOptions) {
-    const { urls, random, reconnectMs } = options
+    const { urls, random, reconnectMs, scheduler } = options
+    this.now = wallNowOf(scheduler)
+    this.openedAt = this.now()
     // Pages begin with any server, so that no server has them all.
     this.urlIndex = Math.floor(random() * urls.length)
     this.connection$ = new BehaviorSubject<Connection>({ _tag: 'Connecting', url: urls[this.urlIndex]! })
@@ -159,9 +163,8 @@ export class ServerConnection {
   /** Timers stand still while a device sleeps, so a tab that wakes up asks the wall clock. */
   private timeOut({ ms, wokenMs = ms }: Omit<ArmTimer, '_tag'>): Observable<unknown> {
     const { scheduler } = this.options
-    const now = wallNowOf(scheduler)
-    const dueAt = now() + wokenMs
-    return merge(timer(ms, scheduler), this.woken$.pipe(mergeMap(() => timer(Math.max(0, dueAt - now()) + graceMs, scheduler))))
+    const dueAt = this.now() + wokenMs
+    return merge(timer(ms, scheduler), this.woken$.pipe(mergeMap(() => timer(Math.max(0, dueAt - this.now()) + graceMs, scheduler))))
   }
 
   /** One connection. It fails with the reason of its end. */
@@ -206,9 +209,16 @@ export class ServerConnection {
       take(1),
       map(({ user = null }) => user),
       catchError((error: unknown) => (error instanceof ConnectionLost && error.isRefused ? of(null) : throwAsConnectionLost(error))),
-      tap((user) => (this.login = noteAuthor(this.login, token, user))),
+      tap((user) => {
+        if (user === null) this.onRefusal(token)
+        this.login = noteAuthor(this.login, token, user)
+      }),
       ignoreElements(),
     )
+  }
+
+  private onRefusal(token: Token = null): void {
+    this.login = noteRefusal(this.login, token, this.now() - this.openedAt)
   }
 
   private step(event: ClientEvent): void {
@@ -307,7 +317,10 @@ export class ServerConnection {
     this.urlIndex = (this.urlIndex + 1) % urls.length
     // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
     if (!(error instanceof ConnectionLost) || error instanceof WrongState) page$.next({ ...page$.value, place: null })
-    else if (error.isRefused) this.backoff.exhaust()
+    else if (error.isRefused) {
+      this.backoff.exhaust()
+      this.onRefusal(this.login.token)
+    }
     this.connection$.next({ _tag: 'Waiting', reason: reasonOf(error) })
     return EMPTY
   }

@@ -51,6 +51,22 @@ const changeToken =
     equal([page.endings, server.writers], [{ a: writers.length > 0 ? 'Reduced' : 'Refused' }, writers])
   }
 
+/** A page makes a command under a token that names no user any more. A minute later, a retry finds Ben's token. */
+const replaceEndedToken =
+  (ended: string, network: 'online' | 'offline', writers: ReadonlyArray<string>): Story =>
+  async (site) => {
+    const server = await logIn(site)
+    const login = { token: ended }
+    const page = site.open(['n1'], { token: () => login.token })
+    if (network === 'offline') page.link.rewrite = () => null
+    page.add('a')
+    await site.run(60_000)
+    login.token = 'ben'
+    page.link.rewrite = (text) => text
+    await site.run(30_000)
+    equal([page.endings, server.writers], [{ a: writers.length > 0 ? 'Reduced' : 'Refused' }, writers])
+  }
+
 /** Gives the global object the events of a window. The returned function dispatches one. */
 const actAsWindow = (site: Site) => {
   const target = new EventTarget()
@@ -70,6 +86,9 @@ export const loginStories: Readonly<Record<string, Story>> = {
   'an early command survives a token that a renewal refreshes': changeToken('ann.1', 'ann.2', 'renewal', ['ann']),
   'an early command survives a first token that has ended': changeToken('wrong', 'ann', 'retry', ['ann']),
   'an early command is refused if a login replaces a token that has ended': changeToken('wrong', 'ben', 'renewal', []),
+  'an early command waits for the first user if the page has opened with a stale token': replaceEndedToken('wrong', 'online', ['ben']),
+  'an early command is refused if its token has ended while the page was offline': replaceEndedToken('wrong', 'offline', []),
+  'an early command is refused if its token has become that of a visitor offline': replaceEndedToken('expired', 'offline', []),
 
   'a command survives a failed login of its user': async (site) => {
     const { page, renew, cut } = await logIn(site)
