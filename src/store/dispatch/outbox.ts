@@ -133,7 +133,7 @@ export type OutboxEvent<C> =
   | { readonly _tag: 'Tried'; readonly mayBeApplied: boolean }
   | ({ readonly _tag: 'Answered'; readonly context: OutboxContext } & Response)
   | { readonly _tag: 'Withdrawn'; readonly commands: ReadonlyArray<C>; readonly outcome: Outcome }
-  | { readonly _tag: 'UserChanged' }
+  | { readonly _tag: 'UserChanged'; readonly message?: string | undefined }
   | { readonly _tag: 'Stopped'; readonly outcome: Outcome }
 
 /** Each request cancels the one before it. */
@@ -217,7 +217,7 @@ export const stepOutbox = <C extends QueuedCommand>(state: OutboxState<C>, event
     case 'UserChanged': {
       const [known] = phase._tag === 'Sending' && !phase.mayBeApplied ? unbatch(state) : [state]
       return gather<C>(emptyOutbox, [
-        { _tag: 'End', outcomes: abandonAll(known, { _tag: 'Refused', message: 'The page has another user now.' }) },
+        { _tag: 'End', outcomes: abandonAll(known, { _tag: 'Refused', message: event.message ?? 'The page has another user now.' }) },
       ])
     }
     case 'Stopped':

@@ -16,7 +16,7 @@ export interface Login {
   readonly welcomed?: Token | undefined
   /** The token that `renewToken` has found, if it is another one. If it names no user, that is a logout. */
   readonly renewed?: Token | undefined
-  /** A token that had ended when the page opened. Like a missing one, it has never given the page a user. */
+  /** A token that had ended when the page found it. Like a missing one, it has never given the page a user. */
   readonly stale?: Token
   /** The tokens of pending commands that no server has checked yet. */
   readonly unchecked: ReadonlyArray<Token>
@@ -38,13 +38,13 @@ const maxTries = 5
 const maxTriesWithCommands = 8
 
 /** A token that a server refuses later than this may have been valid while the page was in use. */
-const openingMs = 10_000
+const staleWithinMs = 10_000
 
 /** The page has a new command. */
 export const noteCommand = (login: Login): Login => {
   const { token, welcomed, renewed, unchecked } = login
   const hasKnownUser = welcomed !== undefined && renewed === undefined
-  const isMissing = token === undefined || (token === null && renewed !== null)
+  const isMissing = token === undefined || (!token && renewed !== token)
   if (hasKnownUser || isMissing || unchecked.includes(token)) return login
   return { ...login, unchecked: [...unchecked.slice(0, maxUnchecked), token] }
 }
@@ -57,8 +57,8 @@ export const noteToken = (login: Login, token: Token, pending: number): Login =>
   return login.phase === 'First' && !login.token ? noteCommand(next) : next
 }
 
-/** A server has found no user for a token, `ageMs` after the page opened. */
-export const noteRefusal = (login: Login, token: Token, ageMs: number): Login => (ageMs < openingMs ? { ...login, stale: token } : login)
+/** A server has found no user for a token, `ageMs` after the page found it. */
+export const noteRefusal = (login: Login, token: Token, ageMs: number): Login => (ageMs < staleWithinMs ? { ...login, stale: token } : login)
 
 /** A server has checked a former token. The commands of a stale one go to the first user, unless that is a new login. */
 export const noteAuthor = (login: Login, token: Token, user: string | null): Login => ({

@@ -88,8 +88,8 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
   const page = { page$, rootReducer, scheduler, builtFor }
   const isStoring = offline !== undefined
   const queries = remote?.attach({ ...page, stopped$, isStoring })
-  const onOtherUser = (user: string | null): void => {
-    if (offline === undefined) return outbox.event$.next({ _tag: 'UserChanged' })
+  const onOtherUser = (user: string | null, message?: string): void => {
+    if (offline === undefined) return outbox.event$.next({ _tag: 'UserChanged', message })
     throw otherUserError(user, offline)
   }
   const close = async (): Promise<void> => {

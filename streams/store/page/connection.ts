@@ -60,7 +60,7 @@ export interface ServerConnectionOptions extends Omit<ConnectTuning, 'maxPending
   /**
    * Is called if a server names another user than the page had, before the state is dropped. It throws to refuse that.
    */
-  readonly onOtherUser: (user: string | null) => void
+  readonly onOtherUser: (user: string | null, message?: string) => void
   readonly countPending: () => number
   /** Writes the serials of a batch to offline storage, if there is any. Emits when the batch may be sent. */
   readonly persistBatch: (batch: Batch<PendingCommand>) => Observable<unknown>
@@ -91,6 +91,8 @@ export class ServerConnection {
   private readonly renewed$ = new BehaviorSubject(null)
   private readonly now: () => number
   private readonly openedAt: number
+  /** When the present token first came. Former ones count from `openedAt`. */
+  private foundAt = 0
   private login = firstLogin
   private state = initialClientState
   private urlIndex: number
@@ -178,6 +180,7 @@ export class ServerConnection {
     )
     const message$ = this.token().pipe(
       switchMap((token) => {
+        if (token !== this.login.token) this.foundAt = this.now()
         this.login = noteToken(this.login, token, countPending())
         // A page with offline storage has one user for all its life.
         const former = inherits ? [] : this.login.unchecked.filter((other) => other !== token)
@@ -210,15 +213,15 @@ export class ServerConnection {
       map(({ user = null }) => user),
       catchError((error: unknown) => (error instanceof ConnectionLost && error.isRefused ? of(null) : throwAsConnectionLost(error))),
       tap((user) => {
-        if (user === null) this.onRefusal(token)
+        if (user === null) this.onRefusal(this.openedAt, token)
         this.login = noteAuthor(this.login, token, user)
       }),
       ignoreElements(),
     )
   }
 
-  private onRefusal(token: Token = null): void {
-    this.login = noteRefusal(this.login, token, this.now() - this.openedAt)
+  private onRefusal(since: number, token: Token = null): void {
+    this.login = noteRefusal(this.login, token, this.now() - since)
   }
 
   private step(event: ClientEvent): void {
@@ -263,7 +266,8 @@ export class ServerConnection {
       this.login = { ...login, triesLeft: tries - 1 }
       throw new ConnectionLost('The token names no user.')
     }
-    if ((known.user !== user && known.phase !== 'Unidentified') || login.authors.some((author) => author !== user)) onOtherUser(user)
+    if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
+    else if (login.authors.some((author) => author !== user)) onOtherUser(user, 'The page has another user now, or its token has ended.')
     this.login = { ...firstLogin, phase: 'Later', welcomed: login.token }
     this.maxCommandBytes = maxCommandBytes
     this.tooLong = tooLong
@@ -319,7 +323,7 @@ export class ServerConnection {
     if (!(error instanceof ConnectionLost) || error instanceof WrongState) page$.next({ ...page$.value, place: null })
     else if (error.isRefused) {
       this.backoff.exhaust()
-      this.onRefusal(this.login.token)
+      this.onRefusal(this.foundAt, this.login.token)
     }
     this.connection$.next({ _tag: 'Waiting', reason: reasonOf(error) })
     return EMPTY

@@ -5,7 +5,7 @@ import { list, type Site, type Story } from './site.js'
 const logIn = async (site: Site) => {
   const writers: Array<string | null> = []
   site.start(() => ({
-    authenticate: (token) => token !== 'wrong' && (token === 'expired' || (token?.split('.')[0] ?? true)),
+    authenticate: (token) => !token?.startsWith('wrong') && (token === 'expired' || (token?.split('.')[0] ?? true)),
     view: (state) => state,
     mayDispatch: (_, user) => writers.push(user?.id ?? null) > 0,
   }))
@@ -89,6 +89,19 @@ export const loginStories: Readonly<Record<string, Story>> = {
   'an early command waits for the first user if the page has opened with a stale token': replaceEndedToken('wrong', 'online', ['ben']),
   'an early command is refused if its token has ended while the page was offline': replaceEndedToken('wrong', 'offline', []),
   'an early command is refused if its token has become that of a visitor offline': replaceEndedToken('expired', 'offline', []),
+
+  'early commands wait for the first user while each try finds another stale token': async (site) => {
+    await logIn(site)
+    const tokens = [1, 2, 3, 4, 5].map((n) => `wrong.${n}`)
+    const page = site.open(['n1'], { token: () => tokens.shift() ?? 'ann' })
+    await site.run(20_000)
+    equal(page.status.getState().user, null)
+    page.add('a')
+    await site.run(60_000)
+    equal(page.endings, { a: 'Reduced' })
+  },
+
+  'an empty token counts as missing': replaceEndedToken('', 'offline', ['ben']),
 
   'a command survives a failed login of its user': async (site) => {
     const { page, renew, cut } = await logIn(site)
