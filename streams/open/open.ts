@@ -14,7 +14,7 @@ import { dueFamilies } from '../store/jobs/due/metrics.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
 import { pageFamilies } from '../store/serve/metrics.js'
 import { defaultDrainMs, type StoreOptions } from '../store/options.js'
-import { internalsOfStore, type StoreInternals } from '../store/internals.js'
+import { internalsOfStore, missingSlicesOf } from '../store/internals.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
@@ -96,9 +96,6 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       ],
     }
   })
-
-const missingSlicesOf = ({ replica$, rootReducer }: StoreInternals): ReadonlyArray<string> =>
-  Object.keys(replica$.value.state).filter((name) => !Object.hasOwn(rootReducer.initial, name))
 
 /** A store that refuses commands is not ready. */
 const closingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>): Partial<ReplicaHealth> =>

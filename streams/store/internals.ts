@@ -56,3 +56,7 @@ export const internalsOfStore = (store: unknown): StoreInternals => {
   if (found === undefined) throw new InvalidOption('store', 'must be made by `createStore`, or by `await openStore`')
   return found
 }
+
+/** The slices in the state that the code of this store lacks. */
+export const missingSlicesOf = ({ replica$, rootReducer }: StoreInternals): ReadonlyArray<string> =>
+  Object.keys(replica$.value.state).filter((name) => !Object.hasOwn(rootReducer.initial, name))

@@ -58,7 +58,8 @@ export const noteToken = (login: Login, token: Token, pending: number): Login =>
 }
 
 /** A server has found no user for a token, `ageMs` after the page found it. */
-export const noteRefusal = (login: Login, token: Token, ageMs: number): Login => (ageMs < staleWithinMs ? { ...login, stale: token } : login)
+export const noteRefusal = (login: Login, token: Token, ageMs: number): Login =>
+  ageMs < staleWithinMs ? { ...login, stale: token } : login
 
 /** A server has checked a former token. The commands of a stale one go to the first user, unless that is a new login. */
 export const noteAuthor = (login: Login, token: Token, user: string | null): Login => ({

@@ -1,6 +1,7 @@
 import { present } from '../../../base/rx/present.js'
 import { defaultTuning } from '../../../raft/server/options.js'
 import type { Dispatched } from '../../../store/dispatch/dispatch.js'
+import { internalsOfStore, missingSlicesOf } from '../../../store/internals.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { AppMachine } from '../cluster/machine.js'
 import type { StoreFault } from './fault.js'
@@ -41,16 +42,20 @@ const cleanStop: StoreFault['act'] = async ({ cluster }, random, forMs) => {
   return true
 }
 
-/** A follower stores each entry, and applies none. Then the leader hands over, and must choose another one. */
+const countMissingSlices = ({ running }: AppMachine): number =>
+  running === null ? 0 : missingSlicesOf(internalsOfStore(running.store)).length
+
+/**
+ * A follower stores each entry, and applies none. Then the leader hands over, and must choose another one, unless all
+ * others lack more slices.
+ */
 const slowSuccessor: StoreFault['act'] = async ({ cluster }, random, forMs) => {
   const { operator, run, app } = cluster
   await cluster.allReady()
   const leader = cluster.leader()
   if (leader === null) return false
-  const slow = oneOf(
-    random,
-    cluster.servers.filter((machine) => machine !== leader),
-  )
+  const followers = cluster.servers.filter((machine) => machine !== leader)
+  const slow = oneOf(random, followers)
   const { commitIndex } = leader.server!
   run.story.tell('fault', `${slow.id} applies no entry`)
   slow.isApplying$.next(false)
@@ -60,8 +65,10 @@ const slowSuccessor: StoreFault['act'] = async ({ cluster }, random, forMs) => {
   const isBehind = (slow.server?.lastApplied ?? Infinity) < committed
   if (isBehind) {
     tell(cluster, `asks ${leader.id} to hand over`)
+    const tolerated = Math.max(countMissingSlices(slow), countMissingSlices(leader))
+    const hasChoice = followers.some((other) => other !== slow && countMissingSlices(other) <= tolerated)
     const next = await ask(leader, (store) => store.raft.transferLeadership().result())
-    if (next?.leader === slow.id) run.story.fail('members', `${leader.id} has handed over to ${slow.id}, which cannot serve.`)
+    if (hasChoice && next?.leader === slow.id) run.story.fail('members', `${leader.id} has handed over to ${slow.id}, which cannot serve.`)
   }
   const { enter } = slow.running?.process ?? operator
   enter(() => slow.isApplying$.next(true))
