@@ -40,7 +40,7 @@ export const verify: Command = (call) =>
     }
     const details = { history, first, lastIndex, hashes, problems }
     if (first === null || problems.length > 0) return refused('NotWhole', [`${history} is not whole.`, ...problems].join('\n'), details)
-    // The loss of the oldest or the newest objects leaves no gap, so only these times show it.
+    // The loss of the oldest chain or the newest objects leaves no gap, so only these times show it.
     const reach = `from ${timeWithZone(first.timeMs)} to ${timeWithZone(ranges.at(-1)?.last.timeMs ?? first.timeMs)}`
     return done(details, `${history} is whole ${reach}, up to entry ${count(lastIndex)}. Hashes confirm ${counted(hashes, 'state')}.\n`)
   })

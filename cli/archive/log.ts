@@ -1,11 +1,12 @@
 import { either } from 'fp-ts'
+import type { ArchiveError } from '../../src/store/archive/archiveError.js'
 import type { ChangedRow } from '../../src/store/archive/changedRows.js'
 import { toJson } from '../../src/store/values/json.js'
 import { printable } from '../../streams/base/text/printable.js'
 import type { ArchiveChangesOptions, ArchivedChange } from '../../streams/open/archive/changes.js'
 import { textOption, wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
-import { done, usage } from '../outcome.js'
+import { done, refused, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { count, counted, timeWithZone } from '../view/format.js'
 import { positionOption, timeOption, withArchive } from './place.js'
@@ -31,13 +32,20 @@ export const log: Command = async (call) => {
   return withArchive(call, async (archive) => {
     let commands = 0
     let gaps = 0
-    for await (const change of archive.changes({ after, since, until, user, type, row })) {
+    const problems: string[] = []
+    const onUnreadable = ({ problem }: ArchiveError): void => {
+      problems.push(problem)
+      io.stderr.write(`rxraft: ${printable(problem)}\n`)
+    }
+    for await (const change of archive.changes({ after, since, until, user, type, row, onUnreadable })) {
       await print(io.stdout, `${json ? jsonOf(change) : textOf(change)}\n`)
       if (change.isGap) gaps++
       if (change._tag === 'Command' && ++commands === limit.right) break
     }
     const end = archive.ranges.at(-1)?.last.timeMs ?? 0
     await print(io.stderr, `rxraft: found ${counted(commands, 'command')}. The archive ends at ${timeWithZone(end)}.\n`)
+    if (problems.length > 0)
+      return refused('Unreadable', 'The search is incomplete, because it has skipped what it could not read.', { commands, gaps, problems })
     if (gaps > 0) await print(io.stderr, 'rxraft: The archive lacks a part of that time. `rxraft archive list` shows what it reaches.\n')
     if (commands === 0) for (const hint of explainFilters({ user, type, row })) await print(io.stderr, `rxraft: ${hint}\n`)
     return done({ commands, gaps })

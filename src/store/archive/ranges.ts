@@ -105,6 +105,16 @@ const findRange = (inventory: Inventory, base: Base): ArchiveRange => {
   return { first, last }
 }
 
+/** Describes changes before the oldest base. Retention leaves none, because it deletes a base after its segments. */
+export const describeLostStart = ({ bases: [oldest], segments }: Inventory): string | null => {
+  const first = segments.find(({ commands }) => commands > 0)
+  if (oldest === undefined || first === undefined || first.index > oldest.index) return null
+  return (
+    `The archive has no base for the entries ${first.after + 1} to ${oldest.index}, which begin in ${first.name}. ` +
+    'Check that no rule of the bucket deletes old objects.'
+  )
+}
+
 /** Says what is missing after the last entry of a chain. */
 export const describeGap = ({ bases, segments, incomplete }: Inventory, index: number): string => {
   const starts = [...bases.map((base) => base.index), ...segments.map(({ after }) => after)]

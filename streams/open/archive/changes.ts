@@ -1,5 +1,5 @@
-import { list, optional, text } from '../../../src/options/checks.js'
-import type { ArchiveTime } from '../../../src/store/archive/archiveError.js'
+import { fn, list, optional, text } from '../../../src/options/checks.js'
+import type { ArchiveError, ArchiveTime } from '../../../src/store/archive/archiveError.js'
 import { type ChangedRow, findChangedRows, mayChange } from '../../../src/store/archive/changedRows.js'
 import { type Inventory, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { type ArchivedEntry, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
@@ -9,7 +9,7 @@ import type { WaitOptions } from '../../base/abort.js'
 import { isAfter, type Position, statePosition } from '../../raft/server/position.js'
 import { changesIn, type StateChange } from '../../store/read/changes.js'
 import { checkPosition, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
-import { type ArchiveReader, linkOf } from './reader.js'
+import { type ArchiveReader, isUnreadable, linkOf } from './reader.js'
 
 /** Selects changes of an archive. A change must pass all the given options. */
 export interface ArchiveChangesOptions extends WaitOptions {
@@ -25,6 +25,8 @@ export interface ArchiveChangesOptions extends WaitOptions {
   readonly type?: string | undefined
   /** Selects commands that changed something at this path: a slice, a field, the key of a row. */
   readonly row?: ReadonlyArray<string> | undefined
+  /** Receives the error of each unreadable object, which then counts as a gap. Without it, the stream fails there. */
+  readonly onUnreadable?: ((error: ArchiveError) => void) | undefined
 }
 
 /** A change as `store.changes` gives it, with its time and its rows. */
@@ -43,7 +45,7 @@ export type ArchivedChange<S> = StateChange<S> & {
 
 type Change = ArchivedChange<State>
 
-interface Selection extends Pick<ArchiveChangesOptions, 'user' | 'type' | 'row'> {
+interface Selection extends Pick<ArchiveChangesOptions, 'user' | 'type' | 'row' | 'onUnreadable'> {
   readonly after: Position | null
   readonly last: Position | null
   readonly sinceMs: number
@@ -51,10 +53,11 @@ interface Selection extends Pick<ArchiveChangesOptions, 'user' | 'type' | 'row'>
 }
 
 /** Throws `InvalidOption`. */
-export const parseSelection = ({ after, since, until, user, type, row }: ArchiveChangesOptions): Selection => {
+export const parseSelection = ({ after, since, until, user, type, row, onUnreadable }: ArchiveChangesOptions): Selection => {
   optional(text)('user', user)
   optional(text)('type', type)
   optional(list(text))('row', row)
+  optional(fn)('onUnreadable', onUnreadable)
   return {
     after: after === undefined ? null : parsePosition('after', after),
     last: typeof until === 'string' ? parsePosition('until', until) : null,
@@ -63,6 +66,7 @@ export const parseSelection = ({ after, since, until, user, type, row }: Archive
     user,
     type,
     row,
+    onUnreadable,
   }
 }
 
@@ -78,31 +82,60 @@ const findBounds = (inventory: Inventory, { after, last, sinceMs, untilMs }: Sel
 const hasBegun = ({ after, sinceMs }: Selection, position: Position, timeMs: number): boolean =>
   timeMs >= sinceMs && (after === null || isAfter(position, after))
 
+/** A replay begins with the last readable base from `earliest` to `index`. */
+interface Start {
+  readonly earliest: number
+  readonly index: number
+  readonly cause: Pick<Change, 'isGap' | 'migration'>
+}
+
+const findNextStart = ({ bases }: Inventory, after: number): Start | null => {
+  const base = bases.find(({ index }) => index > after)
+  return base === undefined ? null : { earliest: base.index, index: base.index, cause: { isGap: true, migration: null } }
+}
+
 /** Yields the selected changes, entry by entry. After a gap or a migration it goes on with the next base. */
 export async function* replayChanges(reader: ArchiveReader, selection: Selection): AsyncGenerator<ReadonlyArray<Change>, void> {
+  const [from, to] = findBounds(reader.inventory, selection)
+  const isGap = selection.after !== null || selection.sinceMs > -Infinity
+  let start: Start | null = { earliest: 0, index: from, cause: { isGap, migration: null } }
+  while (start !== null) start = yield* replayChain(reader, selection, start, to)
+}
+
+/** Replays from one base for as long as it can. Returns the next start, or null at the end. */
+async function* replayChain(
+  reader: ArchiveReader,
+  selection: Selection,
+  start: Start,
+  to: number,
+): AsyncGenerator<ReadonlyArray<Change>, Start | null> {
   const { inventory } = reader
-  const [from, to] = findBounds(inventory, selection)
-  let replayed = await readBaseFor(reader, from)
-  yield selectBase(selection, replayed, { isGap: selection.after !== null || selection.sinceMs > -Infinity, migration: null })
-  while (replayed.index < to) {
-    let migration: ArchivedEntry | null = null
+  let replayed: Replayed | undefined
+  try {
+    replayed = await readBaseFor(reader, start.index, start.earliest)
+    yield selectBase(selection, replayed, start.cause)
     for await (const entry of reader.followLog(linkOf(replayed), to)) {
       const next = await reader.replay(replayed, entry)
-      if (next === null) {
-        migration = entry
-        break
-      }
+      if (next === null) return await passMigration(reader, entry)
       yield selectChanges(selection, replayed, next)
       replayed = next
     }
-    const { index } = replayed
-    if (index >= to) return
-    const base = inventory.bases.find((one) => one.index > index)
-    if (base === undefined) throw migration === null ? gapError(inventory, index) : migrationError(migration)
-    const isGap = migration === null || (await skipsChanges(reader, migration, base.index))
-    replayed = await readBaseFor(reader, base.index)
-    yield selectBase(selection, replayed, { isGap, migration: migration && positionOf(migration) })
+  } catch (error) {
+    if (!isUnreadable(error) || selection.onUnreadable === undefined) throw error
+    selection.onUnreadable(error)
+    const { index } = replayed ?? start
+    return index < to ? findNextStart(inventory, index) : null
   }
+  if (replayed.index >= to) return null
+  const afterGap = findNextStart(inventory, replayed.index)
+  if (afterGap === null) throw gapError(inventory, replayed.index)
+  return afterGap
+}
+
+const passMigration = async (reader: ArchiveReader, migration: ArchivedEntry): Promise<Start> => {
+  const start = findNextStart(reader.inventory, migration.index - 1)
+  if (start === null) throw migrationError(migration)
+  return { ...start, cause: { isGap: await skipsChanges(reader, migration, start.index), migration: positionOf(migration) } }
 }
 
 /** The base of a migration may be some entries later. Returns true if those may have changed the state. */
@@ -119,7 +152,7 @@ const checkBounds = ({ after, last }: Selection, replayed: Replayed): void => {
   for (const position of [after, last]) if (position?.index === replayed.index) checkPosition(position, replayed)
 }
 
-const selectBase = (selection: Selection, base: Replayed, cause: Pick<Change, 'isGap' | 'migration'>): ReadonlyArray<Change> => {
+const selectBase = (selection: Selection, base: Replayed, cause: Start['cause']): ReadonlyArray<Change> => {
   const { index, term, timeMs: now, replica } = base
   checkBounds(selection, base)
   if (!hasBegun(selection, { ...base, part: Infinity }, now)) return []

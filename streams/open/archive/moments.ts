@@ -60,12 +60,13 @@ export const noBaseError = ({ bases: [first], incomplete }: Inventory): ArchiveE
 }
 
 /** Reads the last readable base at or before an index. An earlier one stands in only if the log leads on from it. */
-export const readBaseFor = async (reader: ArchiveReader, index: number): Promise<Replayed> => {
+export const readBaseFor = async (reader: ArchiveReader, index: number, earliest = 0): Promise<Replayed> => {
   const { inventory } = reader
   const range = findRanges(inventory)
     .filter(({ first }) => first.index <= index)
     .at(-1)
-  const bases = inventory.bases.filter((base) => range !== undefined && range.first.index <= base.index && base.index <= index).reverse()
+  const from = Math.max(earliest, range?.first.index ?? Infinity)
+  const bases = inventory.bases.filter((base) => from <= base.index && base.index <= index).reverse()
   const replayed = await readAny(
     bases.filter(({ version }) => version === bases[0]?.version),
     (base) => reader.readBase(base),

@@ -123,7 +123,7 @@ export async function openArchive(sink: ArchiveSink, options: OpenArchiveOptions
     },
     backup: (moment, wait) => backupStream(({ signal }) => reachMoment(createReader(signal), moment).then(makeBackup), signalIn(wait)),
     changes: (given = {}) => {
-      const signal = signalIn(given, 'after', 'since', 'until', 'user', 'type', 'row')
+      const signal = signalIn(given, 'after', 'since', 'until', 'user', 'type', 'row', 'onUnreadable')
       const selection = parseSelection(given)
       return fromPages((reading) => replayChanges(createReader(reading), selection), scheduler, signal)
     },

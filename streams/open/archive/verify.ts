@@ -1,6 +1,6 @@
 import { ArchiveError } from '../../../src/store/archive/archiveError.js'
 import type { Base } from '../../../src/store/archive/names.js'
-import { describeGap, findIncompleteEnd, lastIndexOf } from '../../../src/store/archive/ranges.js'
+import { describeGap, describeLostStart, findIncompleteEnd, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { matchesReplicas, type Replayed } from '../../../src/store/archive/replay.js'
 import { digestOf, hashOfDigest } from '../../../src/store/values/digest.js'
 import { skipsChanges } from './changes.js'
@@ -31,6 +31,8 @@ export async function* verifyHistory(reader: ArchiveReader): Findings {
   const { inventory } = reader
   const { bases, segments } = inventory
   if (bases.length === 0) yield problemOf(noBaseError(inventory))
+  const lostStart = describeLostStart(inventory)
+  if (lostStart !== null) yield problem(lostStart)
   let hash: number | null = null
   for (const [at, base] of bases.entries()) {
     try {

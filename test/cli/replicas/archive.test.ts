@@ -63,6 +63,17 @@ describe('rxraft archive', () => {
     expect((await rxraft(`log --since ${time(founded)} --user bob`)).err).not.toMatch(/lacks|--user/)
   })
 
+  it.each(['', ' --limit 1'])('names a damaged object in log%s, goes on, and fails', async (flag) => {
+    const bad = damaged(segment(begun, deleted))
+    const holed = await archiveOf(base(begun), bad, ...whole.slice(3))
+    expect(await holed(`log --since ${time(founded)} --type teams/cleared${flag}`)).toMatchObject({
+      code: 1,
+      reason: 'Unreadable',
+      out: expect.stringMatching(/Skipped.*teams\/cleared/s),
+      err: saying(bad.object.name),
+    })
+  })
+
   it.each(['', ' --json'])('escapes the control characters of users in log%s', async (flag) => {
     const odd = await archiveOf(base(begun), segment(begun, founded, edited(founded, /"ann"/, '"a\u009b\u202e"')))
     const { out } = await odd(`log --since ${time(founded)}${flag}`)
@@ -76,8 +87,8 @@ describe('rxraft archive', () => {
     expect(showValue('😀'.repeat(300))).toMatch(/^"😀+…$/u)
   })
 
-  it('says which times are whole, because a lost first base leaves no gap', async () => {
-    expect((await (await archiveOf(...whole.slice(1)))('verify')).out).toContain(`whole from ${time(deleted)} to ${time(cleared)}`)
+  it('says which times are whole, because a lost first chain leaves no gap', async () => {
+    expect((await (await archiveOf(...whole.slice(3)))('verify')).out).toContain(`whole from ${time(deleted)} to ${time(cleared)}`)
   })
 
   it('takes a history as a shell completes it, and says what a place is', async () => {

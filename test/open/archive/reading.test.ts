@@ -129,6 +129,27 @@ describe('an archive with a fault', () => {
     expect((await problemsOf(...bad, ...whole)).sort()).toEqual([saying(bad[1]!.object.name), saying(bad[0]!.object.name)])
   })
 
+  it.each([
+    ['first base', [0], [founded, renamed, deleted, deleted, declined]],
+    ['segment', [3], [begun, founded, renamed, deleted, deleted, declined]],
+    ['segment and the base after it', [3, 4], [begun, founded, deleted, declined]],
+    ['last segment', [7], [begun, founded, renamed, deleted, deleted]],
+  ])('passes a damaged %s only with onUnreadable, and repeats no change', async (_, bad, indexes) => {
+    const ends = [begun, founded, renamed, deleted, declined]
+    const objects = ends.slice(1).flatMap((end, at) => [base(ends[at]!), segment(ends[at]!, end)])
+    const holed = await open(...objects.map((object, at) => (bad.includes(at) ? damaged(object) : object)))
+    const problems: string[] = []
+    const found = await all(holed.changes({ onUnreadable: ({ problem }) => problems.push(problem) }))
+    expect(found.map(({ index }) => index)).toEqual(indexes)
+    expect(problems).toEqual(bad.map((at) => saying(objects[at]!.object.name)))
+    await expect(all(holed.changes())).rejects.toThrow(problems[0])
+  })
+
+  it('reports the changes whose base is lost, but not a segment that spans the oldest base', async () => {
+    expect(await problemsOf(...whole.slice(1))).toEqual([saying(`no base for the entries ${begun + 1} to ${deleted}`)])
+    expect(await problemsOf(base(founded), segment(begun, renamed))).toEqual([])
+  })
+
   it('names half an upload, unless it was repeated', async () => {
     const half = { ...segment(begun, founded), data: Uint8Array.of(1) }
     expect(await problemsOf(base(begun), half)).toEqual([saying(half.object.name)])
