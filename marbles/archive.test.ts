@@ -26,8 +26,10 @@ const eventsOf = (now: () => number) => {
   return (letter: string): WriterEvent => {
     if (letter === 'c' || letter === 'L') return { _tag: 'RoleChanged', role: letter === 'c' ? 'Closing' : 'Leader' }
     const previous = last
-    last = { index: last.index + 1, term: 1, command: Uint8Array.of(letter === 'o' ? 1 : 0) }
     if (letter === 'm') version++
+    const command =
+      letter === 'm' ? Buffer.from(JSON.stringify({ _tag: 'Raise', version, initial: {} })) : Uint8Array.of(letter === 'o' ? 1 : 0)
+    last = { index: last.index + 1, term: 1, command }
     const stateId = letter === 'm' ? `@${last.index}` : `1.${last.index}`
     const replica = { ...emptyReplica({ initial: {} }), logFormat: 5, appliedIndex: last.index, version, stateId }
     const entries = letter === 's' ? null : [{ ...last, previous, version, commands: 1, appliedAt: now() }]
@@ -70,6 +72,7 @@ const expectRows = (rows: Rows, own: Partial<TaskContext> = {}, until = '40ms !'
       history: () => 'h',
       mayWriteBase: () => true,
       mayPrune: () => false,
+      hasOneVoter: () => false,
       warn: () => seen.warns.next('w'),
       ...own,
     }
@@ -101,7 +104,7 @@ describe('the leader', () => {
     expectRows({
       leader: '   -s---eme',
       bases: '    -1----3',
-      segments: ' -----------4',
+      segments: ' -----------2-3-4',
     }))
 
   it('reports a gap, and lets no segment span it', () =>
@@ -187,7 +190,7 @@ describe('a sink', () => {
       leader: '   -s---me',
       sink: '     ----f----w',
       bases: '    -1---2---------2',
-      segments: ' -----------3',
+      segments: ' -----------2-3',
     }))
 
   it('that hangs at a base still gets segments', () =>

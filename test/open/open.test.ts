@@ -229,7 +229,7 @@ describe('openStore with an archive', () => {
 
   it('stays ready while the sink fails, and shows that in its log, its health and its metrics', async () => {
     const store = await open('n1', { archive: { sink: { ...sink, put: () => Promise.reject(new Error('denied')) } } })
-    await eventOf(store, /archive cannot be written: Error: denied/)
+    await eventOf(store, /archive cannot be written: denied/)
     await store.dispatch(counter.added(1)).result()
     await until(() => store.health().isReady)
     expect(store.health().archive).toMatchObject({ position: null, problem: expect.stringContaining('denied') })

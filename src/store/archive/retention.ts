@@ -1,3 +1,4 @@
+import { maxClockSkewMs } from '../lead/clockVerdict.js'
 import { type ArchiveObject, type Base, isBase, isSegment, type ListedObject, parseName } from './names.js'
 
 /* Retention keeps the newest base before the window, and all after it. So each moment of the window stays reachable. */
@@ -6,6 +7,44 @@ import { type ArchiveObject, type Base, isBase, isSegment, type ListedObject, pa
 export interface RetentionWindow {
   readonly fromMs: number
   readonly toMs: number
+}
+
+/** A reading of the wall clock at the monotonic time `at`. It has not jumped for `steadyMs`. */
+export interface ClockReading {
+  readonly wallMs: number
+  readonly at: number
+  readonly steadyMs: number
+}
+
+export const trackClock = (before: ClockReading, wallMs: number, at: number): ClockReading => {
+  const passedMs = at - before.at
+  const hasJumped = Math.abs(wallMs - before.wallMs - passedMs) > maxClockSkewMs
+  return { wallMs, at, steadyMs: hasJumped ? 0 : before.steadyMs + passedMs }
+}
+
+/**
+ * A single voter cannot tell a jump of its clock from a pause between two bases. So its window is longer by the longest
+ * pause, until its clock has been steady for a whole window.
+ */
+export const findWindow = (
+  bases: ReadonlyArray<Base>,
+  keepMs: number,
+  { wallMs, steadyMs }: ClockReading,
+  hasOneVoter: boolean,
+): RetentionWindow => {
+  const marginMs = hasOneVoter && steadyMs < keepMs ? findLongestPause(bases, keepMs, wallMs) : 0
+  return { fromMs: wallMs - keepMs - marginMs, toMs: wallMs + maxClockSkewMs }
+}
+
+/** Goes back from the present, until the other pauses add up to `keepMs`. */
+const findLongestPause = (bases: ReadonlyArray<Base>, keepMs: number, wallMs: number): number => {
+  const ages = bases.map(({ timeMs }) => Math.max(0, wallMs - timeMs)).sort((a, b) => a - b)
+  let longestMs = 0
+  for (const [at, ageMs] of ages.entries()) {
+    longestMs = Math.max(longestMs, ageMs - (ages[at - 1] ?? 0))
+    if (ageMs - longestMs >= keepMs) break
+  }
+  return longestMs
 }
 
 /**

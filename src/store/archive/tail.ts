@@ -1,5 +1,6 @@
 import { crc32 } from '../../crc32.js'
 import { enqueue, itemsOf, type Queue, queueOf } from '../dispatch/queue.js'
+import { decodeEntry } from '../log/entry.js'
 import type { CommittedEntry } from '../log/replica.js'
 import type { Segment } from './names.js'
 
@@ -49,12 +50,17 @@ export const dropArchived = (tail: Tail, ranges: ReadonlyArray<Pick<Segment, 'af
   )
 }
 
-/** The oldest entries, up to a gap or the size of a segment. */
+/**
+ * The oldest entries, up to a gap or the size of a segment. A migration gets a segment of its own, so that the names
+ * show whether a base has its result, or came later.
+ */
 export const nextSegment = (tail: Tail): ReadonlyArray<TailEntry> => {
+  const oldest = oldestOf(tail)
+  if (oldest !== undefined && decodeEntry(oldest.command)?._tag === 'Raise') return [oldest]
   const taken: TailEntry[] = []
   let bytes = 0
   for (const entry of itemsOf(tail.entries)) {
-    if (bytes >= maxSegmentBytes || entry.previous.index > (taken.at(-1)?.index ?? Infinity)) break
+    if (bytes >= maxSegmentBytes || entry.version !== oldest?.version || entry.previous.index > (taken.at(-1)?.index ?? Infinity)) break
     taken.push(entry)
     bytes = addBytes(bytes, entry)
   }

@@ -15,6 +15,7 @@ import {
   takeUntil,
   timer,
 } from 'rxjs'
+import { voterSets } from '../../../src/raft/state/configuration.js'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import { type Progress, trackProgress } from '../../../src/store/archive/progress.js'
 import type { WriterEvent } from '../../../src/store/archive/writer.js'
@@ -114,6 +115,7 @@ const taskContextOf = (store: ArchivedStore, { sink, cluster, history, notice }:
     },
     mayWriteBase: () => isSound(replica$.value) && !isStopped$.value && isUsable(clock.verdict()),
     mayPrune: () => clock.verdict()._tag === 'Confirmed',
+    hasOneVoter: () => voterSets(present(raft.state$)!.log.configuration).every(({ length }) => length === 1),
     warn: notice,
     scheduler,
   }

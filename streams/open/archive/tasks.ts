@@ -29,10 +29,9 @@ import {
   segmentPrefix,
   segmentsAfter,
 } from '../../../src/store/archive/names.js'
-import { findExpired, findOldestKept } from '../../../src/store/archive/retention.js'
+import { type ClockReading, findExpired, findOldestKept, findWindow, type RetentionWindow } from '../../../src/store/archive/retention.js'
 import { checksumOf } from '../../../src/store/archive/tail.js'
 import type { WriterEffect, WriterEvent } from '../../../src/store/archive/writer.js'
-import { maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -56,6 +55,7 @@ export interface TaskContext {
   readonly mayWriteBase: () => boolean
   /** True while a majority confirms this replica's clock. */
   readonly mayPrune: () => boolean
+  readonly hasOneVoter: () => boolean
   readonly warn: (message: string) => void
   readonly scheduler: SchedulerLike
 }
@@ -125,24 +125,25 @@ const attempt = (context: TaskContext, effect: WriterEffect): Observable<WriterE
   }
 }
 
+/** Keeps the name of an error only if it says something, as `TypeError` does. */
+const describeCause = (error: unknown): string => describeThrown(error).replace(/^Error: /, '')
+
 export const performEffect = (context: TaskContext, effect: WriterEffect): Observable<WriterEvent> =>
   defer(() => attempt(context, effect)).pipe(
     catchError((error: unknown) =>
       of<WriterEvent>({
         _tag: effect._tag === 'WriteBase' ? 'BaseFailed' : 'RoundFailed',
-        problem: `The archive cannot be written: ${describeThrown(error)}`,
+        problem: `The archive cannot be written: ${describeCause(error)}`,
       }),
     ),
   )
 
 /** Deletes what has expired in this replica's own history. First it reads back the base that replaces it. */
-export const prune = (context: TaskContext, keepMs: number): Observable<WriterEvent> => {
-  const { sink, history, mayPrune, scheduler } = context
-  const wallMs = wallNowOf(scheduler)()
-  const window = { fromMs: wallMs - keepMs, toMs: wallMs + maxClockSkewMs }
+export const prune = (context: TaskContext, keepMs: number, clock: ClockReading): Observable<WriterEvent> => {
+  const { sink, history, mayPrune, hasOneVoter } = context
   const listAll = (): Observable<ReadonlyArray<ListedObject>> =>
     call(context, (options) => sink.list(`${history()}/`, '', options), wholeListingBytes)
-  const deleteBefore = (kept: Base): Observable<unknown> =>
+  const deleteBefore = (kept: Base, window: RetentionWindow): Observable<unknown> =>
     call(context, (options) => sink.get(kept.name, options), kept.bytes).pipe(
       concatMap((data) => compute(context, () => isIntact(kept, data))),
       concatMap((isWhole) => (isWhole ? listAll() : throwError(() => new Error(`${kept.name} is damaged: delete it.`)))),
@@ -151,11 +152,14 @@ export const prune = (context: TaskContext, keepMs: number): Observable<WriterEv
       concatMap(({ name }) => call(context, (options) => sink.delete(name, options))),
     )
   return listBases(context, 0).pipe(
-    map((bases) => findOldestKept(bases, window)),
-    concatMap((kept) => (kept === undefined ? EMPTY : deleteBefore(kept))),
+    concatMap((bases) => {
+      const window = findWindow(bases, keepMs, clock, hasOneVoter())
+      const kept = findOldestKept(bases, window)
+      return kept === undefined ? EMPTY : deleteBefore(kept, window)
+    }),
     ignoreElements(),
     endWith(null),
-    catchError((error: unknown) => of(`The archive cannot delete expired objects: ${describeThrown(error)}`)),
+    catchError((error: unknown) => of(`The archive cannot delete expired objects: ${describeCause(error)}`)),
     map((problem) => ({ _tag: 'Pruned', problem })),
   )
 }

@@ -15,6 +15,7 @@ import {
   takeWhile,
   timer,
 } from 'rxjs'
+import { type ClockReading, trackClock } from '../../../src/store/archive/retention.js'
 import { stepWriter, type WriterEffect, type WriterEvent } from '../../../src/store/archive/writer.js'
 import {
   checkIntervalMs,
@@ -26,6 +27,7 @@ import {
   type WriterState,
 } from '../../../src/store/archive/writerState.js'
 import { transitions } from '../../base/rx/transitions.js'
+import { wallNowOf } from '../../base/time/clock.js'
 import { performEffect, prune, type TaskContext } from './tasks.js'
 
 /** Retention runs this soon after a start or a failure. */
@@ -64,11 +66,16 @@ const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null 
 
 const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskContext & WriterSettings): Observable<WriterEvent> => {
   const { scheduler, keepMs, mayPrune } = context
+  const wallNow = wallNowOf(scheduler)
+  let clock: ClockReading = { wallMs: wallNow(), at: scheduler.now(), steadyMs: 0 }
   const intervalMs = checkIntervalMs(context)
   const soonMs = Math.min(pruneSoonMs, intervalMs)
   return timer(soonMs, scheduler).pipe(
     filter(() => ownsNewestBase(state$.value) && mayPrune()),
-    exhaustMap(() => prune(context, keepMs)),
+    exhaustMap(() => {
+      clock = trackClock(clock, wallNow(), scheduler.now())
+      return prune(context, keepMs, clock)
+    }),
     repeat({ delay: () => timer(state$.value.problems.retention === null ? intervalMs - soonMs : 0, scheduler) }),
   )
 }

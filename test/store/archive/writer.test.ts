@@ -2,7 +2,8 @@ import { describe, expect, it } from '@jest/globals'
 import { map, NEVER, of, throwError, timer } from 'rxjs'
 import { timeOfEntry } from '../../../src/store/archive/contents.js'
 import { type ArchiveObject, type Base, formatName, isBase, isSegment, parseListing } from '../../../src/store/archive/names.js'
-import { findOldestKept } from '../../../src/store/archive/retention.js'
+import { findRanges } from '../../../src/store/archive/ranges.js'
+import { findOldestKept, findWindow } from '../../../src/store/archive/retention.js'
 import { maxTailBytes } from '../../../src/store/archive/tail.js'
 import { stepWriter } from '../../../src/store/archive/writer.js'
 import { initialWriterState } from '../../../src/store/archive/writerState.js'
@@ -109,7 +110,7 @@ describe('the archive of a cluster', () => {
     world.sink = 'fails'
     write(12)
     expect(store('n1').getState().counter).toBe(12)
-    expect(health()).toMatchObject({ position, problem: expect.stringContaining('cannot be written: Error: request') })
+    expect(health()).toMatchObject({ position, problem: expect.stringContaining('cannot be written: request') })
     expect(health().lagMs).toBeGreaterThan(5_000)
     world.sink = 'works'
     run(2_000)
@@ -139,6 +140,21 @@ describe('the archive of a cluster', () => {
     const raise = entries.find(({ command }) => Buffer.from(command).includes('"Raise"'))!
     expect(timeOfEntry(raise)).toBeGreaterThan(3_000)
     expect([bases(), notices]).toMatchObject([[{ version: 1 }, { version: 2, index: raise.index }], []])
+  })
+
+  it('lists the entries between a migration and its late base as a gap', () => {
+    const { write, run, world, restartAll, bases, segments } = archived()
+    world.sink = 'fails'
+    restartAll({ version: 2, migrations: { 2: (state: unknown) => state } })
+    write(2)
+    world.sink = 'works'
+    run(4_000)
+    const migration = bases().at(-1)!
+    const late = { ...migration, index: segments().at(-1)!.index }
+    expect(findRanges({ history: 'h', bases: [bases()[0]!, late], segments: segments(), incomplete: [] })).toMatchObject([
+      { last: { index: migration.index - 1 } },
+      { first: { index: late.index } },
+    ])
   })
 
   it('gets a new base if the only one is deleted from an idle store', () => {
@@ -267,6 +283,35 @@ describe('retention', () => {
     restartAll()
     write(24)
     expect(objects.has(future)).toBe(false)
+  })
+
+  it.each(['runs', 'restarts'])('keeps the window of a single voter whose clock jumps ahead while it %s', (mode) => {
+    const { leader, write, run, scheduler, objects, restartAll, bases } = archived(20_000)
+    leader().raft.changeMembership({ demote: ['n2', 'n3'] })
+    run(2_000)
+    let aheadMs = 0
+    Object.assign(scheduler, { wallNow: () => scheduler.now() + aheadMs })
+    restartAll()
+    run(8_000)
+    write(10) // The second base follows these changes.
+    const before = [...objects.keys()]
+    aheadMs = 1e10
+    if (mode === 'restarts') restartAll()
+    write(4)
+    run(6_000)
+    expect([...objects.keys()]).toEqual(expect.arrayContaining(before))
+    run(16_000)
+    expect(before).not.toContain(bases()[0]!.name)
+  })
+
+  it.each([
+    ['has just started', [70, 75, 80, 85, 90, 95], 1, 85],
+    ['had a long pause before the window', [1, 75, 80, 85, 90, 95], 1, 85],
+    ['has started with a clock that is ahead', [10, 15, 20, 25, 99], 1, 16],
+    ['has been idle for a whole window', [10, 15], 10, 90],
+  ])('finds the window of a single voter that %s', (_, times, steadyMs, fromMs) => {
+    const bases = times.map((timeMs) => ({ timeMs }) as Base)
+    expect(findWindow(bases, 10, { wallMs: 100, at: 0, steadyMs }, true)).toMatchObject({ fromMs })
   })
 
   it('keeps recent segments before a base from a clock that was behind', () => {
