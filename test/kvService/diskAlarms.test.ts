@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import { everything, key } from '../../src/service/key.js'
 import { digest } from '../../src/kv/snapshot.js'
@@ -11,6 +11,7 @@ import type { FollowerMetrics } from '../../streams/raft/server/metrics.js'
 import { type DiskMetrics, dueAlarms } from '../../streams/kv/server/diskAlarms.js'
 import { realClock } from '../../streams/base/time/clock.js'
 import { last, record, type VirtualCluster, virtualCluster } from './cluster.js'
+import { Database } from '../../streams/kv/disk/database.js'
 
 const put = (name: string, bytes = 10_000): KvCommand => ({ _tag: 'Put', key: key(name), value: new Uint8Array(bytes), prevKv: false })
 const submit = (cluster: VirtualCluster, command: KvCommand) => {
@@ -83,14 +84,18 @@ it('a store on the disk makes space as fast: the log and the old versions go', a
   const options = { quotaBytes: 200_000, state: diskState(directory) }
   const cluster = virtualCluster(1, {}, undefined, (id) => (id === 'n3' ? options : {}))
   const moment = () => new Promise<void>((resolve) => void realClock.schedule(() => resolve(), 2))
+  const writes = jest.spyOn(Database.prototype, 'write')
   /** Virtual time waits for the database. */
   const run = async (forMs: number): Promise<void> => {
     for (let at = 0; at < forMs; at += 100) {
       cluster.run(100)
       await moment()
+      while (writes.mock.results.length > 0) await writes.mock.results.shift()?.value
     }
   }
   await run(2_000)
+  // The database opens in real time.
+  while (cluster.servers().some((server) => server.store().historyId === null)) await run(100)
   for (let i = 1; i <= 10; i++) submit(cluster, put(`k${i}`, 20_000))
   await run(30_000)
   expect(submit(cluster, put('a'))).toEqual({ _tag: 'DiskAlarm', servers: ['n3'] })
@@ -104,6 +109,7 @@ it('a store on the disk makes space as fast: the log and the old versions go', a
   expect(submit(cluster, put('a'))).toMatchObject({ _tag: 'Written' })
   expect(readdirSync(directory)).not.toContain('0000000001.state')
   for (const server of cluster.servers()) server.kill()
+  writes.mockRestore()
   rmSync(directory, { recursive: true })
 })
 

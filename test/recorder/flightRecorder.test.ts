@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync, WriteStream } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { finished } from 'node:stream/promises'
 import { logIndex } from '../../src/raft/ids.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { createRaft, leaderAmong } from '../../streams/index.js'
@@ -17,6 +18,7 @@ import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.j
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { filter, firstValueFrom, interval } from 'rxjs'
 import { eventLoopTimes, stall$ } from '../../streams/recorder/eventLoop.js'
+import { seeded } from '../../streams/testing/random.js'
 
 let directory: string
 beforeEach(() => {
@@ -30,9 +32,11 @@ const secret = 'the password of Ada'
 /** Three servers in virtual time, of which n1 is recorded while clients propose. */
 const run = async (forMs: number, options: Partial<FlightRecorderOptions> = {}) => {
   const scheduler = new VirtualScheduler()
-  const network = memoryNetwork({ scheduler, delayMs: { min: 1, max: 2 } })
+  const random = seeded(1)
+  const ends = jest.spyOn(WriteStream.prototype, 'end')
+  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 2 } })
   const servers = cluster.map((id) =>
-    createRaft({ id, network: network.join(id), storage: memoryStorage(cluster), scheduler, step: checkedStep }),
+    createRaft({ id, network: network.join(id), storage: memoryStorage(cluster), scheduler, random, step: checkedStep }),
   )
   const warnings: string[] = []
   const recording = flightRecorder(servers[0]!, { directory, build: '1.2.3', scheduler, ...options }).subscribe((why) => warnings.push(why))
@@ -46,7 +50,8 @@ const run = async (forMs: number, options: Partial<FlightRecorderOptions> = {}) 
   let last: Server | undefined
   state$.subscribe((state) => (last = state)).unsubscribe()
   recording.unsubscribe()
-  await new Promise((resolve) => setTimeout(resolve, 50))
+  for (const file of ends.mock.contexts) if (file instanceof WriteStream) await finished(file)
+  ends.mockRestore()
   return { last: last!, warnings }
 }
 
@@ -89,7 +94,7 @@ describe('a flight recorder', () => {
   })
 
   it('never takes more space than it may, and each file can be repeated by itself', async () => {
-    await run(400_000, { maxBytes: 1 << 20 })
+    await run(120_000, { maxBytes: 1 << 20 }) // That writes about twice as much.
     const files = filesIn(directory)
     expect(files.length).toBeGreaterThan(4)
     expect(files[0]!.number).toBeGreaterThan(1)
