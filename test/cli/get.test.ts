@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { NEVER } from 'rxjs'
+import { filter, firstValueFrom, NEVER } from 'rxjs'
 import type { CommandCall } from '../../cli/command.js'
 import { get } from '../../cli/commands/get.js'
 import type { Io } from '../../cli/io.js'
@@ -19,6 +19,8 @@ beforeAll(async () => {
   const client = createClient({ transport: httpTransport(), endpoints })
   for (const key of ['u/b', 'u/c', 'u/a', 'other']) await client.put(key, key.toUpperCase())
   client.close()
+  // A stale read may go to any server.
+  for (const { store$ } of cluster.servers.values()) await firstValueFrom(store$.pipe(filter(({ keys }) => keys.size === 4)))
 })
 afterAll(() => cluster.close())
 

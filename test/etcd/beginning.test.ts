@@ -6,6 +6,9 @@ import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.j
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { GrpcClient } from './differential/client.js'
 import { answer } from './etcdCluster.js'
+import { ignoreStalls } from '../stalls.js'
+
+ignoreStalls()
 
 it('a new cluster grants a lease as soon as its servers agree on what they know', async () => {
   const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })

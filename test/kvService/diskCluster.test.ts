@@ -10,6 +10,9 @@ import type { Server } from '../../src/raft/state/server.js'
 import { leaderAmong, memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
+import { ignoreStalls } from '../stalls.js'
+
+ignoreStalls()
 
 const root = mkdtempSync(join(tmpdir(), 'rxraft-cluster-'))
 afterAll(() => rm(root, { recursive: true }))

@@ -1,5 +1,5 @@
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders, request as httpRequest } from 'node:http'
-import { filter, firstValueFrom, identity, map, merge, Subscription } from 'rxjs'
+import { combineLatest, filter, firstValueFrom, identity, map, Subscription } from 'rxjs'
 import { kvHttp, type KvListening } from '../../streams/api/rest/http.js'
 import type { KvHttpOptions } from '../../streams/api/rest/options.js'
 import { createKvServer, type KvServer, type KvServerOptions } from '../../streams/kv/server/kvServer.js'
@@ -8,6 +8,7 @@ import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.j
 import { ids } from './cluster.js'
 import type { Network } from '../../streams/raft/network/network.js'
 import { present } from '../../streams/base/rx/present.js'
+import { ignoreStalls } from '../stalls.js'
 
 export interface Answer {
   readonly status: number
@@ -85,6 +86,7 @@ export const httpCluster = async (
     readonly around?: (network: Network) => Network
   } = {},
 ) => {
+  ignoreStalls()
   const network = memoryNetwork()
   const subscription = new Subscription()
   const peers: Record<string, string> = {}
@@ -119,10 +121,9 @@ export const httpCluster = async (
     leader: async (): Promise<string> => {
       const all = [...servers.values()]
       await Promise.all(all.map(({ store$ }) => firstValueFrom(store$.pipe(filter(({ historyId }) => historyId !== null)))))
-      const known = await Promise.all(all.map(({ raft }) => firstValueFrom(raft.leader$.pipe(filter((id) => id !== null)))))
-      const [first] = known
-      if (known.every((id) => id === first)) return first!
-      return firstValueFrom(merge(...all.map(({ raft }) => raft.leader$.pipe(filter((id) => id !== null)))))
+      const known$ = combineLatest(all.map(({ raft }) => raft.leader$))
+      const [leader] = await firstValueFrom(known$.pipe(filter((known) => known.every((id) => id !== null && id === known[0]))))
+      return leader!
     },
     ask: (id: string, request: Ask): Promise<Answer> => ask(urlOf(id), request),
     close: () => subscription.unsubscribe(),

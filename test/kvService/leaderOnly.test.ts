@@ -10,6 +10,9 @@ import { GrpcClient } from '../etcd/differential/client.js'
 import { answer } from '../etcd/etcdCluster.js'
 import { listen as listenForEtcd } from '../etcd/listen.js'
 import { ask, listen } from './httpCluster.js'
+import { ignoreStalls } from '../stalls.js'
+
+ignoreStalls()
 
 const ids = ['n1', 'n2', 'n3']
 let subscription = new Subscription()

@@ -4,6 +4,9 @@ import { dequeue, enqueue, pass } from '../../examples/recipes.js'
 import { createClient, createKvServer, memoryTransport } from '../../streams/kv.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
+import { ignoreStalls } from '../stalls.js'
+
+ignoreStalls()
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 

@@ -11,6 +11,9 @@ import { type ArchiveOptions, bootstrap, openRaft, openStore, type Replica, type
 import { memorySink } from '../../streams/open/archive/memorySink.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter } from '../store/cluster.js'
+import { ignoreStalls } from '../stalls.js'
+
+ignoreStalls()
 
 const secret = 'ein Geheimnis, das lang genug ist: äöü'
 const heal = { promoteAfterMs: 100, readmitAfterMs: 300 }

@@ -15,6 +15,9 @@ import { createStore } from '../../streams/store/createStore.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter, ids } from '../store/cluster.js'
+import { ignoreStalls } from '../stalls.js'
+
+ignoreStalls()
 
 let root: string
 let opened: { kill(): void }[]

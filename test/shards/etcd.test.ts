@@ -3,7 +3,7 @@ import { BehaviorSubject, filter, firstValueFrom, lastValueFrom, map, Subscripti
 import type { EtcdListening } from '../../streams/api/etcd/kvEtcd.js'
 import { shardEtcd } from '../../streams/api/etcd/shardEtcd.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
-import { httpMachines } from './httpMachines.js'
+import { httpMachines, untilSettled } from './httpMachines.js'
 
 /* A shard as an etcd of its own, as Kubernetes uses one for its events (--etcd-servers-overrides). */
 
@@ -18,6 +18,7 @@ let close: () => Promise<void>
 beforeAll(async () => {
   ;({ urls, servers, close } = await httpMachines(machines))
   await lastValueFrom(servers[0]!.divide(prefix))
+  await untilSettled(servers)
   for (const groups of servers) {
     const served$ = shardEtcd({ groups, prefix, port: 0, peers: urls })
     subscription.add(served$.subscribe((listening) => ports.next({ ...ports.value, [groups.id]: listening })))

@@ -7,13 +7,14 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { filter, firstValueFrom, lastValueFrom, type Observable, take, toArray } from 'rxjs'
+import { filter, firstValueFrom, lastValueFrom, type Observable, take, tap, timer, toArray } from 'rxjs'
 import { backup } from '../../cli/commands/backup.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { httpTransport } from '../../streams/kv/client/http/httpTransport.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
-import { httpMachines } from './httpMachines.js'
+import { httpMachines, untilSettled } from './httpMachines.js'
+import { realClock } from '../../streams/base/time/clock.js'
 
 const machines = ['n1', 'n2', 'n3', 'n4']
 const transport = httpTransport()
@@ -25,6 +26,7 @@ let close: () => Promise<void>
 beforeAll(async () => {
   ;({ urls: peers, servers, revive, close } = await httpMachines(machines))
   await lastValueFrom(servers[3]!.divide('/users/'))
+  await untilSettled(servers)
 }, 30_000)
 
 afterAll(async () => {
@@ -57,14 +59,17 @@ describe('a sharded store over HTTP', () => {
   it('notifies a watch of all shards what changes', async () => {
     const other = createClient({ transport, endpoints: [peers['n2']!] })
     const events$ = other.watch('') as Observable<{ events: ReadonlyArray<{ item?: { key: string } }> }>
+    const heard = new Set<string | undefined>()
     const seen = firstValueFrom(
       events$.pipe(
+        tap(({ events }) => heard.add(events[0]?.item?.key)),
         filter(({ events }) => events[0]?.item?.key.includes('new') === true),
         take(2),
         toArray(),
       ),
     )
-    await new Promise((resolve) => setTimeout(resolve, 1_000))
+    // The watch has begun in a shard once it reports a write there.
+    for (const probe of ['/users/probe', 'probe']) while (!heard.has(probe)) await other.put(probe, '')
     await other.put('/users/new', '1')
     await other.put('new', '1')
     expect((await seen).map(({ events }) => events[0]!.item!.key).sort()).toEqual(['/users/new', 'new'])
@@ -138,7 +143,7 @@ describe('a sharded store over HTTP', () => {
     for (const one of others) one.server(2)!.kill()
     await firstValueFrom(waiting.raft.leader$.pipe(filter((leader) => leader === null)))
     const asked = fetch(`${peers[last!.id]}/groups/2/v1/kv/${key}`, { method: 'PUT', body: 'hi' })
-    await Promise.race([asked, new Promise((resolve) => setTimeout(resolve, 500))])
+    await Promise.race([asked, firstValueFrom(timer(500, realClock))])
     waiting.kill()
     const answer = await asked
     expect(answer.status).toBe(503)
@@ -151,6 +156,7 @@ it('a machine that cannot read its map does not say that a group does not exist,
   const folder = await mkdtemp(join(tmpdir(), 'rxraft-backup-'))
   try {
     await lastValueFrom(own.servers[0]!.divide('/users/'))
+    await untilSettled(own.servers)
     const { groups } = await firstValueFrom(own.servers[0]!.map$)
     const id = machines.find((one) => groups.every(({ leader }) => leader !== one))!
     await own.revive(id)

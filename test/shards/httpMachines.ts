@@ -1,9 +1,23 @@
-import { lastValueFrom } from 'rxjs'
+import { combineLatest, filter, firstValueFrom, lastValueFrom } from 'rxjs'
 import { createHost } from '../../streams/raft/host/host.js'
 import { kvHttp, type KvListening } from '../../streams/api/rest/http.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
+import type { ShardMap } from '../../src/shards/map.js'
+import { ignoreStalls } from '../stalls.js'
+import { isComplete } from '../../src/shards/duties.js'
+
+const isSettled = ({ epoch, groups }: ShardMap): boolean =>
+  epoch > 0 && groups.every((group) => isComplete(group) && group.leader === group.preferredLeader)
+
+/** Waits until all machines know that no replica and no leader moves any more. Only then may a test remember one. */
+export const untilSettled = (servers: ReadonlyArray<ShardedServer>): Promise<unknown> =>
+  firstValueFrom(
+    combineLatest(servers.map(({ map$ }) => map$)).pipe(
+      filter((maps) => maps.every((map) => isSettled(map) && map.epoch === maps[0]!.epoch)),
+    ),
+  )
 
 /** Machines in memory, each with its HTTP server, on the real clock. `urls` are their addresses, by name. */
 export const httpMachines = async (
@@ -11,6 +25,7 @@ export const httpMachines = async (
   options: { readonly answerTimeoutMs?: number; readonly leaderWaitMs?: number } = {},
 ) => {
   const urls: Record<string, string> = {}
+  ignoreStalls()
   const network = memoryNetwork()
   const listen = (groups: ShardedServer): Promise<KvListening> =>
     new Promise((resolve, reject) => {

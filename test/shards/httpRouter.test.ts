@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, get, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { firstValueFrom, lastValueFrom } from 'rxjs'
-import { httpMachines } from './httpMachines.js'
+import { httpMachines, untilSettled } from './httpMachines.js'
 
 /* What the comparison (compare/) does not reach: groups and machines that do not answer, and the forms of a watch. */
 
@@ -18,6 +18,7 @@ const shard = async () => (await firstValueFrom(store.servers[0]!.map$)).groups.
 beforeAll(async () => {
   store = await httpMachines(machines, { answerTimeoutMs: 3_000 })
   await lastValueFrom(store.servers[0]!.divide('/ü/'))
+  await untilSettled(store.servers)
   const { wanted } = await shard()
   outside = machines.find((id) => !wanted.includes(id))!
   for (const key of ['/a', '/ü/1', '/ü/2']) await ask(`/v1/kv/${encodeURIComponent(key)}`, { method: 'PUT', body: 'v' })

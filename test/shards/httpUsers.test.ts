@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { lastValueFrom } from 'rxjs'
-import { httpMachines } from './httpMachines.js'
+import { httpMachines, untilSettled } from './httpMachines.js'
 
 /* Users of group 0, as they count at every path of every machine. With four machines, one has no replica of group 0. */
 
@@ -24,6 +24,7 @@ beforeAll(async () => {
   const begun = await httpMachines(machines)
   ;({ urls, close } = begun)
   await lastValueFrom(begun.servers[3]!.divide('/users/'))
+  await untilSettled(begun.servers)
   const changes = [
     { type: 'addUser', name: 'root', password: 'secret' },
     { type: 'grantRole', user: 'root', role: 'root' },

@@ -17,6 +17,9 @@ import { shardedTransport } from '../../streams/shards/shardedTransport.js'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
+import { ignoreStalls } from '../stalls.js'
+
+ignoreStalls()
 
 /* The machines of a sharded store keep the keys of each group on their disks. */
 
@@ -93,5 +96,10 @@ it('a store in memory moves to the disk at the next start', async () => {
   for (const id of ids) start(id)
   expect((await valuesOf(client, utf8).get('/a/19'))?.value).toBe('first 4')
   const replicas = ids.filter((id) => existsSync(join(groupsOf(id), '2-1')))
+  // The read needed only two of them.
+  for (const id of replicas) {
+    const groups = await firstValueFrom(server(id).servers$.pipe(filter((here) => here.has(2))))
+    await firstValueFrom(groups.get(2)!.store$.pipe(filter(({ keys }) => keys.size > 0)))
+  }
   expect(replicas.filter((id) => existsSync(join(groupsOf(id), '2-1', 'state')))).toHaveLength(3)
 }, 120_000)

@@ -11,9 +11,8 @@ import { limits } from '../../cli/commands/limits.js'
 import { shards } from '../../cli/commands/shards.js'
 import { status } from '../../cli/commands/status.js'
 import { verify } from '../../cli/commands/verify.js'
-import { isComplete } from '../../src/shards/duties.js'
 import { answers, groupIn, type ShardMap } from '../../src/shards/map.js'
-import { httpMachines } from './httpMachines.js'
+import { httpMachines, untilSettled } from './httpMachines.js'
 
 /* The commands of operators, at machines in this process. The tests follow each other. */
 
@@ -33,7 +32,7 @@ const readiness = (): Promise<number[]> => Promise.all(running.map(async (id) =>
 beforeAll(async () => {
   machines = await httpMachines(running)
   for (const prefix of ['/ü/', '/ü/x/']) await lastValueFrom(machines.servers[0]!.divide(Buffer.from(prefix)))
-  await mapWhen(({ groups }) => groups.every(isComplete))
+  await untilSettled(machines.servers)
   for (const key of ['a', '/ü/a', '/ü/x/a'])
     await fetch(`${machines.urls['n1']}/v1/kv/${encodeURIComponent(key)}`, { method: 'PUT', body: '1' })
 }, 60_000)
@@ -89,7 +88,8 @@ it('an operator logs in while group 0 has no majority, and recovers it', async (
     })
   try {
     const { map$ } = own.servers[0]!
-    const { groups } = await firstValueFrom(map$.pipe(filter((map) => map.epoch > 0 && map.groups.every(isComplete))))
+    await untilSettled(own.servers)
+    const { groups } = await firstValueFrom(map$)
     const root = { name: 'root', password: 'secret' }
     for (const change of [{ type: 'addUser', ...root }, { type: 'grantRole', user: 'root', role: 'root' }, { type: 'enable' }])
       expect((await post('n1', '/v1/auth', change)).status).toBe(200)

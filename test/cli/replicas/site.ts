@@ -10,6 +10,7 @@ import { exitCodeOf, jsonOf } from '../../../cli/outcome.js'
 import { run } from '../../../cli/program.js'
 import { openStore, type ReplicaOptions } from '../../../streams/node.js'
 import { answer, decline, slice, table } from '../../../streams/store.js'
+import { ignoreStalls } from '../../stalls.js'
 
 const booking = z.object({ id: z.string(), owner: z.string(), seat: z.number() })
 const date = new t.Type<Date, string>(
@@ -46,6 +47,10 @@ export const peersAt = (ports: ReadonlyArray<number>): string => ports.map((port
 export class Site {
   readonly root = mkdtempSync(join(tmpdir(), 'rxraft-cli-'))
   readonly opened: { kill(): void }[] = []
+
+  constructor() {
+    ignoreStalls()
+  }
 
   /** A busy machine must cause no election. */
   optionsOf(id: string) {

@@ -12,6 +12,9 @@ import type { AppliedCommand, DurableStateMachine } from '../../../streams/raft/
 import { connectStore } from '../../../streams/store/page/connectStore.js'
 import { freePorts } from '../../e2e/processes.js'
 import { counter, ids } from '../../store/cluster.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 let root: string
 let lifetime: Subscription

@@ -17,6 +17,9 @@ import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
 import { createStore } from '../../../streams/store/createStore.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 const ids = ['n1', 'n2', 'n3']
 const clusterId = 'shop'

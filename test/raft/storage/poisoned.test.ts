@@ -11,6 +11,9 @@ import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
 import { recoverCluster } from '../../../streams/shards/recovery/recoverCluster.js'
 import { remembering } from '../server/remembering.js'
 import { command, dataDirectory, done, found, hardState, hasty, persist, pointer, temporaryDirectory, withDisk } from './support.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 /**
  * A directory that a stranger damaged: its last entry is of `lastTerm`. It may have a snapshot of the first two

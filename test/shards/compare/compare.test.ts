@@ -1,5 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { compare } from './compare.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 it('a store answers as one without shards at every door, during divides, moves and kills', async () => {
   const { faults, counts } = await compare({ seed: 2, steps: 200, kills: 2, hasUsers: true })

@@ -15,6 +15,7 @@ import {
 } from '../../../streams/store.js'
 import { type Authenticated, serveStore, type ServeStoreOptions, type StoreListening, where } from '../../../streams/ws.js'
 import { until } from './cluster.js'
+import { ignoreStalls } from '../../stalls.js'
 
 export interface Note {
   text: string
@@ -108,6 +109,7 @@ afterEach(endApps)
 
 /** Servers with users, over real sockets. They and their pages end with the test. */
 export const app = async (options: typeof access = {}, cluster = ['n1'], own: { maxCommandBytes?: number } = {}) => {
+  ignoreStalls()
   const network = memoryNetwork()
   const warnings: string[] = []
   const stores = cluster.map((id) => createStore({ id, network: network.join(id), storage: memoryStorage(cluster), slices, ...own }))

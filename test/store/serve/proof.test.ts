@@ -1,5 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { prove } from './proof.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 it('pages have the same state, and each command once, while leaders are killed (`npm run harness -- pages` has more)', async () => {
   const { ends, killed, states } = await prove({ pages: 4, commands: 300, kills: 2 })

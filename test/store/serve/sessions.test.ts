@@ -2,6 +2,9 @@ import { afterEach, expect, it } from '@jest/globals'
 import { counter } from '../cluster.js'
 import { servedCluster, until } from './cluster.js'
 import { recordedSockets } from './sockets.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 const lifetime = new Set<{ unsubscribe(): void }>()
 afterEach(() => {

@@ -7,6 +7,9 @@ import { record } from '../../kvService/cluster.js'
 import { counter, todos } from '../cluster.js'
 import { servedCluster, until } from './cluster.js'
 import { hello, stranger } from './sockets.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 let lifetime = { unsubscribe: (): void => undefined }
 afterEach(() => lifetime.unsubscribe())

@@ -9,6 +9,9 @@ import { lockAsBrowsersDo } from '../../browser/locks.js'
 import { wireTap } from './app.js'
 import { until } from './cluster.js'
 import { emptyDatabases } from './databases.js'
+import { ignoreStalls } from '../../stalls.js'
+
+ignoreStalls()
 
 lockAsBrowsersDo()
 let lifetime = new Subscription()

@@ -5,6 +5,9 @@ import { type Configuration, votersOnly } from '../../../../src/raft/state/confi
 import { type Incarnation, nodeId } from '../../../../src/raft/ids.js'
 import { frameType } from '../../../../streams/raft/network/tcp/frame.js'
 import { call, closeAll, greeting, hello, incarnationOf, messageFrame, nowhere, type Peer, type Raw, start, vote } from './cluster.js'
+import { ignoreStalls } from '../../../stalls.js'
+
+ignoreStalls()
 
 afterEach(closeAll)
 

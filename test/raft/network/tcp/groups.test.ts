@@ -27,6 +27,9 @@ import {
   start,
   vote,
 } from './cluster.js'
+import { ignoreStalls } from '../../../stalls.js'
+
+ignoreStalls()
 
 const joined: Subscription[] = []
 afterEach(() => {

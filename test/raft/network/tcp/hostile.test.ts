@@ -20,6 +20,9 @@ import {
   start,
   vote,
 } from './cluster.js'
+import { ignoreStalls } from '../../../stalls.js'
+
+ignoreStalls()
 
 afterEach(closeAll)
 

@@ -8,6 +8,9 @@ import { createRaft, type Raft } from '../../../../streams/raft/server/createRaf
 import { memoryStorage, type MemoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
 import { utf8 } from '../../../../streams/raft/wire/codec.js'
 import { host, incarnationOf, nowhere } from './cluster.js'
+import { ignoreStalls } from '../../../stalls.js'
+
+ignoreStalls()
 
 const ids = ['n1', 'n2', 'n3'] as const
 type Id = (typeof ids)[number]

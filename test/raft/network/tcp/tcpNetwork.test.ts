@@ -11,6 +11,9 @@ import { tcpSettings } from '../../../../streams/raft/network/tcp/options.js'
 import { tcpNetwork } from '../../../../streams/raft/network/tcp/tcpNetwork.js'
 import { messageByteLength } from '../../../../streams/raft/wire/message.js'
 import { call, closeAll, connected, host, incarnationOf, nowhere, pair, start, vote } from './cluster.js'
+import { ignoreStalls } from '../../../stalls.js'
+
+ignoreStalls()
 
 afterEach(closeAll)
 

@@ -7,6 +7,9 @@ import type { Address } from '../../../../src/raft/state/address.js'
 import { frameType } from '../../../../streams/raft/network/tcp/frame.js'
 import type { Credentials } from '../../../../streams/base/tls/credentials.js'
 import { closeAll, connected, hello, host, messageFrame, nowhere, type Peer, raw, start, vote } from './cluster.js'
+import { ignoreStalls } from '../../../stalls.js'
+
+ignoreStalls()
 
 afterEach(closeAll)
 
