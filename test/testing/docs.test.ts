@@ -38,12 +38,11 @@ it('the page shows the example of a bad history, and its output', () => {
   expect(page).toContain(`\`\`\`text\n${text}\n\`\`\``)
 })
 
-it('an inside page shows the example of a search, and the result', () => {
-  const inside = read('docs/inside/search.md')
-  expect(inside).toContain(`\`\`\`ts\n${read('test/testing/searchExample.ts')}\`\`\``)
+it('the page shows the example of a search, and the result', () => {
+  expect(page).toContain(`\`\`\`ts\n${read('test/testing/searchExample.ts')}\`\`\``)
   const { exhausted, states, depth, counterexample } = right
   expect(counterexample).toBeNull()
   expect(exhausted).toBe(true)
-  expect(inside).toContain(`${states.toLocaleString('en')} states, ${depth} moves deep`)
-  expect(inside).toContain(`"${wrong.counterexample?.violation.invariant}"`)
+  expect(page).toContain(`${states.toLocaleString('en')} states, ${depth} moves deep`)
+  expect(page).toContain(`"${wrong.counterexample?.violation.invariant}"`)
 })
