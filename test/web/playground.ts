@@ -145,6 +145,10 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await page.getByLabel('Watch').selectOption('The leader crashes')
     assert.match((await page.getByRole('link', { name: 'More about it' }).getAttribute('href'))!, /\/docs\/raft-in-marbles\.html$/)
     await page.getByLabel('Speed').selectOption('1')
+    // n1 is down for only 400 ms, which can pass between two looks at the page.
+    await page.waitForFunction(`document.querySelector('[type=range]').value > 500`)
+    await page.getByRole('button', { name: 'Pause' }).click()
+    await goTo(page, 500)
     await page.locator('.server.Down', { hasText: 'n1' }).waitFor()
   },
 
