@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 
 const ids = [1, 2, 3]
@@ -34,7 +34,7 @@ it('a backup is taken while clients write; a new cluster begins with it, and kee
   const told = async (...args: ReadonlyArray<string>): Promise<Told> =>
     JSON.parse((await rxraft(0, ...args, '--json')).stdout.trimEnd().split('\n').at(-1)!) as Told
   const serve = (data: string): ReadonlyArray<Running> =>
-    ids.map((n) => start(['serve', '--id', `n${n}`, '--peers', peers, '--data', join(data, `n${n}`)], { cwd }))
+    ids.map((n) => start(['serve', '--id', `n${n}`, '--peers', peers, '--data', join(data, `n${n}`)], { cwd, env: patient }))
 
   for (const n of ids) await rxraft(0, 'init', '--id', `n${n}`, '--peers', peers, '--data', `old/n${n}`)
   const old = serve('old')

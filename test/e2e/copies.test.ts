@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { cp, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 
 /* Real directories are copied, and real servers run from the copies (docs/inside/design.md). */
@@ -30,7 +30,7 @@ const peersWith = (portsOfN3: number): string =>
     .join()
 const peers = (): string => peersWith(3)
 const server = (id: Id, data: string = id): ReadonlyArray<string> => ['--id', id, '--peers', peers(), '--data', data]
-const serve = (id: Id): Running => start(['serve', ...server(id)], { cwd })
+const serve = (id: Id): Running => start(['serve', ...server(id)], { cwd, env: patient })
 const ask = (...args: ReadonlyArray<string>) => run([...args, '--peers', peers(), '--timeout-ms', '20000'], { cwd })
 const put = async (...keys: ReadonlyArray<string>): Promise<void> => {
   for (const key of keys) expect(await ask('put', key, '1')).toMatchObject({ code: 0 })
@@ -54,8 +54,7 @@ describe('a server that runs from a copy of its data directory', () => {
     await cp(place('n3'), place('older'), { recursive: true })
     const later = serve('n3')
     await put('b', 'c')
-    const [first] = await until(ids.map(urlOf), agree)
-    await until([urlOf('n3')], ([all]) => all!.revision === first!.revision)
+    await until(ids.map(urlOf), (all) => agree(all) && all.every(({ keys }) => keys === 3))
     await later.kill('SIGTERM')
 
     await rename(place('n3'), place('lost'))
@@ -67,7 +66,7 @@ describe('a server that runs from a copy of its data directory', () => {
 
     // With n2 alone, its vote would elect a leader.
     await n1.kill('SIGKILL')
-    expect(await run(['put', 'd', '1', '--peers', peers(), '--timeout-ms', '4000'], { cwd })).not.toMatchObject({ code: 0 })
+    expect(await run(['put', 'd', '1', '--peers', peers(), '--timeout-ms', '10000'], { cwd })).not.toMatchObject({ code: 0 })
     serve('n1')
     await until([urlOf('n1'), urlOf('n2')], agree)
     await put('d')
@@ -90,7 +89,7 @@ describe('a server that runs from a copy of its data directory', () => {
     await put('b')
     await until(ids.map(urlOf), (all) => agree(all) && new Set(all.map(({ revision }) => revision)).size === 1)
 
-    const clone = start(['serve', '--id', 'n3', '--peers', peersWith(4), '--data', 'clone'], { cwd })
+    const clone = start(['serve', '--id', 'n3', '--peers', peersWith(4), '--data', 'clone'], { cwd, env: patient })
     await Promise.all([n1, n2, clone].map((one) => one.says(isACopy)))
     await n1.kill('SIGKILL')
     expect(await ask('put', 'c', '1')).toMatchObject({ code: 0 })

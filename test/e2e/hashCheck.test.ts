@@ -6,7 +6,7 @@ import { filter, firstValueFrom, lastValueFrom, NEVER } from 'rxjs'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { spoiling } from '../hashCheck/spoiling.js'
-import { freePortBase, killAll, run, start } from './processes.js'
+import { freePortBase, killAll, patient, run, start } from './processes.js'
 import { agree, until } from './servers.js'
 
 const ids = ['n1', 'n2', 'n3']
@@ -39,7 +39,7 @@ it.each([
     const peers = ids.map((id, i) => `${id}=127.0.0.1:${base + 101 + i}/${base + 1 + i}`).join()
     const urls = ids.map((_, i) => `http://127.0.0.1:${base + 1 + i}`)
     const serve = (id: string, place: string) =>
-      start(['serve', '--id', id, '--peers', peers, '--data', id, '--state', place, '--hash-check-ms', '200'], { cwd })
+      start(['serve', '--id', id, '--peers', peers, '--data', id, '--state', place, '--hash-check-ms', '200'], { cwd, env: patient })
     const rxraft = (...args: ReadonlyArray<string>) => run([...args, '--peers', peers], { cwd })
     const askThird = (path: string) => fetch(`${urls[2]}${path}`)
 

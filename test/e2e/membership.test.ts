@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, type Ran, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, type Ran, run, type Running, start } from './processes.js'
 import { agree, storeIn, until } from './servers.js'
 
 let cwd: string
@@ -29,9 +29,7 @@ it('a server joins, catches up and votes; another one is removed, and no reader 
   ]
   const urls = ids.map((_, i) => `http://127.0.0.1:${base + 1 + i}`)
   const first = [place1, place2, place3].join()
-  // A change of the members is not repeated after an election, which a stalled process must not cause here.
-  const env = { RXRAFT_ELECTION_TIMEOUT_MS: '2000-3000' }
-  const serve = (id: string, peers: string): Running => start(['serve', '--id', id, '--peers', peers, '--data', id], { cwd, env })
+  const serve = (id: string, peers: string): Running => start(['serve', '--id', id, '--peers', peers, '--data', id], { cwd, env: patient })
   const ask = (args: ReadonlyArray<string>, peers: string, stdin = ''): Promise<Ran> =>
     run([...args, '--peers', peers, '--timeout-ms', '20000', '--json'], { cwd, stdin })
 

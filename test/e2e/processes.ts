@@ -72,6 +72,12 @@ export const killAll = (): Promise<unknown> => {
   return killEach(living)
 }
 
+/**
+ * The environment of servers that keep their leader while a process stalls. Reads and writes outlast an election, but
+ * a change of the members, `status` and a plain HTTP request are not repeated after one.
+ */
+export const patient = { RXRAFT_HEARTBEAT_MS: '250', RXRAFT_ELECTION_TIMEOUT_MS: '2000-3000' }
+
 /** Starts `rxraft` in `cwd`. Its only configuration is `env`. `program` is the command of another build. */
 export const start = (
   args: ReadonlyArray<string>,

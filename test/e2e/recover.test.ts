@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { cp, mkdtemp, readdir, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 import { agree, storeIn, until } from './servers.js'
 
 const ids = ['n1', 'n2', 'n3'] as const
@@ -35,7 +35,7 @@ it('one of three servers is left after writes: its cluster goes on under a new n
     return ran
   }
   const serve = (n: number, data: string, list = place(n)): Running =>
-    start(['serve', '--id', `n${n}`, '--peers', list, '--data', join(data, `n${n}`), '--snapshot-entries', '100'], { cwd })
+    start(['serve', '--id', `n${n}`, '--peers', list, '--data', join(data, `n${n}`), '--snapshot-entries', '100'], { cwd, env: patient })
 
   for (const id of ids) await rxraft(0, 'init', '--id', id, '--peers', peers, '--cluster', 'shop', '--data', join('old', id))
   const old = [1, 2, 3].map((n) => serve(n, 'old', peers))

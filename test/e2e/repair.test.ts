@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { lstat, mkdtemp, readdir, readFile, rm, symlink, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, run, start } from './processes.js'
+import { freePortBase, killAll, patient, run, start } from './processes.js'
 import { agree, until } from './servers.js'
 
 const ids = ['n1', 'n2', 'n3'] as const
@@ -28,7 +28,7 @@ it('a damaged server comes back by one command, and no write is lost that only a
   const base = await freePortBase()
   const peers = ids.map((id, i) => `${id}=127.0.0.1:${base + 101 + i}/${base + 1 + i}`).join()
   const urlOf = (id: Id): string => `http://127.0.0.1:${base + Number(id.slice(1))}`
-  const serve = (id: Id) => start(['serve', '--id', id, '--peers', peers, '--data', id], { cwd })
+  const serve = (id: Id) => start(['serve', '--id', id, '--peers', peers, '--data', id], { cwd, env: patient })
   const rxraft = (...args: ReadonlyArray<string>) => run([...args, '--peers', peers], { cwd })
 
   for (const id of ids) expect(await rxraft('init', '--id', id, '--data', id)).toMatchObject({ code: 0 })
@@ -58,7 +58,7 @@ it('a damaged server comes back by one command, and no write is lost that only a
   expect(refused.code).not.toBe(0)
   expect(refused.stdout).toContain('n3 is empty now')
   const third = serve('n3')
-  expect((await rxraft('put', 'color', 'red', '--timeout-ms', '3000')).code).not.toBe(0)
+  expect((await rxraft('put', 'color', 'red', '--timeout-ms', '10000')).code).not.toBe(0)
 
   const fourth = serve('n2')
   await until(

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 
 /* A server loses its disk, and its operator knows nothing but what the messages say. */
@@ -24,7 +24,7 @@ afterEach(async () => {
 const urlOf = (id: Id): string => `http://127.0.0.1:${base + Number(id.slice(1))}`
 const peers = (): string => ids.map((id, i) => `${id}=127.0.0.1:${base + 101 + i}/${base + 1 + i}`).join()
 const server = (id: Id): ReadonlyArray<string> => ['--id', id, '--peers', peers(), '--data', id]
-const serve = (id: Id): Running => start(['serve', ...server(id)], { cwd })
+const serve = (id: Id): Running => start(['serve', ...server(id)], { cwd, env: patient })
 const ask = (...args: ReadonlyArray<string>) => run([...args, '--peers', peers(), '--timeout-ms', '20000'], { cwd })
 
 /** The commands that a message gives, without their first word. */

@@ -2,7 +2,8 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtemp, open, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
+import { until } from './servers.js'
 
 /* The data directory of a sharded store has several groups. The commands for directories deal with all of them. */
 
@@ -21,13 +22,16 @@ const cluster = async (...flags: ReadonlyArray<string>) => {
   const place = (id: string): string => `${id}=127.0.0.1:${base + 100 + Number(id[1])}/${base + Number(id[1])}`
   const peers = ids.map(place).join()
   const serve = (id: string, data: string, ...more: ReadonlyArray<string>): Running =>
-    start(['serve', '--id', id, '--data', data, '--log', 'text', ...more], { cwd })
+    start(['serve', '--id', id, '--data', data, '--log', 'text', ...more], { cwd, env: patient })
   for (const id of ids) await run(['init', '--id', id, '--peers', peers, '--data', id], { cwd })
   const servers = ids.map((id) => serve(id, id, '--peers', peers, '--shards', '/users/', ...flags))
   await Promise.any(servers.map((server) => server.says(/group 2: serves its keys/)))
   const rxraft = (...args: ReadonlyArray<string>) => run([...args, '--peers', peers], { cwd })
   expect(await rxraft('put', '/users/ada', 'hello')).toMatchObject({ code: 0 })
-  return { place, peers, serve, servers, urlOf: (id: string) => `http://127.0.0.1:${base + Number(id[1])}` }
+  const urlOf = (id: string): string => `http://127.0.0.1:${base + Number(id[1])}`
+  // The tests use the directory of n1, and the majority for that write may have been n2 and n3.
+  await until([`${urlOf('n1')}/groups/2`], ([status]) => status!.keys === 1)
+  return { place, peers, serve, servers, urlOf }
 }
 
 it('damaged replicas are reported and come back by `repair`, also those of group 0 and of the map', async () => {

@@ -2,7 +2,7 @@ import { afterEach, expect, it } from '@jest/globals'
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePortBase, killAll, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 
 afterEach(killAll)
 
@@ -10,7 +10,8 @@ it('five machines with shards: they move while it serves, and come back after a 
   const cwd = await mkdtemp(join(tmpdir(), 'rxraft-shards-'))
   const base = String(await freePortBase(5))
   const rxraft = (...args: ReadonlyArray<string>) => run(args, { cwd, env: { RXRAFT_PORT_BASE: base } })
-  const machines = (...flags: ReadonlyArray<string>): Running => start(['start', '--port-base', base, '--log', 'text', ...flags], { cwd })
+  const machines = (...flags: ReadonlyArray<string>): Running =>
+    start(['start', '--port-base', base, '--log', 'text', ...flags], { cwd, env: patient })
 
   const first = machines('--servers', '5', '--shards', '/users/,/events/')
   await Promise.all([first.says(/group 2: serves its keys/), first.says(/group 3: serves its keys/)])
@@ -32,6 +33,7 @@ it('five machines with shards: they move while it serves, and come back after a 
 
   const second = machines('--state', 'disk')
   await second.says(/n5 takes requests/)
+  await second.says(/group 2: won term/)
   expect(await rxraft('get', '/users/ada')).toMatchObject({ code: 0, stdout: 'hello' })
   expect((await rxraft('shards')).stdout).toContain('n2 (drained)')
   // A replica that comes back is a new one, on the disk too.
@@ -47,6 +49,7 @@ it('five machines with shards: they move while it serves, and come back after a 
   expect((await machines('--state', 'memory').exited).stderr).toContain('is kept on the disk')
   const third = machines()
   await third.says(/n5 takes requests/)
+  await third.says(/group 2: won term/)
   expect(await rxraft('get', '/users/ada')).toMatchObject({ code: 0, stdout: 'hello' })
   expect((await third.kill('SIGTERM')).code).toBe(0)
   await rm(cwd, { recursive: true })

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { createClient, kv } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
-import { freePortBase, killAll, run, type Running, start } from './processes.js'
+import { freePortBase, killAll, patient, run, type Running, start } from './processes.js'
 
 let cwd: string
 let base: string
@@ -25,8 +25,8 @@ const ports = (): ReadonlyArray<string> => ['--port-base', base]
 const rxraft = (...args: ReadonlyArray<string>) => run(args, { cwd, env: { RXRAFT_PORT_BASE: base } })
 
 /** Three servers in one process that have a leader. */
-const started = async (): Promise<Running> => {
-  const servers = start(['start', ...ports()], { cwd })
+const started = async (env = {}): Promise<Running> => {
+  const servers = start(['start', ...ports()], { cwd, env })
   await servers.says(/ won term /)
   return servers
 }
@@ -145,11 +145,19 @@ describe('rxraft watch', () => {
 })
 
 describe('exit codes', () => {
-  it('distinguish done, refused and usage, each with one line of JSON', async () => {
-    await started()
+  const expectOutcomes = async (table: ReadonlyArray<readonly [ReadonlyArray<string>, number, object]>): Promise<void> => {
+    for (const [args, code, answer] of table) {
+      const ran = await rxraft(...args, '--json')
+      expect({ args, code: ran.code, answer: json(ran) }).toMatchObject({ args, code, answer })
+      expect(ran.stderr).toMatch(code === 0 ? /^$/ : /^rxraft: .*\n$/)
+    }
+  }
+
+  it('distinguish done and refused, each with one line of JSON', async () => {
+    await started(patient)
     await writeFile(join(cwd, 'words.txt'), 'a\n\nü\n')
     await writeFile(join(cwd, 'unfit.txt'), `a\n${'b'.repeat(5_000)}\nc\n`)
-    const table: ReadonlyArray<readonly [ReadonlyArray<string>, number, object]> = [
+    await expectOutcomes([
       [['put', 'a', '1'], 0, { ok: true, key: 'a', revision: 2 }],
       [['append', 'a', '2'], 0, { ok: true, key: 'a', revision: 3 }],
       [['get', 'a'], 0, { ok: true, key: 'a', value: 'MTI=', text: '12', createRevision: 2, modRevision: 3, version: 2 }],
@@ -165,32 +173,33 @@ describe('exit codes', () => {
       [['put', '', 'x'], 1, { ok: false, outcome: 'Refused', reason: 'KeyEmpty' }],
       [['watch', '--from', '5', '--limit', '2'], 0, { ok: true, changes: 2, revision: 6 }],
       [['status'], 0, { ok: true, leader: expect.stringMatching(/^n[123]$/), servers: [{ id: 'n1' }, { id: 'n2' }, { id: 'n3' }] }],
+      [['load', 'words.txt'], 0, { ok: true, keys: 2, retries: 0 }],
+      [['get', 'ü'], 0, { text: '3', version: 1 }],
+      [['load', 'unfit.txt'], 1, { ok: false, reason: 'UnfitLine', keys: 1 }],
+      [['load', 'missing.txt'], 1, { ok: false, reason: 'Unreadable' }],
+    ])
+  }, 120_000)
+
+  it('distinguish usage and unavailable, which need no server', async () => {
+    await writeFile(join(cwd, 'words.txt'), 'a\n')
+    await expectOutcomes([
       [['status', '--endpoints', '127.0.0.1:1'], 5, { ok: false, reason: 'Unavailable' }],
       [['put', 'a', '1', '--endpoints', '127.0.0.1:1', '--timeout-ms', '200'], 5, { ok: false, outcome: 'Refused', reason: 'Unavailable' }],
       [['watch', '--endpoints', '127.0.0.1:1', '--timeout-ms', '200'], 5, { ok: false, outcome: 'Refused', reason: 'Disconnected' }],
       [['watch', '--from', '7', '--endpoints', '127.0.0.1:1', '--timeout-ms', '200'], 5, { ok: false, reason: 'Disconnected' }],
       [['watch', '--limit', '0'], 2, { ok: false, outcome: 'Usage' }],
       [['get', '--prefix', '', '--limit', '0'], 2, { ok: false, outcome: 'Usage' }],
-      [['load', 'words.txt'], 0, { ok: true, keys: 2, retries: 0 }],
-      [['get', 'ü'], 0, { text: '3', version: 1 }],
-      [['load', 'unfit.txt'], 1, { ok: false, reason: 'UnfitLine', keys: 1 }],
-      [['load', 'missing.txt'], 1, { ok: false, reason: 'Unreadable' }],
       [['load', 'words.txt', '--in-flight', '0'], 2, { ok: false, outcome: 'Usage' }],
       [['cas', 'a', 'x'], 2, { ok: false, outcome: 'Usage' }],
       [['cas', 'a', 'x', '--revision', 'one'], 2, { ok: false, outcome: 'Usage', message: '--revision is "one", not a whole number' }],
       [['put', 'a'], 2, { ok: false, outcome: 'Usage' }],
       [['putt', 'a'], 2, { ok: false, outcome: 'Usage', message: expect.stringContaining('Did you mean put?') }],
       [['get', 'a', '--endpoints', 'nowhere'], 2, { ok: false, outcome: 'Usage', reason: 'Configuration' }],
-    ]
-    for (const [args, code, answer] of table) {
-      const ran = await rxraft(...args, '--json')
-      expect({ args, code: ran.code, answer: json(ran) }).toMatchObject({ args, code, answer })
-      expect(ran.stderr).toMatch(code === 0 ? /^$/ : /^rxraft: .*\n$/)
-    }
+    ])
   }, 120_000)
 
   it('say 3 if the outcome is unknown: the answer was lost, and the put was done', async () => {
-    await started()
+    await started(patient)
     const { servers, leader } = json(await rxraft('status', '--json')) as {
       readonly leader: string
       readonly servers: ReadonlyArray<{ readonly id: string; readonly endpoint: string }>
@@ -209,7 +218,7 @@ describe('exit codes', () => {
     })
     await once(forgetful.listen(0, '127.0.0.1'), 'listening')
     const { port } = forgetful.address() as AddressInfo
-    const ran = await rxraft('put', 'schroedinger', 'cat', '--endpoints', `127.0.0.1:${port}`, '--timeout-ms', '1500', '--json')
+    const ran = await rxraft('put', 'schroedinger', 'cat', '--endpoints', `127.0.0.1:${port}`, '--timeout-ms', '5000', '--json')
     forgetful.closeAllConnections()
     forgetful.close()
     expect(ran).toMatchObject({ code: 3, stderr: expect.stringMatching(/^rxraft: .*\n$/) })
