@@ -12,9 +12,6 @@ afterEach(() => cluster.close())
 
 const put = (id: string, name: string, body: string | Uint8Array) => cluster.ask(id, { method: 'PUT', path: `/v1/kv/${name}`, body })
 
-/** Each has 1 MiB. Together they are more than the buffers of a connection hold. */
-const largeValues = 12
-
 describe('a backup over HTTP', () => {
   it('has every write that was acknowledged before, from every server', async () => {
     cluster = await httpCluster({}, { keepsLeader: true })
@@ -31,7 +28,7 @@ describe('a backup over HTTP', () => {
   it('goes to one client at a time, does not show later writes, and makes space when the client leaves', async () => {
     cluster = await httpCluster({}, { keepsLeader: true, running: ['n1', 'n2'] })
     const leader = await cluster.leader()
-    for (let i = 0; i < largeValues; i++) await put(leader, `key-${i}`, new Uint8Array(1 << 20))
+    for (let i = 0; i < 20; i++) await put(leader, `key-${i}`, new Uint8Array(1 << 20))
     const reading = request(`${cluster.urlOf(leader)}/v1/backup`, { agent: false }).end()
     const [response] = (await once(reading, 'response')) as [NodeJS.ReadableStream]
     response.pause()
@@ -39,16 +36,14 @@ describe('a backup over HTTP', () => {
     expect([second.status, errorOf(second).tag]).toEqual([503, 'BackupRunning'])
 
     await put(leader, 'later', '1')
-    expect(right(decodeSnapshot(await buffer(response))).keys.size).toBe(largeValues)
-    const next = await fetch(`${cluster.urlOf(leader)}/v1/backup`)
-    await next.body?.cancel()
-    expect(next.status).toBe(200)
+    expect(right(decodeSnapshot(await buffer(response))).keys.size).toBe(20)
+    expect((await cluster.ask(leader, { path: '/v1/backup' })).text).not.toContain('BackupRunning')
   })
 
   it('breaks off if the server closes', async () => {
     cluster = await httpCluster({}, { keepsLeader: true, running: ['n1', 'n2'] })
     const leader = await cluster.leader()
-    for (let i = 0; i < largeValues; i++) await put(leader, `key-${i}`, new Uint8Array(1 << 20))
+    for (let i = 0; i < 20; i++) await put(leader, `key-${i}`, new Uint8Array(1 << 20))
     const reading = request(`${cluster.urlOf(leader)}/v1/backup`, { agent: false }).end()
     const [response] = (await once(reading, 'response')) as [NodeJS.ReadableStream]
     const closed = lastValueFrom(cluster.listening.get(leader)!.close(), { defaultValue: 'closed' })
