@@ -49,9 +49,10 @@ it.concurrent(
     expect((await serve('n3').exited).stderr).toContain('rxraft repair')
     expect(await say('repair', 'n3')).toMatchObject({ code: 0, stdout: expect.stringContaining('admits it by itself') })
     expect(fs.readdirSync(join(cwd, 'n3'))).toContain('state')
-    const repaired = serve('n3') // Its directory asks for the autopilot.
 
+    // Members change one at a time, so this comes before the autopilot admits n3.
     expect(await say('member', 'remove', 'n4')).toMatchObject({ code: 0 })
+    const repaired = serve('n3') // Its directory asks for the autopilot.
     const removed = { code: 1, stderr: expect.stringContaining('An operator has removed n4') }
     expect(await n4.exited).toMatchObject(removed)
     expect(await serve('n4', '--address', `127.0.0.1:${base + 104}/${base + 4}`).exited).toMatchObject(removed)
