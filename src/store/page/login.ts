@@ -61,7 +61,7 @@ export const noteToken = (login: Login, token: Token, pending: number): Login =>
 export const noteRefusal = (login: Login, token: Token, ageMs: number): Login =>
   ageMs < staleWithinMs ? { ...login, stale: token } : login
 
-/** A server has checked a former token. The commands of a stale one go to the first user, unless that is a new login. */
+/** A server has checked a former token. The commands of a stale one go to the first user, except after a login. */
 export const noteAuthor = (login: Login, token: Token, user: string | null): Login => ({
   ...login,
   unchecked: login.unchecked.filter((other) => other !== token),
