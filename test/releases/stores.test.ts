@@ -14,6 +14,8 @@ import {
   mapRows,
   type Migration,
   offlineStorage,
+  queryFor,
+  remoteQueries,
   slice,
   type Store,
   table,
@@ -37,6 +39,8 @@ import { emptyDatabases } from '../store/serve/databases.js'
  *
  * The release d0dd6440 wrote the same into d0dd6440-store.txt, with a table and without the job. Its log begins with
  * the activation of version 2, which doubles the cents.
+ *
+ * In dd28607e-store.txt the snapshot follows that activation, and the page has also stored the query `owned`.
  */
 
 const account = (cents: number, owner: string | null) => ({ cents, owner, seal: Uint8Array.of(1, 2) })
@@ -75,6 +79,9 @@ const open: typeof openStore = async (options) => {
 
 const unpack = (release: string): void => writeFiles(root, readFileSync(`test/releases/${release}-store.txt`, 'utf8'))
 
+const query = queryFor<{ accounts: typeof initial }>()
+const queries = { owned: query(z.string(), { allow: () => true, select: (state, owner) => state.accounts.by('owner', owner) }) }
+
 /** Ann's page, from its IndexedDB. It stays offline until `reconnect`, which gives the answers to its two commands. */
 const restoredPage = async <A extends App>(app: A, store: Store<unknown>) => {
   emptyDatabases()
@@ -82,11 +89,24 @@ const restoredPage = async <A extends App>(app: A, store: Store<unknown>) => {
   const puts = Object.entries(records).map(([key, text]) => ({ _tag: 'Put', key, record: utf8.encode(text) }) as const)
   await firstValueFrom(database(name, asyncScheduler).pipe(concatMap((opened) => write(opened, puts))))
 
-  const served$ = serveStore(store, { port: 0, authenticate: (token) => token, view: (state) => state, mayDispatch: () => true })
+  const served$ = serveStore(store, {
+    port: 0,
+    authenticate: (token) => token,
+    view: (state) => state,
+    mayDispatch: () => true,
+    queries: queries as never,
+  })
   const { port } = await new Promise<StoreListening>((resolve) => lifetime.add(served$.subscribe(resolve)))
   const tap = Object.assign(wireTap(), { isOffline: true })
   const offline = offlineStorage({ name: 'bank', user: 'ann' })
-  const page = connectStore<A['slices']>({ ...app, url: `ws://127.0.0.1:${port}`, token: 'ann', webSocket: tap.webSocket, offline })
+  const page = connectStore<A['slices'], typeof queries>({
+    ...app,
+    url: `ws://127.0.0.1:${port}`,
+    token: 'ann',
+    webSocket: tap.webSocket,
+    offline,
+    queries: remoteQueries<typeof queries>(),
+  })
   lifetime.add(() => page.close())
   await until(page.status$, ({ phase }) => phase === 'Restored')
   const reconnect = (): Promise<unknown> => {
@@ -148,26 +168,28 @@ describe('a store of 8c9c6284', () => {
   }, 60_000)
 })
 
-describe('a store of d0dd6440', () => {
-  beforeEach(() => unpack('d0dd6440'))
-
-  const initial = table<Account>().index('owner')
-  const inTable = slice({
-    name: 'accounts',
-    initial,
-    reducers: (reducer) => ({
-      paid: reducer(z.tuple([z.string(), z.number()]), (rows, [id, cents], { user }) => {
-        rows.set(id, account((rows.get(id)?.cents ?? 0) + cents, user))
-        return answer(rows.get(id)!.cents)
-      }),
+const initial = table<Account>().index('owner')
+const inTable = slice({
+  name: 'accounts',
+  initial,
+  reducers: (reducer) => ({
+    paid: reducer(z.tuple([z.string(), z.number()]), (rows, [id, cents], { user }) => {
+      rows.set(id, account((rows.get(id)?.cents ?? 0) + cents, user))
+      return answer(rows.get(id)!.cents)
     }),
-  })
-  const doubled: Migration = (state) => ({
-    accounts: mapRows(state['accounts'] as typeof initial, (row) => ({ ...row, cents: 2 * row.cents })),
-  })
-  const app = { slices: { accounts: inTable }, version: 2, migrations: { 2: doubled } }
-  const rowsOf = (state: AppState<typeof app>): unknown => state.accounts.range('owner').toJSON()
-  const rowsWith = (cents: number) => ({ a: account(cents, 'ann'), $é: account(4, 'ben') })
+  }),
+})
+const doubled: Migration = (state) => ({
+  accounts: mapRows(state['accounts'] as typeof initial, (row) => ({ ...row, cents: 2 * row.cents })),
+})
+const app = { slices: { accounts: inTable }, version: 2, migrations: { 2: doubled } }
+const rowsOf = (state: AppState<typeof app>): unknown => state.accounts.range('owner').toJSON()
+const rowsWith = (cents: number) => ({ a: account(cents, 'ann'), $é: account(4, 'ben') })
+
+const withoutCode = { slices: { accounts: slice({ name: 'accounts', initial, reducers: {} }) }, version: 2 }
+
+describe.each(['d0dd6440', 'dd28607e'])('a store of %s', (release) => {
+  beforeEach(() => unpack(release))
 
   it('opens from its directory, and its offline page applies each pending command once', async () => {
     const store = await open({ ...at('n1'), ...alone, ...app })
@@ -180,21 +202,46 @@ describe('a store of d0dd6440', () => {
     await page[Symbol.asyncDispose]()
   }, 60_000)
 
-  it('says when it needs its reducers and its migration no more, and then opens without them', async () => {
-    const log = new ReplaySubject<string>(100)
-    const store = await open({ ...at('n1'), ...alone, ...app, log: ({ message }) => log.next(message) })
-    await until(log, (message) => message.startsWith('No member needs the reducers'))
-    expect(store.health().formerCode).toMatchObject({ members: [], migrations: [2], reducers: true })
-    await store[Symbol.asyncDispose]()
-    const bare = await open({ ...at('n1'), ...alone, slices: { accounts: slice({ name: 'accounts', initial, reducers: {} }) }, version: 2 })
-    expect(await bare.read(rowsOf)).toEqual(rowsWith(112))
-  }, 60_000)
-
   it('opens from its backup, which is migrated as its trial says', async () => {
     expect(rowsOf(await tryMigration(join(root, 'store.backup'), app))).toEqual(rowsWith(2))
     await restoreReplica(join(root, 'store.backup'), at('first'))
     const store = await open({ ...at('first'), ...alone, ...app })
     await store.activate()
     expect(await store.read(rowsOf)).toEqual(rowsWith(2))
+  }, 60_000)
+})
+
+describe('a log of commands, from d0dd6440', () => {
+  beforeEach(() => unpack('d0dd6440'))
+
+  it('says when it needs its reducers and its migration no more, and then opens without them', async () => {
+    const log = new ReplaySubject<string>(100)
+    const store = await open({ ...at('n1'), ...alone, ...app, log: ({ message }) => log.next(message) })
+    await until(log, (message) => message.startsWith('No member needs the reducers'))
+    expect(store.health().formerCode).toMatchObject({ members: [], migrations: [2], reducers: true })
+    await store[Symbol.asyncDispose]()
+    const bare = await open({ ...at('n1'), ...alone, ...withoutCode })
+    expect(await bare.read(rowsOf)).toEqual(rowsWith(112))
+  }, 60_000)
+})
+
+describe('a log of changes and a stored query, from dd28607e', () => {
+  beforeEach(() => unpack('dd28607e'))
+
+  it('opens without its reducers and its migration', async () => {
+    const store = await open({ ...at('n1'), ...alone, ...withoutCode })
+    expect(await store.read(rowsOf)).toEqual(rowsWith(112))
+  }, 60_000)
+
+  it('shows the stored result offline, and then the live one', async () => {
+    const { page, reconnect } = await restoredPage(app, await open({ ...at('n1'), ...alone, ...app }))
+    const owned$ = page.query$('owned', 'ann')
+    const stored = await until(owned$, ({ _tag }) => _tag === 'Stored')
+    expect(stored.value?.toJSON()).toEqual({ a: account(12, 'ann') })
+
+    await reconnect()
+    const live = await until(owned$, ({ _tag }) => _tag === 'Live')
+    expect(live.value?.toJSON()).toEqual({ a: account(1_112, 'ann') })
+    await page[Symbol.asyncDispose]()
   }, 60_000)
 })
