@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals'
+import { buffer } from 'node:stream/consumers'
 import { BehaviorSubject, of } from 'rxjs'
 import { logIndex, nodeId, term } from '../../src/raft/ids.js'
 import { logFrom } from '../../src/raft/state/chunkedLog.js'
@@ -27,6 +28,26 @@ it('the backup fails if the server stops before that', async () => {
   const { state$, contents } = behindItsRead()
   state$.complete()
   await expect(contents).rejects.toMatchObject({ reason: { _tag: 'Stopped' } })
+})
+
+it('a lazy snapshot gives the same backup, and is serialized only as fast as it is read', async () => {
+  const parts = Array.from({ length: 32 }, (_, n) => new Uint8Array(n % 2 === 0 ? 0 : 1 << 17).fill(n))
+  const whole = { cluster: 'shop', base: log.base, snapshot: Buffer.concat(parts), entries, stateMachineVersion: 1 }
+  let unread = 0
+  function* serialize() {
+    for (const part of parts) {
+      unread += part.length
+      yield part
+    }
+  }
+  const lazy = { ...whole, snapshot: { length: whole.snapshot.length, pieces: serialize() } }
+  const pieces: Uint8Array[] = []
+  for await (const piece of backupStream(() => Promise.resolve(lazy), undefined) as AsyncIterable<Uint8Array>) {
+    expect(unread).toBeLessThan(whole.snapshot.length / 4)
+    unread -= piece.length
+    pieces.push(piece)
+  }
+  expect(Buffer.concat(pieces).equals(await buffer(backupStream(() => Promise.resolve(whole), undefined)))).toBe(true)
 })
 
 it('a large backup lets other work run, also if its reader never waits', async () => {

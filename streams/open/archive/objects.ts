@@ -123,7 +123,8 @@ const unpack = <Contents>(
 ): Contents => {
   try {
     if (!atOnce(isIntact(object, data))) throw new Error('it is damaged')
-    const contents = decode(gunzipSync(data))
+    // The memory of many small chunks would not return to the operating system.
+    const contents = decode(gunzipSync(data, { chunkSize: Math.max(constants.Z_DEFAULT_CHUNK, data.length) }))
     if (!fitsName(contents)) throw new Error('it holds other entries than its name says')
     return contents
   } catch (cause) {

@@ -10,8 +10,8 @@ import { fromPages } from '../../base/rx/fromPages.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
 import { positionText, statePosition } from '../../raft/server/position.js'
-import { snapshotForBackup } from '../backup/contents.js'
-import { type Backup, backupStream } from '../backup/format.js'
+import { prepareSnapshot } from '../backup/contents.js'
+import { type BackupSource, backupStream } from '../backup/format.js'
 import { type ArchiveChangesOptions, type ArchivedChange, parseSelection, replayChanges } from './changes.js'
 import { type Reached, reachMoment } from './moments.js'
 import { ArchiveReader, askSink, type SinkAccess } from './reader.js'
@@ -105,12 +105,12 @@ export async function openArchive(sink: ArchiveSink, options: OpenArchiveOptions
   const progress$ = new Subject<number>()
   const createReader = (signal: Signal | undefined): ArchiveReader =>
     new ArchiveReader(inventory, { ...access, signal }, (index) => progress$.next(index))
-  const makeBackup = async ({ cluster, replica, timeMs, ...last }: Reached): Promise<Backup> => ({
+  const makeBackup = async ({ cluster, replica, timeMs, ...last }: Reached): Promise<BackupSource> => ({
     cluster,
     history: inventory.history,
     now: timeMs,
     base: { index: logIndex(last.index), term: term(last.term) },
-    snapshot: (await snapshotForBackup(replica, scheduler)).data,
+    snapshot: await prepareSnapshot(replica, scheduler),
     entries: [],
     stateMachineVersion: Math.max(1, replica.version),
   })

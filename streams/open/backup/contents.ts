@@ -2,20 +2,22 @@ import { defaultIfEmpty, filter, firstValueFrom, map, mergeMap, type Observable,
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { noRollout } from '../../../src/store/versions/rollout.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { present } from '../../base/rx/present.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import type { Raft } from '../../raft/server/raftServer.js'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { Snapshot } from '../../raft/stateMachine/stateMachine.js'
 import type { Store } from '../../store/createStore.js'
 import { linearizableReads } from '../../store/read/linearizableReads.js'
 import { internalsOfStore } from '../../store/internals.js'
 import { emptyClients, type ReplicaState } from '../../../src/store/log/replica.js'
 import { noReceipts } from '../../../src/store/log/receipts.js'
-import { snapshotOf } from '../../store/log/snapshots.js'
-import { BackupError, type Contents } from './format.js'
+import { inPieces, snapshotOf } from '../../store/log/snapshots.js'
+import { BackupError, type Contents, type LazySnapshot } from './format.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 
@@ -23,7 +25,7 @@ import { stopped } from '../../raft/sinks/stopped.js'
 export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
   const { replica$, scheduler } = internalsOfStore(store)
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
-  const snapshot = await snapshotForBackup(replica, scheduler)
+  const snapshot = await firstValueFrom(snapshotOf(trimForBackup(replica), scheduler))
   return contentsOf(log, snapshot, snapshot.index)
 }
 
@@ -31,18 +33,30 @@ export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>
  * Sessions are named by indexes, which a restored cluster uses again. So a backup has none, and not the key that signs
  * those of pages.
  */
-export const snapshotForBackup = (replica: ReplicaState, scheduler: SchedulerLike): Promise<Snapshot> => {
-  const kept: ReplicaState = {
-    ...replica,
-    clients: emptyClients(),
-    receipts: noReceipts,
-    pagesKey: null,
-    hashCheck: null,
-    rollout: noRollout,
-    pendingParts: null,
-    attemptMarkers: [],
+const trimForBackup = (replica: ReplicaState): ReplicaState => ({
+  ...replica,
+  clients: emptyClients(),
+  receipts: noReceipts,
+  pagesKey: null,
+  hashCheck: null,
+  rollout: noRollout,
+  pendingParts: null,
+  attemptMarkers: [],
+})
+
+/** The header of a backup has the length of its snapshot. So this serializes the replica once, only to count. */
+export const prepareSnapshot = async (replica: ReplicaState, scheduler: SchedulerLike): Promise<LazySnapshot> => {
+  const pieces = { [Symbol.iterator]: inPieces(trimForBackup(replica)).pieces }
+  return { pieces, length: await firstValueFrom(inTimeSlices(scheduler, () => countBytes(pieces))) }
+}
+
+function* countBytes(pieces: Iterable<Uint8Array>): TimeSliced<number> {
+  let bytes = 0
+  for (const { length } of pieces) {
+    bytes += length
+    yield
   }
-  return firstValueFrom(snapshotOf(kept, scheduler))
+  return bytes
 }
 
 /** The state may be replaced by a newer one while it is read. */

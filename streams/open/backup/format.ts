@@ -47,6 +47,16 @@ export interface Backup extends Contents {
   readonly cluster: string
 }
 
+/** A snapshot that is serialized while it is written, so its bytes are never all in memory. Pieces may be empty. */
+export interface LazySnapshot {
+  readonly length: number
+  readonly pieces: Iterable<Uint8Array>
+}
+
+export interface BackupSource extends Omit<Backup, 'snapshot'> {
+  readonly snapshot: Uint8Array | LazySnapshot
+}
+
 /** The facts about a backup. */
 export interface BackupSummary extends Origin {
   /** The option `cluster` of the replica that made it. */
@@ -75,7 +85,7 @@ export class BackupError extends Error {
 export const tooLarge = (): BackupError => new BackupError('A backup has less than 4 GiB. Copy the directory of a stopped replica instead.')
 
 /** The contents are asked for when the stream is first read. */
-export const backupStream = (contents: (options: WaitOptions) => Promise<Backup>, signal: Signal | undefined): Readable => {
+export const backupStream = (contents: (options: WaitOptions) => Promise<BackupSource>, signal: Signal | undefined): Readable => {
   async function* pieces(): AsyncGenerator<Uint8Array, void> {
     const hash = createHash('sha256')
     let size = hashBytes
@@ -83,7 +93,7 @@ export const backupStream = (contents: (options: WaitOptions) => Promise<Backup>
       if (signal?.aborted === true) throw new BackupError('Aborted: the backup is not complete.', { cause: signal.reason })
       if ((size += piece.length) > maxBackupBytes) throw tooLarge()
       hash.update(piece)
-      yield piece
+      if (piece.length > 0) yield piece
       // A reader that never waits would else hash all of the state in one turn.
       await new Promise((resolve) => setImmediate(resolve)) // A simulation replaces the global one.
     }
@@ -94,10 +104,10 @@ export const backupStream = (contents: (options: WaitOptions) => Promise<Backup>
 
 const entriesPerPiece = 256
 
-function* piecesOf({ cluster, base, snapshot, entries, stateMachineVersion, history, now }: Backup): Generator<Uint8Array, void> {
+function* piecesOf({ cluster, base, snapshot, entries, stateMachineVersion, history, now }: BackupSource): Generator<Uint8Array, void> {
   const header = { cluster, index: base.index, term: base.term, snapshotBytes: snapshot.length, stateMachineVersion, history, now }
   yield Buffer.concat([magic, Buffer.from(`${JSON.stringify(header)}\n`)])
-  yield* inPieces(inMemory(snapshot))
+  yield* 'pieces' in snapshot ? snapshot.pieces : inPieces(inMemory(snapshot))
   for (let i = 0; i < entries.length; i += entriesPerPiece) yield Buffer.concat(entries.slice(i, i + entriesPerPiece).flatMap(framed))
 }
 
