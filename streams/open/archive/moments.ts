@@ -136,7 +136,7 @@ const resolveTime = async (reader: ArchiveReader, timeMs: number): Promise<Archi
   if (candidates.length > 1)
     throw new ArchiveError('AmbiguousTime', 'A clock went back, so the log passes that time more than once.', candidates)
   if (only !== undefined) return only
-  const earlier = ranges.filter(({ last }) => last.timeMs < timeMs).at(-1)
+  const earlier = ranges.filter(({ first }) => first.timeMs <= timeMs).at(-1)
   throw earlier === undefined ? noBaseError(reader.inventory) : gapError(reader.inventory, earlier.last.index)
 }
 
@@ -144,6 +144,8 @@ const resolveTime = async (reader: ArchiveReader, timeMs: number): Promise<Archi
 async function* findCrossings(reader: ArchiveReader, { first, last }: ArchiveRange, timeMs: number): AsyncGenerator<ArchiveMoment, void> {
   const isLater = (time: number): boolean => time > timeMs
   let { index, timeMs: previousMs } = first
+  // The range may end with the time of an upload, which can lie beyond a gap. Only a later change rules that out.
+  let isReached = timeMs === last.timeMs || last.index === lastIndexOf(reader.inventory)
   for (const segment of followChain(reader.inventory, first.index)) {
     if (segment.index > last.index) break
     const mayCross = [segment.fromMs, segment.timeMs].some((time) => isLater(time) !== isLater(previousMs))
@@ -152,9 +154,10 @@ async function* findCrossings(reader: ArchiveReader, { first, last }: ArchiveRan
       const entryMs = timeOfChange(entry) ?? previousMs
       // This position begins its entry, so no neighbour precedes it.
       if (isLater(entryMs) && !isLater(previousMs)) yield { before: positionText({ ...entry, part: 0 }) }
+      isReached ||= isLater(entryMs)
       previousMs = entryMs
     }
     index = segment.index
   }
-  if (!isLater(previousMs)) yield { index: last.index }
+  if (isReached && !isLater(previousMs)) yield { index: last.index }
 }

@@ -114,10 +114,11 @@ describe('an archive with a fault', () => {
     await expect((await open(...objects.slice(0, 3))).stateAt({ latest: true })).rejects.toThrow(gap)
   })
 
-  it('refuses a time in a gap, although the segment before it was uploaded later', async () => {
+  // A release that adds a slice counts as a change, and has no time.
+  it.each([0, 1])('refuses a time in a gap, although the segment before it, with %i changes, was uploaded later', async (commands) => {
     const quiet = [begun, founded, renamed].find((index, at) => index + 1 < [founded, renamed, deleted][at]!)!
     const { object, data } = segment(quiet, quiet + 1)
-    const name = formatName({ ...object, commands: 0, fromMs: timeAt(declined), timeMs: timeAt(declined) }, object, '0')
+    const name = formatName({ ...object, commands, fromMs: timeAt(declined), timeMs: timeAt(declined) }, object, '0')
     const holed = await open(base(quiet), { object: { ...object, name }, data }, base(declined))
     await expect(holed.stateAt({ at: timeAt(deleted) })).rejects.toThrow('lacks the entries')
   })
