@@ -116,7 +116,10 @@ async function* replayChain(
     yield selectBase(selection, replayed, start.cause)
     for await (const entry of reader.followLog(linkOf(replayed), to)) {
       const next = await reader.replay(replayed, entry)
-      if (next === null) return await passMigration(reader, entry)
+      if (next === null) {
+        const isPastEnd = entry.index >= to && (timeOfChange(entry) ?? 0) > selection.untilMs
+        return isPastEnd ? null : await passMigration(reader, entry)
+      }
       yield selectChanges(selection, replayed, next)
       replayed = next
     }

@@ -94,6 +94,12 @@ describe('a whole archive', () => {
     expect(await find({ since: timeAt(renamed), until: timeAt(renamed) })).toMatchObject([{ index: renamed }])
   })
 
+  it('ends a search before a migration that is later, and needs no base of it', async () => {
+    const objects = [base(begun), segment(begun, migrated - 1), segment(migrated - 1, migrated)]
+    for (const one of [await open(...objects, base(migrated)), await open(...objects)])
+      expect((await all(one.changes({ until: timeAt(declined) }))).at(-1)).toMatchObject({ index: declined })
+  })
+
   it('is confirmed by a later base, and by the hashes of the replicas', async () => {
     const findings = await all(archive.verify())
     expect(findings).toContainEqual({ _tag: 'Confirmed', index: deleted })
