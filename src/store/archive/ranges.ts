@@ -105,13 +105,21 @@ const findRange = (inventory: Inventory, base: Base): ArchiveRange => {
   return { first, last }
 }
 
+/** Names a base that is cut short, among those that would have served. */
+export const describeCutBase = ({ incomplete }: Inventory, wouldServe: (base: Base) => boolean): string | null => {
+  const cut = incomplete.filter(isBase).find(wouldServe)
+  return cut === undefined ? null : `The object ${cut.name} is incomplete.`
+}
+
 /** Describes changes before the oldest base. Retention leaves none, because it deletes a base after its segments. */
-export const describeLostStart = ({ bases: [oldest], segments }: Inventory): string | null => {
-  const first = segments.find(({ commands }) => commands > 0)
+export const describeLostStart = (inventory: Inventory): string | null => {
+  const [oldest] = inventory.bases
+  const first = inventory.segments.find(({ commands }) => commands > 0)
   if (oldest === undefined || first === undefined || first.index > oldest.index) return null
   return (
     `The archive has no base for the entries ${first.after + 1} to ${oldest.index}, which begin in ${first.name}. ` +
-    'Check that no rule of the bucket deletes old objects.'
+    (describeCutBase(inventory, ({ index }) => index < oldest.index) ??
+      'Either its upload has failed, or it was deleted. Check that no rule of the bucket deletes old objects.')
   )
 }
 

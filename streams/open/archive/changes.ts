@@ -137,7 +137,7 @@ async function* replayChain(
 
 const passMigration = async (reader: ArchiveReader, migration: ArchivedEntry): Promise<Start> => {
   const start = findNextStart(reader.inventory, migration.index - 1)
-  if (start === null) throw migrationError(migration)
+  if (start === null) throw migrationError(reader.inventory, migration)
   return { ...start, cause: { isGap: await skipsChanges(reader, migration, start.index), migration: positionOf(migration) } }
 }
 

@@ -3,6 +3,7 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { ArchiveError, type ArchiveMoment, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
 import {
   type ArchiveRange,
+  describeCutBase,
   describeGap,
   findContinuations,
   findRanges,
@@ -47,15 +48,16 @@ export const checkPosition = (position: Position, found: Omit<Position, 'part'>)
 export const gapError = (inventory: Inventory, index: number): ArchiveError =>
   new ArchiveError('OutOfReach', describeGap(inventory, index), [index === lastIndexOf(inventory) ? { latest: true } : { index }])
 
-export const migrationError = (entry: ArchivedEntry): ArchiveError =>
-  new ArchiveError('OutOfReach', `Entry ${entry.index} is a migration, and the base with its result is missing.`, [
-    { before: positionOf(entry) },
-  ])
+export const migrationError = (inventory: Inventory, entry: ArchivedEntry): ArchiveError => {
+  const problem = `Entry ${entry.index} is a migration, and the base with its result is missing.`
+  const cut = describeCutBase(inventory, ({ version }) => version === entry.segment.version)
+  return new ArchiveError('OutOfReach', cut === null ? problem : `${problem} ${cut}`, [{ before: positionOf(entry) }])
+}
 
-export const noBaseError = ({ bases: [first], incomplete }: Inventory): ArchiveError => {
+export const noBaseError = (inventory: Inventory): ArchiveError => {
+  const [first] = inventory.bases
   if (first !== undefined) return new ArchiveError('OutOfReach', `The archive begins at entry ${first.index}.`, [{ index: first.index }])
-  const cut = incomplete.find(({ _tag }) => _tag === 'Base')
-  const hint = cut === undefined ? 'Check that no rule of the bucket deletes old objects.' : `The object ${cut.name} is incomplete.`
+  const hint = describeCutBase(inventory, () => true) ?? 'Check that no rule of the bucket deletes old objects.'
   return new ArchiveError('OutOfReach', `This history has no base to begin a replay with. ${hint}`)
 }
 
@@ -109,7 +111,7 @@ const replayTo = async (reader: ArchiveReader, index: number): Promise<Replayed>
     lastRead = entry.index
     if (entry.index > index) break
     const next = await reader.replay(replayed, entry)
-    if (next === null) throw migrationError(entry)
+    if (next === null) throw migrationError(reader.inventory, entry)
     replayed = next
   }
   if (lastRead < index) throw gapError(reader.inventory, lastRead)

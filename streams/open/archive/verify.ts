@@ -62,7 +62,7 @@ async function* verifyChain(
   for await (const entry of reader.followLog(linkOf(replayed), end)) {
     const next = await reader.replay(replayed, entry)
     if (next === null) {
-      if (nextBase === undefined || (await skipsChanges(reader, entry, end))) throw migrationError(entry)
+      if (nextBase === undefined || (await skipsChanges(reader, entry, end))) throw migrationError(reader.inventory, entry)
       return null
     }
     const matches = await reader.run(entry, matchesReplicas(replayed.replica, next.replica))

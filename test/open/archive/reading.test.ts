@@ -157,6 +157,14 @@ describe('an archive with a fault', () => {
     expect(await problemsOf(base(founded), segment(begun, renamed))).toEqual([])
   })
 
+  it.each([
+    ['the first base', 0],
+    ['the base of a migration', 5],
+  ])('names %s if it is cut short', async (_, at) => {
+    const cut = { ...whole[at]!, data: Uint8Array.of(1) }
+    expect(await problemsOf(...whole.with(at, cut))).toContainEqual(saying(cut.object.name))
+  })
+
   it('names half an upload, unless it was repeated', async () => {
     const half = { ...segment(begun, founded), data: Uint8Array.of(1) }
     expect(await problemsOf(base(begun), half)).toEqual([saying(half.object.name)])
