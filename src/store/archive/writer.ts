@@ -23,7 +23,7 @@ import {
  * The writer of an archive. Every replica runs one, and they coordinate only through listings: each uploads what is due
  * and still missing. Committed entries are equal everywhere, so overlaps are harmless. Guarantees:
  *
- *  1. while the sink works, a round for an entry begins within `everyMs`, whatever the leader does;
+ *  1. while the sink works and has a base, a round for an entry begins within `everyMs`, whatever the leader does;
  *  2. an entry leaves the tail only when the archive has it, or has let it expire;
  *  3. where segments cannot lead to the present state, a base follows, and a gap is reported;
  *  4. nothing waits for the writer. A full tail takes no more entries.

@@ -85,7 +85,9 @@ export const checkIntervalMs = (settings: WriterSettings): number => Math.max(se
 export const baseGraceMs = ({ everyMs, head }: WriterState): number => everyMs + Math.floor((head?.replica.stateBytes ?? 0) / 1_000)
 
 /** The leader uploads early, so that followers usually find their entries in the archive. */
-export const segmentDueAt = ({ role, tail, everyMs }: WriterState): number => {
+export const segmentDueAt = ({ role, tail, everyMs, coverage, baseTask }: WriterState): number => {
+  // Another replica may write the first base at a later entry. Segments before it would look like the loss of a base.
+  if (coverage === null && baseTask._tag === 'Wanted') return Infinity
   const appliedAt = oldestOf(tail)?.appliedAt ?? Infinity
   if (role === 'Closing' || tail.bytes >= (role === 'Leader' ? maxSegmentBytes : maxTailBytes / 2)) return appliedAt
   return appliedAt + (role === 'Leader' ? Math.ceil(0.75 * everyMs) : everyMs)

@@ -6,7 +6,7 @@ import { findRanges } from '../../../src/store/archive/ranges.js'
 import { findOldestKept, findWindow } from '../../../src/store/archive/retention.js'
 import { maxTailBytes } from '../../../src/store/archive/tail.js'
 import { stepWriter } from '../../../src/store/archive/writer.js'
-import { initialWriterState } from '../../../src/store/archive/writerState.js'
+import { initialWriterState, roundDueAt } from '../../../src/store/archive/writerState.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { present } from '../../../streams/base/rx/present.js'
 import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
@@ -374,6 +374,14 @@ describe('the step', () => {
     const state = applied(2, 5)
     expect(effectsAt(state, 0)).toEqual([])
     expect(effectsAt({ ...state, coverage: { ...state.coverage!, ...counts } }, 0)).toMatchObject([{ last: { index: 2 } }])
+  })
+
+  it('uploads no segment while a follower waits for the first base, which may begin after it', () => {
+    const [state] = stepWriter({ ...applied(3, 5), role: 'Follower', coverage: null }, { _tag: 'BasesListed', bases: [] }, 10)
+    const listed = { _tag: 'SegmentsListed', segments: [], wallMs: 0 } as const
+    const [waiting, effects] = stepWriter(state, listed, 10)
+    expect([effects, roundDueAt(waiting)]).toEqual([[], 20])
+    expect(stepWriter(waiting, listed, 20)[1].map(({ _tag }) => _tag)).toEqual(['WriteSegment', 'WriteBase'])
   })
 
   it('brings no expired state back while the replica is behind all bases', () => {
