@@ -1,7 +1,7 @@
 import { scenarios } from './scenarios/index.js'
 
 /*
- * Runs in a process of its own, on a source into which a mistake was put back: one scenario after the other, seed by
+ * Runs in a process of its own, on a source into which a mistake was put back: the scenarios in turns, seed by
  * seed. It prints the first find of each check as a line of JSON. So finds are known even if the mistake makes the
  * process run forever.
  *
@@ -21,22 +21,40 @@ const only = /^check=(.*)/.exec(until)?.[1]
 const seedsOf = new Map(asked.map((each) => each.split('=') as [string, string]))
 const tell = (what: object): void => void process.stdout.write(`${JSON.stringify(what)}\n`)
 
-for (const scenario of scenarios.filter(({ name }) => seedsOf.has(name))) {
-  const startMs = performance.now()
+/** Scenarios take turns of this length, so one that cannot show the mistake does not hold up one that can. */
+const turnMs = 5_000
+
+let finds = 0
+const isDone = (): boolean => until !== 'all' && finds > 0
+
+/** Runs the seeds of a scenario, and yields after each turn. Only its own turns count as its time. */
+async function* search(scenario: (typeof scenarios)[number]): AsyncGenerator<void, void> {
   const checks = scenario.checks.filter((check) => check === (only ?? check))
   const missing = new Set(checks)
-  const isDone = (): boolean => until !== 'all' && missing.size < checks.length
   let untilMs = Number(seconds) * 1_000
+  let turnEndMs = turnMs
+  let spentMs = 0
   let seeds = 0
-  while (seeds < Number(seedsOf.get(scenario.name)) && missing.size > 0 && !isDone() && performance.now() - startMs < untilMs) {
+  while (seeds < Number(seedsOf.get(scenario.name)) && missing.size > 0 && !isDone() && spentMs < untilMs) {
+    if (spentMs >= turnEndMs) {
+      turnEndMs = spentMs + turnMs
+      yield
+    }
+    const startMs = performance.now()
     const violations = await scenario.run(seeds++)
+    spentMs += performance.now() - startMs
     for (const { check, why } of violations) {
       if (!missing.delete(check)) continue
-      const ms = Math.round(performance.now() - startMs)
-      if (missing.size === checks.length - 1) untilMs = Math.min(untilMs, Math.max(grace.atLeastMs, ms * grace.factor))
-      tell({ check, seeds, ms, why })
+      if (missing.size === checks.length - 1) untilMs = Math.min(untilMs, Math.max(grace.atLeastMs, spentMs * grace.factor))
+      finds++
+      tell({ check, seeds, ms: Math.round(spentMs), why })
     }
   }
-  tell({ scenario: scenario.name, seeds, ms: Math.round(performance.now() - startMs) })
-  if (isDone()) break
+  tell({ scenario: scenario.name, seeds, ms: Math.round(spentMs) })
+}
+
+const waiting = scenarios.filter(({ name }) => seedsOf.has(name)).map(search)
+while (waiting.length > 0 && !isDone()) {
+  const current = waiting.shift()!
+  if ((await current.next()).done !== true) waiting.push(current)
 }
