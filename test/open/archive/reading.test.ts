@@ -65,6 +65,14 @@ describe('a whole archive', () => {
       await expect(archive.stateAt(moment)).rejects.toMatchObject({ name: 'InvalidOption' })
   })
 
+  it('reports the progress of a replay', async () => {
+    const reached: number[] = []
+    const subscription = archive.progress$.subscribe((index) => reached.push(index))
+    await all(archive.changes())
+    subscription.unsubscribe()
+    expect(reached).toEqual(expect.arrayContaining([begun, migrated]))
+  })
+
   it('makes a backup without sessions', async () => {
     const backup = contentsIn(inMemory(Buffer.concat(await archive.backup({ latest: true }).toArray())))
     expect(backup).toMatchObject({ cluster: 'shop', history: 'shop-1', now: timeAt(cleared), stateMachineVersion: 2 })

@@ -1,14 +1,15 @@
+import { ArchiveError } from '../../../../src/store/archive/archiveError.js'
 import { isBase, isSegment, parseListing, parseName } from '../../../../src/store/archive/names.js'
 import { maxClockSkewMs } from '../../../../src/store/lead/clockVerdict.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { memorySink } from '../../../open/archive/memorySink.js'
-import { listHistories, openArchive } from '../../../open/archive/openArchive.js'
+import { type Archive, listHistories, openArchive } from '../../../open/archive/openArchive.js'
 import { tunedArchive } from '../../../open/archive/options.js'
 import { type Cluster, patienceMs } from '../cluster/cluster.js'
 import { messageOf } from '../story.js'
 import { differenceText } from './difference.js'
 import { isEqual } from './fingerprint.js'
-import type { History } from './history.js'
+import type { Change, History } from './history.js'
 
 /**
  * The rule `archive`, which is checked after the faults, with the reader that users have. `clockErrorMs` is the most by
@@ -29,7 +30,7 @@ export const checkArchive = async (cluster: Cluster, clockErrorMs: number): Prom
     checkDeletions(cluster, keepMs - (clockErrorMs === 0 ? 0 : 2 * clockErrorMs + maxClockSkewMs))
     // The replicas go on writing and deleting meanwhile.
     for (const objects of [new Map(bucket.objects), new Map(bucket.written)]) {
-      const reached = await checkMoments(cluster, objects)
+      const reached = await checkMoments(cluster, objects, clockErrorMs)
       if (reached < index) throw new Error(`The health says that the archive has entry ${index}, but it ends at ${reached}.`)
     }
   } catch (error) {
@@ -47,7 +48,11 @@ const checkDeletions = ({ bucket }: Cluster, keepMs: number): void => {
 }
 
 /** Compares each moment that these objects offer with the truth. Returns the last entry of the present history. */
-const checkMoments = async ({ bucket, checks, operator: { scheduler } }: Cluster, objects: Map<string, Uint8Array>): Promise<number> => {
+const checkMoments = async (
+  { bucket, checks, operator: { scheduler } }: Cluster,
+  objects: Map<string, Uint8Array>,
+  clockErrorMs: number,
+): Promise<number> => {
   const sink = memorySink(objects)
   let reached = 0
   for (const { history, ranges } of await listHistories(sink, { scheduler })) {
@@ -60,6 +65,8 @@ const checkMoments = async ({ bucket, checks, operator: { scheduler } }: Cluster
       for await (const { index, state } of archive.changes({ after: start.position, until: end.position })) states.set(index, state)
       for (const [index, state] of states) checkState(truth, index, state)
       for (const { index, state } of [start, end]) checkState(truth, index, state)
+      const commands = truth.changes.filter(({ index, command }) => command !== null && first.index < index && index <= last.index)
+      if (commands.length > 0) await checkLookups(archive, truth, commands[commands.length >> 1]!, clockErrorMs)
       if (truth === checks.history) reached = last.index
     }
   }
@@ -68,6 +75,22 @@ const checkMoments = async ({ bucket, checks, operator: { scheduler } }: Cluster
     checkState(bucket.histories.get(base.history)!, base.index, (await archive.stateAt({ latest: true })).state)
   }
   return reached
+}
+
+/** Looks a change up by its position, and by its time if no clock was wrong. */
+const checkLookups = async (archive: Archive<State>, truth: History, change: Change, clockErrorMs: number): Promise<void> => {
+  const { index, position, now } = change
+  checkState(truth, index - 1, (await archive.stateAt({ before: position })).state)
+  if (now === null || clockErrorMs > 0) return
+  const found = await archive.stateAt({ at: now }).catch((error: unknown) => {
+    // A base can have a later time than a change that was in flight, so a refusal may be right.
+    if (error instanceof ArchiveError && error.candidates.length > 0) return null
+    throw error
+  })
+  if (found === null) return
+  const hasLaterChange = truth.changes.some((other) => other.index <= found.index && (other.now ?? 0) > now)
+  if (found.index < index || hasLaterChange) throw new Error(`The time of ${position} leads to entry ${found.index}.`)
+  checkState(truth, found.index, found.state)
 }
 
 const checkState = (truth: History, index: number, state: State): void => {
