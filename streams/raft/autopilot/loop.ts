@@ -1,6 +1,7 @@
 import {
   type BehaviorSubject,
   catchError,
+  concat,
   concatMap,
   defer,
   distinctUntilChanged,
@@ -16,6 +17,7 @@ import {
   type Observable,
   of,
   type SchedulerLike,
+  startWith,
   Subject,
   switchMap,
   tap,
@@ -29,6 +31,7 @@ import { statedBy } from '../../../src/raft/autopilot/prospects.js'
 import { type AutopilotState, isOfElection, joinsElections, openClusterId, type Sample } from '../../../src/raft/autopilot/state.js'
 import type { Status } from '../../../src/raft/autopilot/status.js'
 import { step } from '../../../src/raft/autopilot/step.js'
+import { handOverPauseMs } from '../../../src/raft/autopilot/timing.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Address } from '../../../src/raft/state/address.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
@@ -45,7 +48,7 @@ type Tagged = { readonly _tag: string }
 /** The things on which the autopilot acts. */
 export interface Drivers {
   readonly raft: {
-    readonly leader$: Observable<unknown>
+    readonly leader$: Observable<string | null>
     readonly configuration$: Observable<unknown>
     readonly readIndex: () => Observable<Tagged>
     readonly changeMembership: (change: Parameters<Raft['changeMembership']>[0]) => Observable<Tagged>
@@ -94,7 +97,7 @@ export const autopilotLoop = (
     on('Report').pipe(tap(({ event }) => events.report(event))),
     on('Warn').pipe(tap(({ event, afterMs }) => events.holds(event, afterMs))),
   )
-  const handOver$ = on('HandOver').pipe(exhaustMap(({ to }) => raft.transferLeadership(to)))
+  const handOver$ = handingOver(drivers, state$.value.server.id, on('HandOver'))
   const step$ = event$.pipe(
     map((event) => [event, sample()] as const),
     transitions(step, () => state$.value),
@@ -130,6 +133,16 @@ const probing = ({ port }: Drivers, address: Address, own: () => Status): Observ
     map((status) => ({ _tag: 'ProbeAnswered', address, status }) as const),
     catchError((error: unknown) => of({ _tag: 'ProbeFailed', address, why: (error as Error).message } as const)),
   )
+
+/** A successor that reaches no majority cannot win, and the lead comes back. The pauses let this replica serve then. */
+const handingOver = ({ raft, scheduler }: Drivers, self: string, wish$: Observable<{ readonly to: string }>): Observable<unknown> => {
+  const attempt$ = wish$.pipe(exhaustMap(({ to }, tries) => concat(raft.transferLeadership(to), timer(handOverPauseMs(tries), scheduler))))
+  const otherLeader$ = raft.leader$.pipe(filter((leader) => leader !== null && leader !== self))
+  return otherLeader$.pipe(
+    startWith(null),
+    switchMap(() => attempt$),
+  )
+}
 
 const reading = ({ raft }: Drivers): Observable<AutopilotEvent> =>
   reaches(raft.readIndex(), 'Read').pipe(map((isServed) => ({ _tag: 'ReadEnded', isServed })))

@@ -610,6 +610,25 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     await expectAlways(cluster, 5_000, () => cluster.leader() === leader)
   },
 
+  'a leader that lacks a slice pauses its hand-overs while no other voter can win': async (cluster) => {
+    const [n1] = await running(cluster)
+    cluster.turnChecksOff()
+    const slices = { billing: slice({ name: 'billing', initial: 0, reducers: {} }) }
+    for (const id of ['b1', 'b2']) start(Object.assign(cluster.machine(id), { release: { slices } }))
+    await expectVoters(cluster, ['b1', 'b2', ...founders])
+    await cluster.wait(1_000)
+    const termOf = (): number => present(storeOf(n1).raft.state$)!.currentTerm
+    const before = termOf()
+    const others = ['b2', ...founders]
+    for (const one of others) for (const other of others) if (one < other) cluster.network.cut(one, other)
+    await cluster.wait(12_000)
+    equal(cluster.leader()?.id, 'b1')
+    ok(termOf() - before < 15, `${termOf() - before} terms have passed`)
+    cluster.network.heal()
+    await cluster.until(() => founders.includes(cluster.leader()?.id ?? ''), 10_000)
+    await expectWrite(cluster, n1, 'b')
+  },
+
   'a follower catches up after one snapshot, though the next ones are due': async (cluster) => {
     const machines = founders.map((id) => cluster.machine(id))
     for (const machine of machines) start(Object.assign(machine, { release: { ...machine.release, maxSnapshotChunkBytes: 16 } }))
