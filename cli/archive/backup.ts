@@ -2,12 +2,11 @@ import { either } from 'fp-ts'
 import type { ArchiveMoment } from '../../src/store/archive/archiveError.js'
 import { printable } from '../../streams/base/text/printable.js'
 import type { ArchivedState } from '../../streams/open/archive/openArchive.js'
-import { bytesOf } from '../../streams/open/backup/restore.js'
-import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
 import { backupCommand } from '../client/savingBackup.js'
+import { type Scratch, withScratch } from '../client/scratch.js'
 import { wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
-import { usage } from '../outcome.js'
+import { type Outcome, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { checkReplicaBackup, refusing } from '../server/replicaBackup.js'
 import { positionOption, timeOption, withArchive } from './place.js'
@@ -29,12 +28,13 @@ export const backup: Command = async (call) => {
   return withArchive(call, async (archive) => {
     const found = await archive.stateAt(moment)
     const { version, next, neighbours } = found
-    const save = backupCommand((_, name, use) =>
-      refusing(name, async () => {
-        const checked = checkReplicaBackup(name, inMemory(await bytesOf(found.backup())))
+    const save = backupCommand((_, name, use, folder) => {
+      const make = async (scratch: Scratch): Promise<Outcome> => {
+        const checked = checkReplicaBackup(name, await scratch.keep(found.backup(), 'Making the backup'))
         return use({ ...checked, details: { ...checked.details, version, next, neighbours } })
-      }),
-    )
+      }
+      return refusing(name, () => withScratch(call.io, make, folder))
+    })
     const outcome = await save({ ...call, args: call.args.slice(2) })
     if (outcome._tag === 'Done')
       for (const note of notesOn(found, archive.version)) await print(call.io.stderr, `rxraft: ${printable(note)}\n`)

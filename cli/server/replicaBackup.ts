@@ -1,4 +1,4 @@
-import { BackupError, type BackupSummary, contentsIn, summaryOf } from '../../streams/open/backup/format.js'
+import { BackupError, type BackupSummary, summaryIn } from '../../streams/open/backup/format.js'
 import { restoreFrom } from '../../streams/open/backup/restore.js'
 import { inPieces, type LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
 import type { Checked } from '../client/savingBackup.js'
@@ -11,7 +11,7 @@ import { directoryOf, unnamed } from './member.js'
 
 export const verifyReplicaBackup = (name: string, file: LargeBytes): Promise<Outcome> =>
   refusing(name, () => {
-    const summary = summaryOf(contentsIn(file))
+    const summary = summaryIn(file)
     return done(detailsOf(summary), `${described(name, summary)} Its checksum is right.\n`)
   })
 
@@ -39,7 +39,7 @@ export const detailsOf = ({ history, now, ...summary }: BackupSummary): Details 
 
 /** A backup that is ready to be saved. Throws `BackupError`. */
 export const checkReplicaBackup = (name: string, file: LargeBytes): Checked => {
-  const summary = summaryOf(contentsIn(file))
+  const summary = summaryIn(file)
   return {
     pieces: inPieces(file),
     details: { ...detailsOf(summary), bytes: file.size },
@@ -51,7 +51,7 @@ export const checkReplicaBackup = (name: string, file: LargeBytes): Checked => {
 /** False if the file is a good backup of another history, or of a later moment. */
 const continues = ({ history, index }: BackupSummary, file: LargeBytes): boolean => {
   try {
-    const older = summaryOf(contentsIn(file))
+    const older = summaryIn(file)
     return older.index <= index && (history === undefined || older.history === undefined || older.history === history)
   } catch (error) {
     if (error instanceof BackupError) return true

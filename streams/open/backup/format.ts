@@ -65,7 +65,7 @@ export interface BackupSummary extends Origin {
   readonly index: number
 }
 
-export const summaryOf = ({ cluster, base, entries, history, now }: Backup): BackupSummary => ({
+export const summaryOf = ({ cluster, base, entries, history, now }: Omit<Backup, 'snapshot'>): BackupSummary => ({
   cluster,
   index: base.index + entries.length,
   ...(history !== undefined && { history }),
@@ -123,6 +123,14 @@ export const isReplicaBackup = (file: LargeBytes): boolean => file.size >= kind.
 
 /** Checks and reads a backup. Throws `BackupError`. */
 export const contentsIn = (file: LargeBytes): Backup => {
+  const { snapshot, ...rest } = parseBackup(file)
+  return { ...rest, snapshot: snapshot.read(0, snapshot.size) }
+}
+
+/** Checks a backup, and leaves its snapshot in the file. Throws `BackupError`. */
+export const summaryIn = (file: LargeBytes): BackupSummary => summaryOf(parseBackup(file))
+
+const parseBackup = (file: LargeBytes): Omit<Backup, 'snapshot'> & { readonly snapshot: LargeBytes } => {
   if (!isReplicaBackup(file)) throw new BackupError('This is not a backup of a replica: give the bytes of `backup()`.')
   const end = file.size - hashBytes
   if (end < magic.length || !hashOf(rangeOf(file, 0, end)).equals(file.read(end, file.size))) throw damaged()
@@ -133,11 +141,12 @@ export const contentsIn = (file: LargeBytes): Backup => {
   if (!Header.is(header)) throw damaged()
   const { cluster, snapshotBytes, stateMachineVersion, history, now } = header
   let at = magic.length + line.indexOf('\n') + 1
-  const take = (bytes: number): Buffer => {
+  const takeRange = (bytes: number): LargeBytes => {
     if (at + bytes > end) throw damaged()
-    return file.read(at, (at += bytes))
+    return rangeOf(file, at, (at += bytes))
   }
-  const snapshot = take(snapshotBytes)
+  const take = (bytes: number): Buffer => takeRange(bytes).read(0, bytes)
+  const snapshot = takeRange(snapshotBytes)
   const entries: Entry[] = []
   while (at < end) {
     const frame = take(frameBytes)
