@@ -22,6 +22,8 @@ export type Link = Pick<BaseHeader, 'index' | 'checksum'>
 export interface ArchivedEntry extends CommittedEntry {
   readonly checksum: number
   readonly segment: Segment
+  /** Its own time. Without one it has an upper bound: that of the next entry with a time, or of its segment. */
+  readonly timeMs: number
 }
 
 /** A replica after an entry. */
@@ -49,18 +51,27 @@ export const forkError = ({ name }: Pick<Segment, 'name'>, index: number): Archi
       "disks. Choose an earlier moment, or move one cluster's objects away.",
   )
 
+const describeEntries = (segment: Segment, { entries }: SegmentContents): ReadonlyArray<ArchivedEntry> => {
+  const newestFirst: ArchivedEntry[] = []
+  for (const entry of [...entries].reverse()) {
+    const timeMs = timeOfEntry(entry) ?? (newestFirst.at(-1) ?? segment).timeMs
+    newestFirst.push({ ...entry, checksum: crc32(entry.command), segment, timeMs })
+  }
+  return newestFirst.reverse()
+}
+
 /** The entries of a segment after a link. Throws if the segment has another entry at the link. */
 export const continueChain = (link: Link, segment: Segment, contents: SegmentContents): ReadonlyArray<ArchivedEntry> => {
-  const entries = contents.entries.map((entry) => ({ ...entry, checksum: crc32(entry.command), segment }))
+  const entries = describeEntries(segment, contents)
   const found = contents.after === link.index ? contents.afterChecksum : entries.find(({ index }) => index === link.index)?.checksum
   if (link.checksum !== null && found !== null && found !== link.checksum) throw forkError(segment, link.index)
   return entries.filter(({ index }) => index > link.index)
 }
 
-/** The time of an entry with commands or a migration, and otherwise null. One without a time takes its segment's. */
+/** The time of an entry with commands or a migration, and otherwise null. */
 export const timeOfChange = (entry: ArchivedEntry): number | null => {
   const tag = decodeEntry(entry.command)?._tag
-  return tag === 'Changes' || tag === 'Raise' ? (timeOfEntry(entry) ?? entry.segment.timeMs) : null
+  return tag === 'Changes' || tag === 'Raise' ? entry.timeMs : null
 }
 
 /** Applies the next entry. Returns null if that needs the application's code, as a migration does. */
@@ -71,7 +82,7 @@ export function* replayEntry(config: MachineConfig, before: Replayed, entry: Arc
     const { store: replica } = yield* applyEntriesSliced(config, before.replica, [entry])
     if (replica.mismatch !== null) throw new Error('Its change does not fit the state.')
     const [change] = replica.changes
-    const timeMs = change === undefined ? before.timeMs : (change.now ?? segment.timeMs)
+    const timeMs = change === undefined ? before.timeMs : (change.now ?? entry.timeMs)
     return { cluster: before.cluster, index, term, checksum, replica, timeMs }
   } catch (error) {
     if (error instanceof NeedsCode) return null

@@ -1,5 +1,5 @@
 import { fn, list, optional, text } from '../../../src/options/checks.js'
-import type { ArchiveError, ArchiveTime } from '../../../src/store/archive/archiveError.js'
+import { ArchiveError, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
 import { type ChangedRow, findChangedRows, mayChange } from '../../../src/store/archive/changedRows.js'
 import { type Inventory, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { type ArchivedEntry, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
@@ -25,7 +25,7 @@ export interface ArchiveChangesOptions extends WaitOptions {
   readonly type?: string | undefined
   /** Selects commands that changed something at this path: a slice, a field, the key of a row. */
   readonly row?: ReadonlyArray<string> | undefined
-  /** Receives the error of each unreadable object, which then counts as a gap. Without it, the stream fails there. */
+  /** Receives the error of each unreadable object, and a gap lasts to the next base. Without it, the stream fails. */
   readonly onUnreadable?: ((error: ArchiveError) => void) | undefined
 }
 
@@ -33,7 +33,7 @@ export interface ArchiveChangesOptions extends WaitOptions {
 export type ArchivedChange<S> = StateChange<S> & {
   /** The time of the change, in milliseconds since 1970. */
   readonly now: number
-  /** True if the change has no time of its own, and `now` is that of its object. */
+  /** True if the change has no time of its own, and `now` is that of a later one, or of its object. */
   readonly isApproximate: boolean
   /** The rows that a command has changed. With the option `row`, it has only those at that path. */
   readonly rows: ReadonlyArray<ChangedRow>
@@ -125,9 +125,11 @@ async function* replayChain(
     }
   } catch (error) {
     if (!isUnreadable(error) || selection.onUnreadable === undefined) throw error
-    selection.onUnreadable(error)
     const { index } = replayed ?? start
-    return index < to ? findNextStart(inventory, index) : null
+    const next = index < to ? findNextStart(inventory, index) : null
+    const skipped = `The search skips the entries after ${index}, up to ${next === null ? 'its end' : `the base at entry ${next.index}`}.`
+    selection.onUnreadable(new ArchiveError('Unreadable', `${error.problem} ${skipped}`))
+    return next
   }
   if (replayed.index >= to) return null
   const afterGap = findNextStart(inventory, replayed.index)

@@ -1,6 +1,7 @@
 import { must, record, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { ArchiveError, type ArchiveMoment, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
+import { timeOfEntry } from '../../../src/store/archive/contents.js'
 import {
   type ArchiveRange,
   describeCutBase,
@@ -42,7 +43,7 @@ export const parseTime = (name: string, time: ArchiveTime): number => {
 export const checkPosition = (position: Position, found: Omit<Position, 'part'>): void => {
   const checksum = position.checksum === null ? null : (found.checksum ?? position.checksum)
   if (positionOf(position) === positionOf({ index: found.index, term: position.term === null ? null : found.term, checksum })) return
-  throw new ArchiveError('OutOfReach', `The position ${positionText(position)} belongs to another history.`)
+  throw new ArchiveError('OutOfReach', `The position ${positionText(position)} is mistyped, or belongs to another history.`)
 }
 
 export const gapError = (inventory: Inventory, index: number): ArchiveError =>
@@ -107,12 +108,16 @@ const stopBefore = async (reader: ArchiveReader, position: Position): Promise<Re
 const replayTo = async (reader: ArchiveReader, index: number): Promise<Replayed> => {
   let replayed = await readBaseFor(reader, index)
   let lastRead = replayed.index
-  for await (const entry of reader.followLog(linkOf(replayed), index)) {
-    lastRead = entry.index
-    if (entry.index > index) break
-    const next = await reader.replay(replayed, entry)
-    if (next === null) throw migrationError(reader.inventory, entry)
-    replayed = next
+  try {
+    for await (const entry of reader.followLog(linkOf(replayed), index)) {
+      lastRead = entry.index
+      if (entry.index > index) break
+      const next = await reader.replay(replayed, entry)
+      if (next === null) throw migrationError(reader.inventory, entry)
+      replayed = next
+    }
+  } catch (error) {
+    throw isUnreadable(error) ? new ArchiveError('Unreadable', error.problem, [{ index: replayed.index }]) : error
   }
   if (lastRead < index) throw gapError(reader.inventory, lastRead)
   await refuseFork(reader, replayed)
@@ -148,18 +153,25 @@ async function* findCrossings(reader: ArchiveReader, { first, last }: ArchiveRan
   let { index, timeMs: previousMs } = first
   // The range may end with the time of an upload, which can lie beyond a gap. Only a later change rules that out.
   let isReached = timeMs === last.timeMs || last.index === lastIndexOf(reader.inventory)
+  // An approximate time is only an upper bound, so the next exact one confirms or refutes its crossing.
+  let crossing: ArchiveMoment | null = null
   for (const segment of followChain(reader.inventory, first.index)) {
     if (segment.index > last.index) break
-    const mayCross = [segment.fromMs, segment.timeMs].some((time) => isLater(time) !== isLater(previousMs))
-    const entries = mayCross ? await reader.readAfter({ index, checksum: null }) : []
+    const mayCross: boolean = crossing !== null || [segment.fromMs, segment.timeMs].some((time) => isLater(time) !== isLater(previousMs))
+    const entries: ReadonlyArray<ArchivedEntry> = mayCross ? await reader.readAfter({ index, checksum: null }) : []
     for (const entry of entries.filter((one) => one.index <= segment.index)) {
       const entryMs = timeOfChange(entry) ?? previousMs
       // This position begins its entry, so no neighbour precedes it.
-      if (isLater(entryMs) && !isLater(previousMs)) yield { before: positionText({ ...entry, part: 0 }) }
+      if (isLater(entryMs) && !isLater(previousMs)) crossing = { before: positionText({ ...entry, part: 0 }) }
+      if (crossing !== null && timeOfEntry(entry) !== null) {
+        if (isLater(entryMs)) yield crossing
+        crossing = null
+      }
       isReached ||= isLater(entryMs)
       previousMs = entryMs
     }
     index = segment.index
   }
+  if (isLater(previousMs) && crossing !== null) yield crossing
   if (isReached && !isLater(previousMs)) yield { index: last.index }
 }

@@ -157,7 +157,15 @@ describe('an archive with a fault', () => {
     const found = await all(holed.changes({ onUnreadable: ({ problem }) => problems.push(problem) }))
     expect(found.map(({ index }) => index)).toEqual(indexes)
     expect(problems).toEqual(bad.map((at) => saying(objects[at]!.object.name)))
-    await expect(all(holed.changes())).rejects.toThrow(problems[0])
+    await expect(all(holed.changes())).rejects.toThrow(problems[0]!.split(' The search skips')[0])
+  })
+
+  it('says how far a damaged segment reaches, and offers the moment before it', async () => {
+    const holed = await open(base(begun), segment(begun, founded), damaged(segment(founded, renamed)), segment(renamed, declined))
+    const problems: string[] = []
+    await all(holed.changes({ onUnreadable: ({ problem }) => problems.push(problem) }))
+    expect(problems).toEqual([saying(`skips the entries after ${founded}, up to its end`)])
+    await expect(holed.stateAt({ latest: true })).rejects.toMatchObject({ reason: 'Unreadable', candidates: [{ index: founded }] })
   })
 
   it('reports the changes whose base is lost, but not a segment that spans the oldest base', async () => {
@@ -203,6 +211,17 @@ describe('an archive with a fault', () => {
     const skewed = await open(base(begun), segment(begun, declined, edited(founded, /"now":\d+/, '"now":999999')))
     const candidates = [founded, deleted].map((index) => ({ before: saying(`0${index}.`) }))
     await expect(skewed.stateAt({ at: timeAt(renamed) })).rejects.toMatchObject({ reason: 'AmbiguousTime', candidates })
+  })
+
+  it('takes no entry of an older leader for a clock that went back', async () => {
+    const untimed = edited(founded, /,"now":\d+/, '')
+    const mixed = await open(base(begun), segment(begun, declined, untimed))
+    expect(await all(mixed.changes({ after: positionAt(begun), until: timeAt(renamed) }))).toMatchObject([
+      { index: founded },
+      { index: renamed },
+    ])
+    const uploadedLate = await open(base(begun), segment(begun, founded, untimed, timeAt(declined)), segment(founded, declined, untimed))
+    for (const older of [mixed, uploadedLate]) expect(plain(await older.stateAt({ at: timeAt(renamed) }))).toEqual(truthAt(renamed))
   })
 
   it('gives an entry of an older leader the time of its segment', async () => {

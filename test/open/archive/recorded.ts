@@ -81,9 +81,10 @@ export const base = (index: number, history = 'shop-1', replica: ReplicaState = 
   return atOnce(packBase(replica, { history, cluster: 'shop', term, checksum: crc32(command), timeMs: timeAt(index) }))
 }
 
-export const segment = (after: number, index: number, log = entries) => {
-  const summary = { history: 'shop-1', version: replicaAt(index).version, commands: 1, timeMs: timeAt(index) }
-  return atOnce(packSegment({ after, afterChecksum: crc32(entryAt(after).command), entries: between(after, index, log) }, summary))
+export const segment = (after: number, index: number, log = entries, timeMs = timeAt(index)) => {
+  const summary = { history: 'shop-1', version: replicaAt(index).version, commands: 1, timeMs }
+  const afterChecksum = crc32(log.find((entry) => entry.index === after)!.command)
+  return atOnce(packSegment({ after, afterChecksum, entries: between(after, index, log) }, summary))
 }
 
 export type Packed = ReturnType<typeof base | typeof segment>
