@@ -58,3 +58,6 @@ while (waiting.length > 0 && !isDone()) {
   const current = waiting.shift()!
   if ((await current.next()).done !== true) waiting.push(current)
 }
+
+// A mistake may have left a socket or a timer open.
+process.stdout.write('', () => process.exit())
