@@ -48,6 +48,8 @@ from_debian() {
   { "${apt[@]}" update && "${apt[@]}" install -y --no-install-recommends "$2"; } > "$scratch/apt" 2>&1 || { cat "$scratch/apt" && exit 1; }
 }
 
+count_cores() { node -p 'Math.min(os.availableParallelism(), 8)'; }
+
 # The Node that users have.
 use_node_24() {
   [ "$(node -p 'parseInt(process.versions.node)')" = 24 ] && return
