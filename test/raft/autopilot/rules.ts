@@ -64,6 +64,17 @@ const running = async (cluster: ClusterByHand, ids = founders, options: Partial<
   return machines as [Machine, Machine, Machine, Machine, Machine]
 }
 
+/** The same with the voters b1 and b2, which lack the slice of the others. Returns n1. */
+const runningWithBilling = async (cluster: ClusterByHand) => {
+  const [n1] = await running(cluster)
+  cluster.turnChecksOff()
+  const slices = { billing: slice({ name: 'billing', initial: 0, reducers: {} }) }
+  for (const id of ['b1', 'b2']) start(Object.assign(cluster.machine(id), { release: { slices } }))
+  await expectVoters(cluster, ['b1', 'b2', ...founders])
+  await cluster.wait(1_000)
+  return n1
+}
+
 const said = ({ events }: ClusterByHand, tag: string): ReadonlyArray<string> =>
   events.filter(({ _tag }) => _tag === tag).map(({ message }) => message)
 const changes = (cluster: ClusterByHand): ReadonlyArray<string> =>
@@ -593,12 +604,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'a voter that lacks a slice is no successor, and gives the lead back with a warning': async (cluster) => {
-    const [n1] = await running(cluster)
-    cluster.turnChecksOff()
-    const slices = { billing: slice({ name: 'billing', initial: 0, reducers: {} }) }
-    for (const id of ['b1', 'b2']) start(Object.assign(cluster.machine(id), { release: { slices } }))
-    await expectVoters(cluster, ['b1', 'b2', ...founders])
-    await cluster.wait(1_000)
+    const n1 = await runningWithBilling(cluster)
     storeOf(cluster.leader()!).raft.transferLeadership()
     await cluster.wait(1_000)
     ok(said(cluster, 'Leader').every((message) => message.startsWith('n')))
@@ -611,12 +617,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'a leader that lacks a slice pauses its hand-overs while no other voter can win': async (cluster) => {
-    const [n1] = await running(cluster)
-    cluster.turnChecksOff()
-    const slices = { billing: slice({ name: 'billing', initial: 0, reducers: {} }) }
-    for (const id of ['b1', 'b2']) start(Object.assign(cluster.machine(id), { release: { slices } }))
-    await expectVoters(cluster, ['b1', 'b2', ...founders])
-    await cluster.wait(1_000)
+    const n1 = await runningWithBilling(cluster)
     const termOf = (): number => present(storeOf(n1).raft.state$)!.currentTerm
     const before = termOf()
     const others = ['b2', ...founders]
