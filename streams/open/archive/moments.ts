@@ -165,9 +165,9 @@ async function* findCrossings(reader: ArchiveReader, { first, last }: ArchiveRan
       if (isLater(entryMs) && !isLater(previousMs)) crossing = { before: positionText({ ...entry, part: 0 }) }
       if (crossing !== null && timeOfEntry(entry) !== null) {
         if (isLater(entryMs)) yield crossing
+        isReached ||= isLater(entryMs)
         crossing = null
       }
-      isReached ||= isLater(entryMs)
       previousMs = entryMs
     }
     index = segment.index
