@@ -110,7 +110,8 @@ export const stepSubscriptions = <Page extends ReceivedState>(
       const next: ConnectionPhase = isSnapshot
         ? { _tag: 'Following', limits: connection.limits, requested: connection.requested }
         : connection
-      return reconcile({ ...state, page: event.page, connection: next, results: isSame ? results : new Map() })
+      const kept = [...results].filter(([key]) => isSame && !isWithdrawn(state, key, event.page))
+      return reconcile({ ...state, page: event.page, connection: next, results: new Map(kept) })
     }
     case 'Pending':
       return reconcile({ ...state, hasPending: event.hasPending })
@@ -118,6 +119,13 @@ export const stepSubscriptions = <Page extends ReceivedState>(
       return reconcile({ ...state, connection: { _tag: 'Offline' } })
   }
 }
+
+/**
+ * True if the server ends a subscription that the page has renewed meanwhile. It may not check the right until the
+ * renewal arrives, so the result must not stay.
+ */
+const isWithdrawn = (state: SubscriptionsState, key: string, next: ReceivedState): boolean =>
+  liveResult(state, key) !== undefined && !(key in next.state) && keysWithinLimits(state).has(key)
 
 /** The result that the present connection has sent. */
 export const liveResult = (state: SubscriptionsState, key: string): WireResult | undefined =>
