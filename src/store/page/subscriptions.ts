@@ -125,7 +125,7 @@ export const stepSubscriptions = <Page extends ReceivedState>(
  * renewal arrives, so the result must not stay.
  */
 const isWithdrawn = (state: SubscriptionsState, key: string, next: ReceivedState): boolean =>
-  liveResult(state, key) !== undefined && !(key in next.state) && keysWithinLimits(state).has(key)
+  state.subscriptions.get(key) === 'Shown' && liveResult(state, key) !== undefined && !(key in next.state)
 
 /** The result that the present connection has sent. */
 export const liveResult = (state: SubscriptionsState, key: string): WireResult | undefined =>
