@@ -34,7 +34,8 @@ export class OwnWrites {
     const [command] = this.unapplied()
     const { last } = this
     this.last = command === undefined ? null : { sight, command }
-    if (command === undefined) return
+    // A command that has ended as `Indeterminate` may return from the database. No query has waited for it meanwhile.
+    if (command === undefined) return this.earlier.clear()
     const fail = (fault: string): void =>
       this.story.fail('pages show their queries', `The page of ${this.name} ${fault}, and its ${commandText(command.sent)} is pending.`)
     const early = sight.results.find(({ key, result }) => result._tag === 'Live' && this.earlier.get(key)?.includes(command))
