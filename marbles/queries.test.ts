@@ -10,7 +10,6 @@ import { connectStore, type PageSocket, query, type QueryResult, remoteQueries, 
  * `query$` of a page. The rows of a diagram:
  *
  *   server   w  welcomes the page      1 2  sends this title      n  says no       x  the connection breaks
- *            o  takes the result out
  *   asks     a  the page follows a     A    it leaves a           h  it shows the hash of what it has
  *   result   l  Loading                1 2  Live, this title      s  Stored        r  Refused
  */
@@ -44,11 +43,7 @@ const scriptedServer = (letter$: Observable<string>, asks$: Subject<string>): ne
   let [id, index, hasSnapshot] = ['', 0, false]
   const send = (result: unknown): void => {
     const [key, place] = [queryKey('note', id), { index: ++index, term: 0 }]
-    const change = {
-      place,
-      batch: { session: 0, serial: 0 },
-      patches: [{ op: result === undefined ? 'remove' : 'add', path: [key], value: result }],
-    }
+    const change = { place, batch: { session: 0, serial: 0 }, patches: [{ op: 'add', path: [key], value: result }] }
     if (hasSnapshot) return say({ _tag: 'Changes', changes: [change] })
     hasSnapshot = true
     say({ _tag: 'Snapshot', history: 'h', appliedIndex: index, version: 1, place, reduced: null, parts: 1 })
@@ -56,7 +51,6 @@ const scriptedServer = (letter$: Observable<string>, asks$: Subject<string>): ne
   }
   letter$.subscribe((letter) => {
     if (letter === 'x') return listeners.get('error')?.(undefined as never)
-    if (letter === 'o') return send(undefined)
     if (letter === 'n') return send(refuseQuery('Denied', 'no'))
     if (letter !== 'w')
       return send({ value: { title: letter }, sources: [{ at: [], search: { table: ['notes'], method: 'get', args: [id] } }] })
@@ -120,18 +114,6 @@ describe('query$', () => {
     diagram({ server, asks }, (_, { expectObservable, hot, shown }) =>
       expectObservable(hot(ids).pipe(switchMap(shown)), during).toBe(result),
     )
-  })
-
-  it('drops a result that the server withdraws while the page comes back to it', () => {
-    const server = '-w-1- 1s ----o--n'
-    const first = ' ^----!'
-    const second = '----- 1s --^'
-    const asks = '  -a--- 1s A-a'
-    const result = '----- 1s --1-l--r 987ms |'
-    diagram({ server, asks }, (_, { expectObservable, shown }) => {
-      expectObservable(shown('a'), first).toBe('l--1')
-      expectObservable(shown('a'), second).toBe(result)
-    })
   })
 
   it('emits a refusal as a value, and goes on when the right returns', () => {

@@ -4,7 +4,15 @@ import type { State } from '../values/state.js'
 import { minJsonLength } from '../values/plain.js'
 import { hashPart } from './hash.js'
 import type { Ask, QueryLimits, Ready } from './messages.js'
-import { hasValue, type PackedResult, parseQueryKey, type QueryRefused, refuseQuery, type WireResult } from '../query/results.js'
+import {
+  hasValue,
+  type PackedResult,
+  parseQueryKey,
+  type QueryRefused,
+  refuseQuery,
+  uncheckedKey,
+  type WireResult,
+} from '../query/results.js'
 
 /*
  * The query subscriptions of a page, its cached results, and the `Ask` messages that keep its server in step.
@@ -120,12 +128,9 @@ export const stepSubscriptions = <Page extends ReceivedState>(
   }
 }
 
-/**
- * True if the server ends a subscription that the page has renewed meanwhile. It may not check the right until the
- * renewal arrives, so the result must not stay.
- */
-const isWithdrawn = (state: SubscriptionsState, key: string, next: ReceivedState): boolean =>
-  state.subscriptions.get(key) === 'Shown' && liveResult(state, key) !== undefined && !(key in next.state)
+/** True if the server has just removed this result, and no longer checks whether the user may see it. */
+const isWithdrawn = (state: SubscriptionsState, key: string, { state: parts }: ReceivedState): boolean =>
+  liveResult(state, key) !== undefined && !(key in parts) && [parts[uncheckedKey]].flat().includes(key)
 
 /** The result that the present connection has sent. */
 export const liveResult = (state: SubscriptionsState, key: string): WireResult | undefined =>

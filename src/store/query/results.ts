@@ -106,3 +106,9 @@ export const canonicalize = (value: unknown): unknown => {
   const names = Object.keys(value).filter((name) => value[name] !== undefined)
   return Object.fromEntries(names.sort().map((name) => [name, canonicalize(value[name])]))
 }
+
+/**
+ * The part of a page's state that lists which of the results removed last are no longer checked by `allow`. The page
+ * has left them, but may have come back to one that was still in flight. Older pages ignore the part.
+ */
+export const uncheckedKey = '/'

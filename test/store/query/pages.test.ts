@@ -62,6 +62,20 @@ describe('a page', () => {
     expect([await counted, [...seen]]).toEqual([4, ['4,2,2']])
   })
 
+  it('keeps no result that its server has stopped checking, though it has come back to it', async () => {
+    const { cluster, open, run, dispatch } = await site()
+    const page = open('ben')
+    const first = recorded(page.query$('board', acme))
+    await run()
+    first.end()
+    cluster.run(1_000)
+    page.wire.isMute = true
+    const second = recorded(page.query$('board', acme))
+    await run()
+    await dispatch(work.left(['acme', 'ben']))
+    expect(second.all.map(shown)).toEqual(['Live abc… |', 'Loading'])
+  })
+
   it('gets one answer as a promise', async () => {
     const { open, run } = await site()
     const answers = Promise.allSettled([

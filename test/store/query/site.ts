@@ -72,7 +72,7 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
 
   /** After each cut the page goes to the next server. */
   const open = (token: string | (() => string), own: Partial<Omit<ConnectOptions<typeof slices>, 'queries'>> = {}) => {
-    const wire = { heard: '', said: '', isDown: false, isDeaf: false, holdsCommands: false, cut: (): void => undefined }
+    const wire = { heard: '', said: '', isDown: false, isDeaf: false, isMute: false, holdsCommands: false, cut: (): void => undefined }
     const connect = (url: string): Socket => {
       const [near, far] = pair()
       wire.cut = () => void near!.destroy()
@@ -91,6 +91,7 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
       }
 
       override send(text: string): void {
+        if (wire.isMute) return
         wire.said += text
         if (!wire.holdsCommands || !text.includes('"Propose"')) super.send(text)
       }

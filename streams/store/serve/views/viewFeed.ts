@@ -11,7 +11,7 @@ import {
   type Ready,
 } from '../../../../src/store/page/messages.js'
 import type { ComputationCache, Compute } from '../../../../src/store/query/computationCache.js'
-import { parseQueryKey, readBarrier, type WireResult } from '../../../../src/store/query/results.js'
+import { parseQueryKey, readBarrier, uncheckedKey, type WireResult } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Turns } from '../../../base/rx/inTurn.js'
 import { inTimeSlices } from '../../../raft/stateMachine/inTimeSlices.js'
@@ -190,6 +190,7 @@ export class ViewFeed implements Feed {
     if (before === null) this.confirmedIndex = replica.appliedIndex
     const now = context.wallNow()
     const barriers = this.barriers.results()
+    const checked = new Set(this.subscriptions.keys())
     const evaluate = (compute: Compute) => {
       const round = { compute, replica, principal, now }
       return [evaluator.evaluateView(round), evaluator.evaluateQueries(this.subscriptions, round)] as const
@@ -198,9 +199,10 @@ export class ViewFeed implements Feed {
     const view = yield* finishView()
     const slices = Object.entries(view).filter(([name]) => page.hello.slices?.includes(name) !== false)
     const results = yield* packing
-    const state = { ...Object.fromEntries(slices), ...results, ...barriers }
+    const unchecked = listUnchecked(this.sent, results, checked)
+    const state = { ...Object.fromEntries(slices), ...results, ...barriers, ...(unchecked.length > 0 && { [uncheckedKey]: unchecked }) }
     this.countRefusals(results)
-    this.sent = { state, view, results, revision, restarts }
+    this.sent = { state, view, results, unchecked, revision, restarts }
     if (before === null) return yield* this.snapshot(replica, state, hashes)
     const change = changeText(placeOf(replica), batches, yield* serializer.serializeDiff(before.state, state))
     if (needsSnapshot(page.hello, change)) return yield* this.snapshot(replica, state, hashes)
@@ -231,8 +233,16 @@ interface SentState {
   readonly state: State
   readonly view: State
   readonly results: Readonly<Record<string, WireResult>>
+  readonly unchecked: ReadonlyArray<string>
   readonly revision: number
   readonly restarts: number
+}
+
+/** The list changes only when a result is removed, so it costs no message of its own. */
+const listUnchecked = (before: SentState | null, results: SentState['results'], checked: ReadonlySet<string>): ReadonlyArray<string> => {
+  if (before === null) return []
+  const removed = Object.keys(before.results).filter((key) => !(key in results))
+  return removed.length === 0 ? before.unchecked : removed.filter((key) => !checked.has(key))
 }
 
 /** No entry has term 0, so no server resumes from this position. A page with a view sends hashes when it reconnects. */
