@@ -29,7 +29,7 @@ export type AutopilotEffect =
   | { readonly _tag: 'Read' }
   /** A change of the members. Answered by `RepairEnded`. */
   | { readonly _tag: 'Repair'; readonly repair: Repair }
-  /** A transfer of the leadership. It is repeated while its reason holds, and dropped while one is in progress. */
+  /** A transfer of the leadership. It is repeated while its reason holds, and dropped during another or its pause. */
   | { readonly _tag: 'HandOver'; readonly to: NodeId }
   | { readonly _tag: 'Report'; readonly event: ReplicaEvent }
   /** It is repeated while a condition holds, and reported once that has lasted for `afterMs`. */

@@ -155,3 +155,19 @@ it('remembers and probes a limited number of replicas', () => {
   }
   expect([harness.state.heard.length, harness.pending.length]).toEqual([maxKnown, maxKnown])
 })
+
+it.each([
+  [2_500, 'NotExpected'],
+  [2_501, 'NotDue'],
+])('a read that ends a pause of %i ms leaves the wait of a replica without a vote as %s', (now, _tag) => {
+  const server = { ...servers.following(now), ...directoryOf(n4) }
+  const sample = { now, server, address: addressOf(n4), run: undefined }
+  const before: AutopilotState = {
+    ...initialState({ settings, record: noCluster, startedWithMembers: true }, sample),
+    phase: { _tag: 'Following', vote: { _tag: 'NotExpected', by: 'Leader' } },
+    pace: { _tag: 'Prompt', askedAt: 0, servedAt: 0 },
+    read: { _tag: 'InFlight', askedAt: now - 1 },
+  }
+  const [after] = step(before, [{ _tag: 'ReadEnded', isServed: true }, sample])
+  expect(after.phase).toMatchObject({ vote: { _tag } })
+})
