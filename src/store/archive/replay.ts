@@ -22,7 +22,7 @@ export type Link = Pick<BaseHeader, 'index' | 'checksum'>
 export interface ArchivedEntry extends CommittedEntry {
   readonly checksum: number
   readonly segment: Segment
-  /** Its own time. Without one it has an upper bound: that of the next entry with a time, or of its segment. */
+  /** Its own time. Without one it takes that of the next entry with a time, or of its segment. */
   readonly timeMs: number
 }
 

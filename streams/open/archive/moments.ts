@@ -153,7 +153,7 @@ async function* findCrossings(reader: ArchiveReader, { first, last }: ArchiveRan
   let { index, timeMs: previousMs } = first
   // The range may end with the time of an upload, which can lie beyond a gap. Only a later change rules that out.
   let isReached = timeMs === last.timeMs || last.index === lastIndexOf(reader.inventory)
-  // An approximate time is only an upper bound, so the next exact one confirms or refutes its crossing.
+  // An approximate time may be much too late, so the next exact one confirms or refutes its crossing.
   let crossing: ArchiveMoment | null = null
   for (const segment of followChain(reader.inventory, first.index)) {
     if (segment.index > last.index) break
@@ -172,6 +172,7 @@ async function* findCrossings(reader: ArchiveReader, { first, last }: ArchiveRan
     }
     index = segment.index
   }
-  if (isLater(previousMs) && crossing !== null) yield crossing
-  if (isReached && !isLater(previousMs)) yield { index: last.index }
+  if (!isReached) return
+  if (!isLater(previousMs)) yield { index: last.index }
+  else if (crossing !== null) yield crossing
 }

@@ -137,6 +137,11 @@ describe('an archive with a fault', () => {
     await expect(holed.stateAt({ at: timeAt(deleted) })).rejects.toThrow('lacks the entries')
   })
 
+  it('refuses a time in a gap after entries of an older leader', async () => {
+    const holed = await open(base(begun), segment(begun, founded, edited(founded, /,"now":\d+/, ''), timeAt(declined)), base(declined))
+    await expect(holed.stateAt({ at: timeAt(deleted) })).rejects.toThrow('lacks the entries')
+  })
+
   it('names a damaged object, and uses another one if it can', async () => {
     const bad = [damaged(segment(begun, founded)), damaged(base(renamed))]
     await expect((await open(base(begun), ...bad)).stateAt({ index: founded })).rejects.toThrow(bad[0]!.object.name)
