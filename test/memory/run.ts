@@ -20,6 +20,9 @@ interface Report {
 
 const MiB = 2 ** 20
 
+/** One collection can move a young generation of 64 MiB into the heap, garbage included. A small heap has no room. */
+const heapFlagsFor = (heapMiB: number): string => `--max-old-space-size=${heapMiB}${heapMiB < 256 ? ' --max-semi-space-size=8' : ''}`
+
 /** Resolves with a summary, and rejects with the violation. */
 export const runWorkload = async (workload: string, limitMiB: number, build = '.'): Promise<string> => {
   if (!workloads.includes(workload)) throw new Error(`Name one of these workloads: ${workloads.join(', ')}.`)
@@ -28,7 +31,7 @@ export const runWorkload = async (workload: string, limitMiB: number, build = '.
     BUILD: resolve(build),
     PORT: `${(await freePortBase()) + 1}`,
     LIMIT: `${limitMiB * MiB}`,
-    NODE_OPTIONS: `--max-old-space-size=${6 * limitMiB}`,
+    NODE_OPTIONS: heapFlagsFor(6 * limitMiB),
   }
   const runReplica = async (phase: string): Promise<Report> => {
     const { code, stdout, stderr } = await run([], { cwd, env: { ...env, WORKLOAD: phase }, program: resolve('test/memory/replica.mjs') })
