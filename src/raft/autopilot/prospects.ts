@@ -29,8 +29,8 @@ const prospectsAt = (state: AutopilotState, self: Status): NonNullable<Status['p
     contacts.some(({ id, isCaughtUp }) => id === learner.id && isCaughtUp) ||
     lately.some((status) => speaksFor(status, learner) && status.isPrompt === true)
   const isHeard = (learner: Member): boolean => lately.some((status) => speaksFor(status, learner))
-  // The word of the last leader holds until this one has had the time to hear all learners.
-  const isInformed = now - phase.since >= patienceMs(server) || configuration.learners.every(isHeard)
+  // A learner that this leader has not heard may still be ready, by the word of the last one.
+  const isInformed = now - phase.since >= Math.max(patienceMs(server), staysReadyMs) || configuration.learners.every(isHeard)
   if (!isInformed) return []
   const behind = configuration.learners.filter((learner) => !keepsUp(learner)).map(({ id }) => id)
   const known = { self, configuration, heard: heardInCluster(state, keptMs) }

@@ -75,6 +75,14 @@ const runningWithBilling = async (cluster: ClusterByHand) => {
   return n1
 }
 
+/** A cluster whose only voter, n1, is about to get two more. Returns n1. */
+const runningAlone = async (cluster: ClusterByHand) => {
+  const [n1] = await running(cluster, ['n1'], { peers: ['n1'] })
+  kill(n1)
+  configure(n1, { peers: founders })
+  return start(n1)
+}
+
 const said = ({ events }: ClusterByHand, tag: string): ReadonlyArray<string> =>
   events.filter(({ _tag }) => _tag === tag).map(({ message }) => message)
 const changes = (cluster: ClusterByHand): ReadonlyArray<string> =>
@@ -523,10 +531,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'two learners that do not hear each other are not both ready beside the only voter': async (cluster) => {
-    const [n1] = await running(cluster, ['n1'], { peers: ['n1'] })
-    kill(n1)
-    configure(n1, { peers: founders })
-    start(n1)
+    const n1 = await runningAlone(cluster)
     cluster.passes = (from, to) => from === n1 || to === n1
     const learners = startAll(cluster, ['n2', 'n3'])
     await expectAlways(cluster, 10_000, () => !learners.every((one) => isReady(one)) || cluster.voters().length === 3)
@@ -534,10 +539,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'a ready learner that stood still asks again, so not all are ready beside the only voter': async (cluster) => {
-    const [n1] = await running(cluster, ['n1'], { peers: ['n1'] })
-    kill(n1)
-    configure(n1, { peers: founders })
-    start(n1)
+    await runningAlone(cluster)
     const n2 = start(cluster.machine('n2'))
     ok(await cluster.until(() => isReady(n2)))
     n2.stop(30_000)
@@ -545,6 +547,18 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     ok(await cluster.until(() => isReady(n3), 10_000))
     n2.goOn()
     await expectAlways(cluster, 6_000, () => !isReady(n2) || cluster.voters().length === 3)
+    await expectVoters(cluster, founders)
+  },
+
+  'a new leader counts on a silent learner for as long as it may be ready': async (cluster) => {
+    const n1 = await runningAlone(cluster)
+    const n2 = start(cluster.machine('n2'))
+    ok(await cluster.until(() => isReady(n2)))
+    await cluster.wait(1_000)
+    n2.stop(1_900)
+    kill(n1)
+    const all = [start(n1), n2, start(cluster.machine('n3'))]
+    await expectAlways(cluster, 7_000, () => !all.every((one) => isReady(one)) || cluster.voters().length === 3)
     await expectVoters(cluster, founders)
   },
 
