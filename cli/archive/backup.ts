@@ -27,11 +27,11 @@ export const backup: Command = async (call) => {
     return usage('Usage', 'Name one moment: --before POSITION, --at TIME, --index N or --latest.')
   return withArchive(call, async (archive) => {
     const found = await archive.stateAt(moment)
-    const { version, next, neighbours } = found
+    const { version, next, isApproximate, neighbours } = found
     const save = backupCommand((_, name, use, folder) => {
       const make = async (scratch: Scratch): Promise<Outcome> => {
         const checked = checkReplicaBackup(name, await scratch.keep(found.backup(), 'Making the backup'))
-        return use({ ...checked, details: { ...checked.details, version, next, neighbours } })
+        return use({ ...checked, details: { ...checked.details, version, next, isApproximate, neighbours } })
       }
       return refusing(name, () => withScratch(call.io, make, folder))
     })
@@ -42,8 +42,9 @@ export const backup: Command = async (call) => {
   })
 }
 
-function* notesOn({ next, neighbours, version }: ArchivedState<unknown>, lastVersion: number): Generator<string, void> {
+function* notesOn({ next, isApproximate, neighbours, version }: ArchivedState<unknown>, lastVersion: number): Generator<string, void> {
   if (next !== null) yield `The backup ends before ${next}.`
+  if (isApproximate) yield 'That change has no exact time, so the backup may end too early. Give --before a position from archive log.'
   for (const { position, type, user } of neighbours)
     yield `It also lacks ${type} of ${user ?? 'no user'} at ${position}, which shares that entry.`
   if (version < lastVersion)

@@ -83,17 +83,24 @@ export interface Reached extends Replayed {
   readonly next: string | null
   /** The commands that precede that position in its entry. */
   readonly neighbours: ReadonlyArray<ReplicaChange>
+  readonly isApproximate?: boolean
 }
 
 export const reachMoment = async (reader: ArchiveReader, moment: ArchiveMoment): Promise<Reached> => {
   record('moment', moment)
   if (!['before', 'at', 'index', 'latest'].includes(Object.keys(moment).join()))
     throw new InvalidOption('moment', 'must have exactly one of before, at, index and latest')
-  if ('at' in moment) return reachMoment(reader, await resolveTime(reader, parseTime('at', moment.at)))
+  if ('at' in moment) return stopAt(reader, parseTime('at', moment.at))
   if ('before' in moment) return stopBefore(reader, parsePosition('before', moment.before))
   if ('index' in moment) whole(0)('index', moment.index)
   else must('true', (value) => value === true)('latest', moment.latest)
   return { ...(await replayTo(reader, 'index' in moment ? moment.index : lastIndexOf(reader.inventory))), next: null, neighbours: [] }
+}
+
+const stopAt = async (reader: ArchiveReader, timeMs: number): Promise<Reached> => {
+  const reached = await reachMoment(reader, await resolveTime(reader, timeMs))
+  const [next] = reached.next === null ? [] : await reader.readAfter(reached)
+  return { ...reached, isApproximate: next !== undefined && timeOfEntry(next) === null }
 }
 
 const stopBefore = async (reader: ArchiveReader, position: Position): Promise<Reached> => {

@@ -40,6 +40,8 @@ export interface ArchivedState<S> {
   readonly now: number
   /** The position of the first change that it lacks, if the moment was found by a position or a time. */
   readonly next: string | null
+  /** Whether the state may end before the time that was asked for, because a leader of 0.4.0 gave `next` no time. */
+  readonly isApproximate: boolean
   /** The commands that precede `next` in the same entry. The state lacks them too, because an entry is atomic. */
   readonly neighbours: ReadonlyArray<{ readonly position: string; readonly type: string; readonly user: string | null }>
   /** Streams this state as a backup, for `restoreReplica`. */
@@ -139,6 +141,7 @@ const describe = ({
   index,
   timeMs,
   next,
+  isApproximate = false,
   neighbours,
   ...last
 }: Reached): Omit<ArchivedState<State>, 'backup'> => ({
@@ -148,6 +151,7 @@ const describe = ({
   version,
   now: timeMs,
   next,
+  isApproximate,
   neighbours: neighbours.flatMap(({ command, ...position }) =>
     command === null ? [] : [{ position: positionText(position), type: command.type, user: command.user ?? null }],
   ),

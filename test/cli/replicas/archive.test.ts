@@ -15,6 +15,7 @@ import {
   founded,
   type Packed,
   positionAt,
+  renamed,
   segment,
   teams,
   timeAt,
@@ -107,6 +108,14 @@ describe('rxraft archive', () => {
     await store.dispatch(teams.named(['t3', 'Acme'])).result()
     expect([...store.getState().teams.rows.by('name', 'Acme').keys()]).toEqual(['t1', 't3'])
   }, 30_000)
+
+  it('says when a time is approximate, because an older leader wrote none', async () => {
+    const older = await archiveOf(base(begun), segment(begun, deleted, edited(founded, /,"now":\d+/, '')))
+    const save = (name: string, moment: string) => older(`backup ${join(site.root, name)} ${moment}`)
+    expect(await save('early', `--at ${time(founded)}`)).toMatchObject({ code: 0, isApproximate: true, err: saying('may end too early') })
+    expect(await save('timed', `--at ${time(renamed)}`)).toMatchObject({ code: 0, isApproximate: false })
+    expect(await save('placed', `--index ${begun}`)).toMatchObject({ code: 0, isApproximate: false })
+  })
 
   it('refuses a time beyond its end, names the end, and offers --latest', async () => {
     const file = join(site.root, 'late')
