@@ -6,6 +6,7 @@ import { connect } from 'node:net'
 import { parseAllDocuments } from 'yaml'
 import { credentials, serveBucket } from './bucket.js'
 import { runbookOf } from './runbook/blocks.js'
+import { startDepositor } from './runbook/depositor.js'
 import { Machine } from './runbook/machine.js'
 import { bundled, compilerOutput } from './runbook/service.js'
 import { createSite } from './runbook/site.js'
@@ -162,6 +163,26 @@ it('restores the moment before, with the keys of its requests', async () => {
   await onEach(untilReady)
   expect([await deposit(n2, 'second', 20), await deposit(n3, 'new', 3)]).toMatchObject([{ balance: 520 }, { balance: 523 }])
   expect(await ask('state teams')).toBe('t1\t{"name":"Acme"}\n')
+})
+
+const signals = Array.from({ length: Number(process.env['ROLLING_RESTARTS'] ?? 2) }, (_, round) => (round % 2 === 0 ? 'TERM' : 'INT'))
+
+it.each(signals)('fails no request in a rolling restart under load, with SIG%s', async (signal) => {
+  const before = Number(await ask('state bank balance'))
+  const clients = replicas.flatMap((one) => Array.from({ length: 8 }, () => startDepositor(urlOf(one, '/deposits/1'))))
+  const stopClients = () => Promise.all(clients.map((client) => client.stop()))
+  try {
+    for (const one of replicas) {
+      await Promise.all(clients.map((client) => client.untilServed()))
+      expect(await one.run(`systemctl kill --signal ${signal} app; cat /status; systemctl start app`)).toBe('0\n')
+      await untilReady(one)
+    }
+    const ends = await stopClients()
+    expect(ends.flatMap(({ failures }) => failures)).toEqual([])
+    expect(Number(await ask('state bank balance'))).toBe(ends.reduce((sum, { deposits }) => sum + deposits, before))
+  } finally {
+    await stopClients()
+  }
 })
 
 it('has run every block', () => {

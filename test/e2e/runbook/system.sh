@@ -66,7 +66,7 @@ systemctl() {
     "start $UNIT" | "enable --now $UNIT") start_unit ;;
     "stop $UNIT") stop_unit "$(unit KillSignal)" ;;
     "restart $UNIT") stop_unit "$(unit KillSignal)"; start_unit ;;
-    "kill --signal KILL $UNIT") stop_unit KILL ;;
+    "kill --signal "*" $UNIT") stop_unit "$3" ;;
     *) unknown systemctl "$@" ;;
   esac
 }
