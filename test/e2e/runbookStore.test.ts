@@ -169,7 +169,7 @@ const signals = Array.from({ length: Number(process.env['ROLLING_RESTARTS'] ?? 2
 
 it.each(signals)('fails no request in a rolling restart under load, with SIG%s', async (signal) => {
   const before = Number(await ask('state bank balance'))
-  const clients = replicas.flatMap((one) => Array.from({ length: 8 }, () => startDepositor(urlOf(one, '/deposits/1'))))
+  const clients = replicas.flatMap((one) => Array.from({ length: 8 }, () => startDepositor(urlOf(one, ''))))
   const stopClients = () => Promise.all(clients.map((client) => client.stop()))
   try {
     for (const one of replicas) {

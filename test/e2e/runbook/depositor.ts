@@ -1,36 +1,41 @@
 import { randomUUID } from 'node:crypto'
-import { Agent, request } from 'node:http'
+import { Agent, type IncomingMessage, request } from 'node:http'
+import { text } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { BehaviorSubject, firstValueFrom, skip } from 'rxjs'
 
-/** A client that posts one deposit after another over a kept connection. It repeats none, so no failure is hidden. */
-export const startDepositor = (url: string) => {
+/**
+ * A client that posts one deposit after another over a kept connection. It repeats none, so no failure is hidden. Like a
+ * load balancer, it returns to a replica that has refused a connection only when that is ready.
+ */
+export const startDepositor = (origin: string) => {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
   const deposits$ = new BehaviorSubject(0)
   const failures: unknown[] = []
   const stopping = new AbortController()
 
-  /** Gives the status, or the code of the error. */
-  const post = () =>
-    new Promise((resolve) => {
-      const fail = ({ code }: NodeJS.ErrnoException) => resolve(code)
-      request(url, { agent, method: 'POST', headers: { 'idempotency-key': randomUUID() } })
-        .on('response', (response) =>
-          response
-            .on('error', fail)
-            .on('end', () => resolve(response.statusCode))
-            .resume(),
-        )
-        .on('error', fail)
+  /** Gives `OK`, any other answer, or the code of the error. */
+  const send = (method: string, path: string) =>
+    new Promise<IncomingMessage>((resolve, reject) => {
+      request(origin + path, { agent, method, headers: { 'idempotency-key': randomUUID() } }, resolve)
+        .on('error', reject)
         .end()
     })
+      .then(async (response) => {
+        const body = await text(response)
+        return response.statusCode === 200 ? 'OK' : `${response.statusCode} ${body}`
+      })
+      .catch(({ code }: NodeJS.ErrnoException) => code)
+
+  const untilReady = async () => {
+    while (!stopping.signal.aborted && (await send('GET', '/readyz')) !== 'OK') await pause(200)
+  }
 
   const run = async () => {
     while (!stopping.signal.aborted) {
-      const outcome = await post()
-      if (outcome === 200) deposits$.next(deposits$.value + 1)
-      // Nothing was sent, so a load balancer would go to another replica.
-      else if (outcome === 'ECONNREFUSED') await pause(100)
+      const outcome = await send('POST', '/deposits/1')
+      if (outcome === 'OK') deposits$.next(deposits$.value + 1)
+      else if (outcome === 'ECONNREFUSED') await untilReady()
       else failures.push(outcome)
     }
     agent.destroy()
