@@ -2,7 +2,6 @@ import type { NodeId } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { type Address, addressText } from '../state/address.js'
 import { type Member, membersOf, type Simple, voterSets } from '../state/configuration.js'
-import { leaderOf } from '../state/server.js'
 import { type BootstrapDecision, decideBootstrap } from './bootstrap.js'
 import { toleranceAt } from './contacts.js'
 import { heardInCluster, heardWithin, probeOf, statusOfLeader } from './discovery.js'
@@ -74,9 +73,8 @@ const estimateIn =
     const assumed = unheard.flatMap(({ id, incarnation }) => (incarnation === null ? [] : { ...own, id, incarnation }))
     const known = { self: ofLeader ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs), ...assumed] }
     const prospect = prospectOf(own.id, known, silent, state.settings.healing)
-    const leader = membersOf(configuration).find(({ id }) => id === leaderOf(state.server))
-    const mayGetWord = ofLeader === undefined && leader !== undefined && !isSilent(leader)
-    return prospect === 'None' && mayGetWord ? 'Likely' : prospect
+    // A leader whose status is unknown may still give its word: the failed probes may be from before it was reached.
+    return prospect === 'None' && ofLeader === undefined ? 'Likely' : prospect
   }
 
 const isHeard = (state: AutopilotState, member: Member, withinMs: number): boolean =>

@@ -24,17 +24,22 @@ const prospectsAt = (state: AutopilotState, self: Status): NonNullable<Status['p
   if (phase._tag !== 'Leading' || !leads(server) || server.log.termAt(server.commitIndex) !== server.currentTerm) return []
   const configuration = committedMembers(server)
   const contacts = contactsOf(phase.watched, server, now)
+  const heard = heardInCluster(state, keptMs)
   const lately = heardInCluster(state, staysReadyMs)
-  const keepsUp = (learner: Member): boolean =>
-    contacts.some(({ id, isCaughtUp }) => id === learner.id && isCaughtUp) ||
-    lately.some((status) => speaksFor(status, learner) && status.isPrompt === true)
   const isHeard = (learner: Member): boolean => lately.some((status) => speaksFor(status, learner))
   // A learner that this leader has not heard may still be ready, by the word of the last one.
   const isInformed = now - phase.since >= Math.max(patienceMs(server), staysReadyMs) || configuration.learners.every(isHeard)
   if (!isInformed) return []
+  // Raft's messages keep a learner ready, also while its statuses are lost.
+  const mayBeReady = (learner: Member): boolean =>
+    heard.some((status) => speaksFor(status, learner) && status.isPrompt === true) &&
+    contacts.some(({ id, silentMs }) => id === learner.id && silentMs < staysReadyMs)
+  const keepsUp = (learner: Member): boolean =>
+    mayBeReady(learner) || contacts.some(({ id, isCaughtUp }) => id === learner.id && isCaughtUp)
   const behind = configuration.learners.filter((learner) => !keepsUp(learner)).map(({ id }) => id)
-  const known = { self, configuration, heard: heardInCluster(state, keptMs) }
+  const known = { self, configuration, heard }
+  // A word can make a learner ready, so it goes only to those that count as such.
   return configuration.learners
-    .filter((learner) => keepsUp(learner) && isHeard(learner))
+    .filter(mayBeReady)
     .map(({ id }) => ({ id, prospect: heals(state) ? prospectOf(id, known, behind, settings.healing) : 'None' }))
 }

@@ -4,6 +4,7 @@ import { rules } from './rules.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { playByHand } from './byHand.js'
 import { foundingUnderFaults } from './founding.js'
+import { growingUnderFaults } from './growing.js'
 
 describe('replicas that look after themselves', () => {
   it.each(Object.keys(rules))('%s', async (name) => {
@@ -12,6 +13,10 @@ describe('replicas that look after themselves', () => {
 
   it.each([1, 2, 3, 4, 5, 6])('found one cluster, lose no write and heal, under the faults of seed %i', async (seed) => {
     expect(await playByHand(seed, foundingUnderFaults)).toBeNull()
+  })
+
+  it.each([1, 2, 3, 4, 5, 6])('are not all ready beside one voter, under the faults of seed %i', async (seed) => {
+    expect(await playByHand(seed, growingUnderFaults)).toBeNull()
   })
 
   it('report a condition only when it has held without a pause', () => {

@@ -8,6 +8,7 @@ import { slice } from '../../../streams/store.js'
 import type { AppMachine as Machine } from '../../../streams/testing/app/cluster/machine.js'
 import { copyOf } from '../../../streams/testing/app/cluster/volume.js'
 import { type ClusterByHand, isReady, writes } from './byHand.js'
+import { startAlone } from './growing.js'
 
 /* The rules of docs/replicas.md, each as a short history. A rule that is broken throws. */
 
@@ -73,14 +74,6 @@ const runningWithBilling = async (cluster: ClusterByHand) => {
   await expectVoters(cluster, ['b1', 'b2', ...founders])
   await cluster.wait(1_000)
   return n1
-}
-
-/** A cluster whose only voter, n1, is about to get two more. Returns n1. */
-const runningAlone = async (cluster: ClusterByHand) => {
-  const [n1] = await running(cluster, ['n1'], { peers: ['n1'] })
-  kill(n1)
-  configure(n1, { peers: founders })
-  return start(n1)
 }
 
 const said = ({ events }: ClusterByHand, tag: string): ReadonlyArray<string> =>
@@ -531,7 +524,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'two learners that do not hear each other are not both ready beside the only voter': async (cluster) => {
-    const n1 = await runningAlone(cluster)
+    const n1 = await startAlone(cluster)
     cluster.passes = (from, to) => from === n1 || to === n1
     const learners = startAll(cluster, ['n2', 'n3'])
     await expectAlways(cluster, 10_000, () => !learners.every((one) => isReady(one)) || cluster.voters().length === 3)
@@ -539,7 +532,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'a ready learner that stood still asks again, so not all are ready beside the only voter': async (cluster) => {
-    await runningAlone(cluster)
+    await startAlone(cluster)
     const n2 = start(cluster.machine('n2'))
     ok(await cluster.until(() => isReady(n2)))
     n2.stop(30_000)
@@ -551,7 +544,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'a new leader counts on a silent learner for as long as it may be ready': async (cluster) => {
-    const n1 = await runningAlone(cluster)
+    const n1 = await startAlone(cluster)
     const n2 = start(cluster.machine('n2'))
     ok(await cluster.until(() => isReady(n2)))
     await cluster.wait(1_000)
@@ -560,6 +553,34 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     const all = [start(n1), n2, start(cluster.machine('n3'))]
     await expectAlways(cluster, 7_000, () => !all.every((one) => isReady(one)) || cluster.voters().length === 3)
     await expectVoters(cluster, founders)
+  },
+
+  'a learner waits for the word of its leader, though its last probes have failed': async (cluster) => {
+    await startAlone(cluster)
+    const n2 = start(cluster.machine('n2'))
+    ok(await cluster.until(() => isReady(n2)))
+    kill(n2)
+    const n3 = start(cluster.machine('n3'))
+    ok(await cluster.until(() => isReady(n3), 10_000))
+    cluster.passes = (from, to) => from !== n2 && to !== n2
+    start(n2)
+    await cluster.wait(6_000)
+    cluster.passes = (from, to, message) => message !== undefined || (from !== n2 && to !== n2)
+    await expectAlways(cluster, 2_000, () => !isReady(n2) || cluster.voters().length === 3)
+    cluster.passes = () => true
+    await expectVoters(cluster, founders)
+  },
+
+  'a leader counts on a ready learner whose statuses are lost': async (cluster) => {
+    await startAlone(cluster)
+    const n2 = start(cluster.machine('n2'))
+    ok(await cluster.until(() => isReady(n2)))
+    cluster.passes = (from, _, message) => from !== n2 || message !== undefined
+    await cluster.wait(6_000)
+    const n3 = start(cluster.machine('n3'))
+    cluster.passes = (from) => from !== n2
+    await expectAlways(cluster, 3_000, () => !isReady(n2) || !isReady(n3))
+    ok(await cluster.until(() => isReady(n3), 3_000))
   },
 
   'the word of a leader outlasts an election': async (cluster) => {
