@@ -25,7 +25,7 @@ export const startDepositor = (origin: string) => {
         const body = await text(response)
         return response.statusCode === 200 ? 'OK' : `${response.statusCode} ${body}`
       })
-      .catch(({ code }: NodeJS.ErrnoException) => code)
+      .catch((error: unknown) => (error as NodeJS.ErrnoException).code)
 
   const untilReady = async () => {
     while (!stopping.signal.aborted && (await send('GET', '/readyz')) !== 'OK') await pause(200)

@@ -15,7 +15,7 @@ describe('replicas that look after themselves', () => {
     expect(await playByHand(seed, foundingUnderFaults)).toBeNull()
   })
 
-  it.each([1, 2, 3, 4, 5, 6])('are not all ready beside one voter, under the faults of seed %i', async (seed) => {
+  it.each([5, 6, 7, 8, 9, 10])('are not all ready beside one voter, under the faults of seed %i', async (seed) => {
     expect(await playByHand(seed, growingUnderFaults)).toBeNull()
   })
 
