@@ -3,6 +3,7 @@ import {
   catchError,
   concat,
   concatMap,
+  debounceTime,
   defer,
   distinctUntilChanged,
   endWith,
@@ -134,11 +135,14 @@ const probing = ({ port }: Drivers, address: Address, own: () => Status): Observ
     catchError((error: unknown) => of({ _tag: 'ProbeFailed', address, why: (error as Error).message } as const)),
   )
 
-/** A successor that reaches no majority cannot win, and the lead comes back. The pauses let this replica serve then. */
+/** The lead comes back if a successor cannot win, or hands over too. The pauses let this replica serve then. */
 const handingOver = ({ raft, scheduler }: Drivers, self: string, wish$: Observable<{ readonly to: string }>): Observable<unknown> => {
   const attempt$ = wish$.pipe(exhaustMap(({ to }, tries) => concat(raft.transferLeadership(to), timer(handOverPauseMs(tries), scheduler))))
-  const otherLeader$ = raft.leader$.pipe(filter((leader) => leader !== null && leader !== self))
-  return otherLeader$.pipe(
+  const lastingSuccessor$ = raft.leader$.pipe(
+    debounceTime(handOverPauseMs(0), scheduler),
+    filter((leader) => leader !== null && leader !== self),
+  )
+  return lastingSuccessor$.pipe(
     startWith(null),
     switchMap(() => attempt$),
   )

@@ -5,8 +5,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { BehaviorSubject, firstValueFrom, skip } from 'rxjs'
 
 /**
- * A client that posts one deposit after another over a kept connection. It repeats none, so no failure is hidden. Like a
- * load balancer, it returns to a replica that has refused a connection only when that is ready.
+ * A client that posts one deposit after another over a kept connection. It repeats none, so no failure is hidden. Like
+ * a load balancer, it returns to a replica that has refused a connection only when that is ready.
  */
 export const startDepositor = (origin: string) => {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })

@@ -665,6 +665,20 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     await expectWrite(cluster, n1, 'b')
   },
 
+  'a leader that lacks a slice pauses its hand-overs while its successors hand back': async (cluster) => {
+    const n1 = await runningWithBilling(cluster)
+    const before = n1.server!.currentTerm
+    for (let ms = 0; ms < 2_000; ms += 20) {
+      const leader = cluster.leader()
+      if (leader !== null && leader.id !== 'b1') storeOf(leader).raft.transferLeadership('b1')
+      await cluster.wait(20)
+    }
+    const terms = n1.server!.currentTerm - before
+    ok(terms >= 3 && terms <= 5, `${terms} terms have passed`)
+    ok(await cluster.until(() => founders.includes(cluster.leader()?.id ?? ''), 3_000))
+    await expectWrite(cluster, n1, 'b')
+  },
+
   'a follower catches up after one snapshot, though the next ones are due': async (cluster) => {
     const machines = founders.map((id) => cluster.machine(id))
     for (const machine of machines) start(Object.assign(machine, { release: { ...machine.release, maxSnapshotChunkBytes: 16 } }))
