@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setImmediate as nextTask } from 'node:timers/promises'
+import { setTimeout as pause } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
-import { filter, firstValueFrom, interval } from 'rxjs'
+import { firstValueFrom } from 'rxjs'
 import { openStore } from '../../streams/node.js'
 import { answer, slice } from '../../streams/store.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
@@ -14,6 +14,11 @@ import { running } from '../store/table/cluster.js'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void
+
+/** The engine may hold an object for a moment, as while it compiles. A leak outlasts all collections. */
+const collectUntil = async (isFreed: () => boolean): Promise<void> => {
+  for (let tries = 0; tries < 50 && !isFreed(); tries++) await pause(200).then(() => collect())
+}
 
 it('a replica frees the log that it began with', async () => {
   const data = mkdtempSync(join(tmpdir(), 'rxraft-memory-'))
@@ -27,8 +32,8 @@ it('a replica frees the log that it began with', async () => {
     const entry = await firstValueFrom(store.raft.state$).then(({ log }) => new WeakRef(log.at(log.lastIndex)!))
     for (let i = 0; i < 30; i++) await store.dispatch(counter.added(1)).result()
     // The autopilot has the state of its last step.
-    await firstValueFrom(interval(200).pipe(filter(() => (collect(), entry.deref() === undefined))))
-    expect(store.getState().counter).toBe(31)
+    await collectUntil(() => entry.deref() === undefined)
+    expect([entry.deref(), store.getState().counter]).toEqual([undefined, 31])
   } finally {
     await firstValueFrom(store.close())
     rmSync(data, { recursive: true, force: true })
@@ -43,14 +48,13 @@ it('a replica frees the bytes of the snapshot that it began with', async () => {
   store.raft.restore$.subscribe(({ data }) => read.push(new WeakRef(data)))
   store.start()
   run(2_000)
-  await nextTask()
-  collect()
+  await collectUntil(() => read.every((data) => data.deref() === undefined))
   expect([read.map((data) => data.deref()?.length), store.getState().counter]).toEqual([[undefined], 6])
 })
 
 it('a replica frees the states from the time of a migration, and the last one that was read', async () => {
   const { endOf, restart, store, run } = running({ counter }, { maxHistory: 1 })
-  const states: WeakRef<object>[] = []
+  const states: WeakRef<{ counter?: unknown }>[] = []
   endOf(counter.added(1))
   for (const id of ids) {
     restart(id, { version: 2, migrations: { 2: () => ({ counter: 10 }) } })
@@ -59,10 +63,9 @@ it('a replica frees the states from the time of a migration, and the last one th
   run(5_000)
   expect(store('n1').getState().counter).toBe(10)
   for (let i = 0; i < 3; i++) endOf(counter.added(1))
-  await nextTask()
-  collect()
-  const kept = states.flatMap((state) => state.deref() ?? [])
-  expect([kept, store('n1').getState()]).toEqual([kept.map(() => ({ counter: 13 })), { counter: 13 }])
+  const outdated = () => states.flatMap((state) => state.deref() ?? []).filter((state) => state.counter !== 13)
+  await collectUntil(() => outdated().length === 0)
+  expect([outdated(), store('n1').getState()]).toEqual([[], { counter: 13 }])
 })
 
 it('an old replica, such as that of a stalled reader, keeps only few of the later answers', async () => {
@@ -76,8 +79,8 @@ it('an old replica, such as that of a stalled reader, keeps only few of the late
       .subscribe((end) => end._tag === 'Reduced' && answers.push(new WeakRef(end.answer)))
     run(100)
   }
-  await nextTask()
-  collect()
+  const kept = () => answers.filter((answer) => answer.deref() !== undefined).length
+  await collectUntil(() => kept() < 10)
   expect([answers.length, old.version]).toEqual([20, 1])
-  expect(answers.filter((kept) => kept.deref() !== undefined).length).toBeLessThan(10)
+  expect(kept()).toBeLessThan(10)
 })
