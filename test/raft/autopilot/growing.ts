@@ -4,8 +4,8 @@ import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
 import { type ClusterByHand, isReady } from './byHand.js'
 
 /**
- * One voter gets two learners, as after a restore, while faults strike about once a second. A rollout replaces a
- * machine when all are ready, so that must not happen before all three vote.
+ * Grows a cluster from one voter to three, with about one fault per second. The three must not all be ready before they
+ * all vote, or a rollout could replace the only voter.
  */
 export const growingUnderFaults = async (cluster: ClusterByHand): Promise<void> => {
   const { operator } = cluster

@@ -583,6 +583,29 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     ok(await cluster.until(() => isReady(n3), 3_000))
   },
 
+  'a leader lets no learner be ready before it knows that its reads are prompt': async (cluster) => {
+    await startAlone(cluster)
+    await cluster.wait(6_000)
+    const n2 = start(cluster.machine('n2'))
+    cluster.passes = (from, _, message) => from !== n2 || message !== undefined || !cluster.isMember(n2)
+    ok(await cluster.until(() => cluster.isMember(n2)))
+    await expectAlways(cluster, 15_000, () => !isReady(n2))
+    cluster.passes = () => true
+    ok(await cluster.until(() => isReady(n2), 5_000))
+  },
+
+  'a learner with a hung disk and lost statuses holds up another one for at most 30 seconds': async (cluster) => {
+    await startAlone(cluster)
+    const n2 = start(cluster.machine('n2'))
+    ok(await cluster.until(() => isReady(n2)))
+    cluster.hangDisk(n2, 60_000)
+    cluster.passes = (from, _, message) => from !== n2 || message !== undefined
+    const n3 = start(cluster.machine('n3'))
+    ok(await cluster.until(() => cluster.isMember(n3)))
+    ok(await cluster.until(() => isReady(n3), 30_000))
+    ok(!isReady(n2))
+  },
+
   'the word of a leader outlasts an election': async (cluster) => {
     await running(cluster, founders, { heal: { promoteAfterMs: 15_000 } })
     const n4 = start(cluster.machine('n4'))
