@@ -16,7 +16,7 @@ export const graceMs = 1.5 * probeMs.patient
 export const retryMs = 100
 /** The time between two looks of a new leader that may have to hand over. */
 export const lookSoonMs = 10
-/** The pause after a hand-over. It doubles with each that has failed, until another replica keeps the lead. */
+/** The pause after a hand-over. It doubles with each that has failed, until another replica leads. */
 export const handOverPauseMs = (failures: number): number => Math.min(1_000 * 2 ** failures, 30_000)
 /** Silence is not an event. So the autopilot looks at its server after this time at the latest. */
 export const maxSleepMs = 500

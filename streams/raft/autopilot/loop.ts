@@ -3,7 +3,6 @@ import {
   catchError,
   concat,
   concatMap,
-  debounceTime,
   defer,
   distinctUntilChanged,
   endWith,
@@ -17,10 +16,13 @@ import {
   NEVER,
   type Observable,
   of,
+  repeat,
   type SchedulerLike,
-  startWith,
+  skip,
   Subject,
   switchMap,
+  takeLast,
+  takeUntil,
   tap,
   throwError,
   timer,
@@ -98,7 +100,7 @@ export const autopilotLoop = (
     on('Report').pipe(tap(({ event }) => events.report(event))),
     on('Warn').pipe(tap(({ event, afterMs }) => events.holds(event, afterMs))),
   )
-  const handOver$ = handingOver(drivers, state$.value.server.id, on('HandOver'))
+  const handOver$ = handingOver(drivers, state$.value.server.id, on('HandOver'), message$)
   const step$ = event$.pipe(
     map((event) => [event, sample()] as const),
     transitions(step, () => state$.value),
@@ -135,16 +137,30 @@ const probing = ({ port }: Drivers, address: Address, own: () => Status): Observ
     catchError((error: unknown) => of({ _tag: 'ProbeFailed', address, why: (error as Error).message } as const)),
   )
 
-/** The lead comes back if a successor cannot win, or hands over too. The pauses let this replica serve then. */
-const handingOver = ({ raft, scheduler }: Drivers, self: string, wish$: Observable<{ readonly to: string }>): Observable<unknown> => {
-  const attempt$ = wish$.pipe(exhaustMap(({ to }, tries) => concat(raft.transferLeadership(to), timer(handOverPauseMs(tries), scheduler))))
-  const lastingSuccessor$ = raft.leader$.pipe(
-    debounceTime(handOverPauseMs(0), scheduler),
+/**
+ * The lead comes back if a successor cannot win, or hands over too. The pauses let this replica serve then. A pre-vote
+ * shows that the successor was lost, and a failover must not wait.
+ */
+const handingOver = (
+  { raft, scheduler }: Drivers,
+  self: string,
+  wish$: Observable<{ readonly to: string }>,
+  message$: Observable<Message>,
+): Observable<unknown> => {
+  const pause = (failures: number): Observable<unknown> => timer(handOverPauseMs(failures), scheduler)
+  const successor$ = raft.leader$.pipe(
+    skip(1),
     filter((leader) => leader !== null && leader !== self),
   )
-  return lastingSuccessor$.pipe(
-    startWith(null),
-    switchMap(() => attempt$),
+  const preVote$ = message$.pipe(filter(({ _tag }) => _tag === 'PreVote'))
+  const handedOver$ = wish$.pipe(
+    exhaustMap(({ to }, tries) => concat(of(to), raft.transferLeadership(to), pause(tries))),
+    takeUntil(successor$),
+    takeLast(1),
+  )
+  return handedOver$.pipe(
+    concatMap(() => pause(0).pipe(takeUntil(preVote$))),
+    repeat(),
   )
 }
 

@@ -702,6 +702,18 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     await expectWrite(cluster, n1, 'b')
   },
 
+  'a leader that lacks a slice hands over at once if its successor has crashed': async (cluster) => {
+    await runningWithBilling(cluster)
+    const leaders = new Map<number, string>()
+    cluster.onState = ({ id, role, currentTerm }) => void (role._tag === 'Leader' && leaders.set(currentTerm, id))
+    cluster.passes = (from, _, message) => message?._tag !== 'PreVote' || from?.id === 'b1'
+    storeOf(cluster.leader()!).raft.transferLeadership('b1')
+    await cluster.wait(150)
+    kill(cluster.leader()!)
+    await cluster.wait(750)
+    match([...leaders.values()].join(' '), /b1 n\d b1 n\d$/)
+  },
+
   'a follower catches up after one snapshot, though the next ones are due': async (cluster) => {
     const machines = founders.map((id) => cluster.machine(id))
     for (const machine of machines) start(Object.assign(machine, { release: { ...machine.release, maxSnapshotChunkBytes: 16 } }))
