@@ -75,3 +75,9 @@ export const timeOfEntry = ({ command }: CommittedEntry): number | null => {
   const entry = decodeEntry(command)
   return entry?._tag === 'Changes' || entry?._tag === 'Raise' ? (entry.now ?? null) : null
 }
+
+/** True for a change or a migration that a leader of 0.4.0 has written. */
+export const lacksTime = ({ command }: CommittedEntry): boolean => {
+  const entry = decodeEntry(command)
+  return (entry?._tag === 'Changes' || entry?._tag === 'Raise') && entry.now === undefined
+}

@@ -35,7 +35,7 @@ export interface BaseSummary extends ObjectEnd {
 export interface SegmentSummary extends ObjectEnd {
   readonly _tag: 'Segment'
   readonly after: number
-  /** No change in the segment is earlier than this. */
+  /** No change with a time of its own is earlier than this. */
   readonly fromMs: number
   readonly commands: number
   /** The CRC-32 of the entry at `index`. */

@@ -8,7 +8,7 @@ import type { CommittedEntry, MachineConfig, ReplicaState } from '../log/replica
 import { RootReducer } from '../reduce/rootReducer.js'
 import { hashOfDigest } from '../values/digest.js'
 import { ArchiveError } from './archiveError.js'
-import { type BaseHeader, type SegmentContents, timeOfEntry } from './contents.js'
+import { type BaseHeader, lacksTime, type SegmentContents, timeOfEntry } from './contents.js'
 import type { Segment } from './names.js'
 
 /*
@@ -31,6 +31,8 @@ export interface Replayed extends BaseHeader {
   readonly replica: ReplicaState
   /** The time of its last change, or of its base. */
   readonly timeMs: number
+  /** Whether that change has no time of its own. A base does not tell. */
+  readonly isApproximate?: boolean
 }
 
 class NeedsCode extends Error {}
@@ -82,8 +84,8 @@ export function* replayEntry(config: MachineConfig, before: Replayed, entry: Arc
     const { store: replica } = yield* applyEntriesSliced(config, before.replica, [entry])
     if (replica.mismatch !== null) throw new Error('Its change does not fit the state.')
     const [change] = replica.changes
-    const timeMs = change === undefined ? before.timeMs : (change.now ?? entry.timeMs)
-    return { cluster: before.cluster, index, term, checksum, replica, timeMs }
+    const time = change && { timeMs: change.now ?? entry.timeMs, isApproximate: change.now === null && lacksTime(entry) }
+    return { ...before, index, term, checksum, replica, ...time }
   } catch (error) {
     if (error instanceof NeedsCode) return null
     throw new ArchiveError('Unreadable', `Entry ${index} in the object ${segment.name} cannot be applied. ${String(error)}`)

@@ -8,7 +8,7 @@ import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { isAfter, type Position, statePosition } from '../../raft/server/position.js'
 import { changesIn, type StateChange } from '../../store/read/changes.js'
-import { checkPosition, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
+import { checkPosition, followUntimed, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
 import { type ArchiveReader, isUnreadable, linkOf } from './reader.js'
 
 /** Selects changes of an archive. A change must pass all the given options. */
@@ -17,7 +17,7 @@ export interface ArchiveChangesOptions extends WaitOptions {
   readonly after?: string | undefined
   /** Selects changes from this time on. */
   readonly since?: ArchiveTime | undefined
-  /** Selects changes up to and including this time or position. */
+  /** Selects changes up to and including this time or position, and approximate ones that may be that early. */
   readonly until?: ArchiveTime | string | undefined
   /** Selects the commands of this user. */
   readonly user?: string | undefined
@@ -71,12 +71,17 @@ export const parseSelection = ({ after, since, until, user, type, row, onUnreada
 }
 
 /** The selected changes lie after the entry `from`. The replay passes the last of them, so that it notices a gap. */
-const findBounds = (inventory: Inventory, { after, last, sinceMs, untilMs }: Selection): readonly [from: number, to: number] => {
+const findBounds = async (
+  reader: ArchiveReader,
+  { after, last, sinceMs, untilMs }: Selection,
+): Promise<readonly [from: number, to: number]> => {
+  const { inventory } = reader
   const spans = [...inventory.segments, ...inventory.bases.map((base) => ({ ...base, after: base.index - 1, fromMs: base.timeMs }))]
-  const end = lastIndexOf(inventory)
+  const [start, end] = [inventory.bases[0]?.index ?? 0, lastIndexOf(inventory)]
   const from = spans.reduce((min, span) => (span.timeMs >= sinceMs ? Math.min(min, span.after) : min), end)
-  const to = spans.reduce((max, span) => (span.fromMs <= untilMs ? Math.max(max, span.index + 1) : max), 0)
-  return [Math.max(from, (after?.index ?? 0) - 1, inventory.bases[0]?.index ?? 0), last?.index ?? Math.min(to, end)]
+  let to = spans.reduce((max, span) => (span.fromMs <= untilMs ? Math.max(max, span.index + 1) : max), 0)
+  for await (const index of followUntimed(reader, Math.max(start, to - 1))) to = index + 1
+  return [Math.max(from, (after?.index ?? 0) - 1, start), last?.index ?? Math.min(to, end)]
 }
 
 const hasBegun = ({ after, sinceMs }: Selection, position: Position, timeMs: number): boolean =>
@@ -96,7 +101,7 @@ const findNextStart = ({ bases }: Inventory, after: number): Start | null => {
 
 /** Yields the selected changes, entry by entry. After a gap or a migration it goes on with the next base. */
 export async function* replayChanges(reader: ArchiveReader, selection: Selection): AsyncGenerator<ReadonlyArray<Change>, void> {
-  const [from, to] = findBounds(reader.inventory, selection)
+  const [from, to] = await findBounds(reader, selection)
   const isGap = selection.after !== null || selection.sinceMs > -Infinity
   let start: Start | null = { earliest: 0, index: from, cause: { isGap, migration: null } }
   while (start !== null) start = yield* replayChain(reader, selection, start, to)
@@ -111,6 +116,8 @@ async function* replayChain(
 ): AsyncGenerator<ReadonlyArray<Change>, Start | null> {
   const { inventory } = reader
   let replayed: Replayed | undefined
+  // A change without a time may be as early as the last one that has a time.
+  let earliestMs = -Infinity
   try {
     replayed = await readBaseFor(reader, start.index, start.earliest)
     yield selectBase(selection, replayed, start.cause)
@@ -120,7 +127,8 @@ async function* replayChain(
         const isPastEnd = entry.index >= to && (timeOfChange(entry) ?? 0) > selection.untilMs
         return isPastEnd ? null : await passMigration(reader, entry)
       }
-      yield selectChanges(selection, replayed, next)
+      if (next.isApproximate === false) earliestMs = next.timeMs
+      yield selectChanges(selection, replayed, next, earliestMs)
       replayed = next
     }
   } catch (error) {
@@ -171,12 +179,12 @@ const mayMatch = ({ type = '', user, row }: Selection, { command, patches }: Rep
   return command.type.startsWith(type) && (user === undefined || command.user === user) && (row === undefined || mayChange(patches(), row))
 }
 
-const selectChanges = (selection: Selection, before: Replayed, after: Replayed): ReadonlyArray<Change> => {
+const selectChanges = (selection: Selection, before: Replayed, after: Replayed, earliestMs: number): ReadonlyArray<Change> => {
   const { last, untilMs, row } = selection
   const { replica, timeMs: now } = after
   checkBounds(selection, after)
   const isSelected = replica.changes.map((change) => {
-    const isInBounds = hasBegun(selection, change, now) && now <= untilMs && (last === null || !isAfter(change, last))
+    const isInBounds = hasBegun(selection, change, now) && Math.min(earliestMs, now) <= untilMs && (last === null || !isAfter(change, last))
     return isInBounds && mayMatch(selection, change)
   })
   if (!isSelected.includes(true)) return []

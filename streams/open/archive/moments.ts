@@ -1,7 +1,7 @@
 import { must, record, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { ArchiveError, type ArchiveMoment, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
-import { timeOfEntry } from '../../../src/store/archive/contents.js'
+import { lacksTime, timeOfEntry } from '../../../src/store/archive/contents.js'
 import {
   type ArchiveRange,
   describeCutBase,
@@ -83,24 +83,37 @@ export interface Reached extends Replayed {
   readonly next: string | null
   /** The commands that precede that position in its entry. */
   readonly neighbours: ReadonlyArray<ReplicaChange>
-  readonly isApproximate?: boolean
 }
 
 export const reachMoment = async (reader: ArchiveReader, moment: ArchiveMoment): Promise<Reached> => {
   record('moment', moment)
   if (!['before', 'at', 'index', 'latest'].includes(Object.keys(moment).join()))
     throw new InvalidOption('moment', 'must have exactly one of before, at, index and latest')
-  if ('at' in moment) return stopAt(reader, parseTime('at', moment.at))
+  if ('at' in moment) return reachMoment(reader, await resolveTime(reader, parseTime('at', moment.at)))
   if ('before' in moment) return stopBefore(reader, parsePosition('before', moment.before))
   if ('index' in moment) whole(0)('index', moment.index)
   else must('true', (value) => value === true)('latest', moment.latest)
   return { ...(await replayTo(reader, 'index' in moment ? moment.index : lastIndexOf(reader.inventory))), next: null, neighbours: [] }
 }
 
-const stopAt = async (reader: ArchiveReader, timeMs: number): Promise<Reached> => {
-  const reached = await reachMoment(reader, await resolveTime(reader, timeMs))
-  const [next] = reached.next === null ? [] : await reader.readAfter(reached)
-  return { ...reached, isApproximate: next !== undefined && timeOfEntry(next) === null }
+/** Yields the indexes of the changes without a time that follow an entry, up to one that has a time. */
+export async function* followUntimed(reader: ArchiveReader, index: number): AsyncGenerator<number, void> {
+  try {
+    for await (const entry of reader.followLog({ index, checksum: null }, lastIndexOf(reader.inventory))) {
+      if (timeOfEntry(entry) !== null) return
+      if (lacksTime(entry)) yield entry.index
+    }
+  } catch (error) {
+    // This only looks ahead. A replay that needs the object reports it.
+    if (!(error instanceof ArchiveError)) throw error
+  }
+}
+
+/** A next change without a time may precede the time that was asked for, and also that of a base. */
+export const isTimeApproximate = async (reader: ArchiveReader, moment: ArchiveMoment, reached: Reached): Promise<boolean> => {
+  const { index, isApproximate } = reached
+  if (isApproximate === true || (isApproximate === false && !('at' in moment))) return isApproximate
+  return (await followUntimed(reader, index).next()).done !== true
 }
 
 const stopBefore = async (reader: ArchiveReader, position: Position): Promise<Reached> => {

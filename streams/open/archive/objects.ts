@@ -8,6 +8,7 @@ import {
   decodeSegment,
   encodeBase,
   encodeSegment,
+  lacksTime,
   type SegmentContents,
   timeOfEntry,
 } from '../../../src/store/archive/contents.js'
@@ -86,7 +87,7 @@ export const packBase = (
   )
 }
 
-/** The segment must have an entry. `timeMs` counts only if none of them has a time. */
+/** The segment must have an entry. `timeMs` counts unless its last change has a time. */
 export function* packSegment(
   contents: SegmentContents,
   summary: Pick<Segment, 'history' | 'version' | 'commands' | 'timeMs'>,
@@ -94,13 +95,15 @@ export function* packSegment(
   const { after, entries } = contents
   const { index, command } = entries.at(-1)!
   const times: number[] = []
+  let endsUntimed = true
   for (const entry of entries) {
     const time = timeOfEntry(entry)
     if (time !== null) times.push(time)
+    endsUntimed = time === null && (endsUntimed || lacksTime(entry))
     yield
   }
   const [fromMs = summary.timeMs] = times.sort((a, b) => a - b)
-  const timeMs = times.at(-1) ?? fromMs
+  const timeMs = Math.max(times.at(-1) ?? 0, endsUntimed ? summary.timeMs : 0)
   return yield* pack({ _tag: 'Segment', ...summary, after, index, fromMs, timeMs, checksum: crc32(command) }, encodeSegment(contents))
 }
 

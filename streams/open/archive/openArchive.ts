@@ -13,7 +13,7 @@ import { positionText, statePosition } from '../../raft/server/position.js'
 import { prepareSnapshot } from '../backup/contents.js'
 import { type BackupSource, backupStream } from '../backup/format.js'
 import { type ArchiveChangesOptions, type ArchivedChange, parseSelection, replayChanges } from './changes.js'
-import { type Reached, reachMoment } from './moments.js'
+import { isTimeApproximate, type Reached, reachMoment } from './moments.js'
 import { ArchiveReader, askSink, type SinkAccess } from './reader.js'
 import { type ArchiveSink, checkSink } from './sink.js'
 import { type ArchiveFinding, verifyHistory } from './verify.js'
@@ -40,7 +40,7 @@ export interface ArchivedState<S> {
   readonly now: number
   /** The position of the first change that it lacks, if the moment was found by a position or a time. */
   readonly next: string | null
-  /** Whether the state may end before the time that was asked for, because a leader of 0.4.0 gave `next` no time. */
+  /** True if this may not be the state at `at` or `now`, because a leader of 0.4.0 gave nearby changes no time. */
   readonly isApproximate: boolean
   /** The commands that precede `next` in the same entry. The state lacks them too, because an entry is atomic. */
   readonly neighbours: ReadonlyArray<{ readonly position: string; readonly type: string; readonly user: string | null }>
@@ -120,8 +120,10 @@ export async function openArchive(sink: ArchiveSink, options: OpenArchiveOptions
     ...summarize(inventory),
     progress$: progress$.asObservable(),
     stateAt: async (moment, wait) => {
-      const reached = await reachMoment(createReader(signalIn(wait)), moment)
-      return { ...describe(reached), backup: (how) => backupStream(() => makeBackup(reached), signalIn(how)) }
+      const reader = createReader(signalIn(wait))
+      const reached = await reachMoment(reader, moment)
+      const isApproximate = await isTimeApproximate(reader, moment, reached)
+      return { ...describe(reached), isApproximate, backup: (how) => backupStream(() => makeBackup(reached), signalIn(how)) }
     },
     backup: (moment, wait) => backupStream(({ signal }) => reachMoment(createReader(signal), moment).then(makeBackup), signalIn(wait)),
     changes: (given = {}) => {
@@ -141,17 +143,15 @@ const describe = ({
   index,
   timeMs,
   next,
-  isApproximate = false,
   neighbours,
   ...last
-}: Reached): Omit<ArchivedState<State>, 'backup'> => ({
+}: Reached): Omit<ArchivedState<State>, 'isApproximate' | 'backup'> => ({
   state,
   index,
   position: statePosition(index, last.term),
   version,
   now: timeMs,
   next,
-  isApproximate,
   neighbours: neighbours.flatMap(({ command, ...position }) =>
     command === null ? [] : [{ position: positionText(position), type: command.type, user: command.user ?? null }],
   ),

@@ -112,9 +112,10 @@ describe('rxraft archive', () => {
   it('says when a time is approximate, because an older leader wrote none', async () => {
     const older = await archiveOf(base(begun), segment(begun, deleted, edited(founded, /,"now":\d+/, '')))
     const save = (name: string, moment: string) => older(`backup ${join(site.root, name)} ${moment}`)
-    expect(await save('early', `--at ${time(founded)}`)).toMatchObject({ code: 0, isApproximate: true, err: saying('may end too early') })
+    expect(await save('early', `--at ${time(founded)}`)).toMatchObject({ code: 0, isApproximate: true, err: saying('time is approximate') })
     expect(await save('timed', `--at ${time(renamed)}`)).toMatchObject({ code: 0, isApproximate: false })
-    expect(await save('placed', `--index ${begun}`)).toMatchObject({ code: 0, isApproximate: false })
+    expect(await save('placed', `--index ${renamed}`)).toMatchObject({ code: 0, isApproximate: false })
+    expect(await save('guessed', `--index ${founded}`)).toMatchObject({ code: 0, isApproximate: true })
   })
 
   it('refuses a time beyond its end, names the end, and offers --latest', async () => {

@@ -71,8 +71,8 @@ export const positionAt = (index: number) => changes.filter((change) => change.i
 export const timeAt = (index: number) => replicaAt(index).changes.reduce((max, { now }) => Math.max(max, now ?? 0), 0)
 
 /** The log with another text in one entry. */
-export const edited = (index: number, text: string | RegExp, replacement: string) =>
-  entries.map((one) =>
+export const edited = (index: number, text: string | RegExp, replacement: string, log = entries) =>
+  log.map((one) =>
     one.index === index ? { ...one, command: Buffer.from(Buffer.from(one.command).toString().replace(text, replacement)) } : one,
   )
 
