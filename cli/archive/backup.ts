@@ -45,7 +45,7 @@ export const backup: Command = async (call) => {
 function* notesOn({ next, isApproximate, neighbours, version }: ArchivedState<unknown>, lastVersion: number): Generator<string, void> {
   if (next !== null) yield `The backup ends before ${next}.`
   if (isApproximate)
-    yield 'Its time is approximate, because a leader of 0.4.0 wrote none. Compare its last entry with the positions in archive log.'
+    yield 'Its time is approximate: nearby changes are lost, or come from a leader of 0.4.0. Look up its last entry in archive log.'
   for (const { position, type, user } of neighbours)
     yield `It also lacks ${type} of ${user ?? 'no user'} at ${position}, which shares that entry.`
   if (version < lastVersion)

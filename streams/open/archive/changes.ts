@@ -8,8 +8,9 @@ import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { isAfter, type Position, statePosition } from '../../raft/server/position.js'
 import { changesIn, type StateChange } from '../../store/read/changes.js'
-import { checkPosition, followUntimed, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
+import { checkPosition, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
 import { type ArchiveReader, isUnreadable, linkOf } from './reader.js'
+import { followUntimed } from './untimed.js'
 
 /** Selects changes of an archive. A change must pass all the given options. */
 export interface ArchiveChangesOptions extends WaitOptions {

@@ -1,7 +1,7 @@
 import { must, record, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { ArchiveError, type ArchiveMoment, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
-import { lacksTime, timeOfEntry } from '../../../src/store/archive/contents.js'
+import { timeOfEntry } from '../../../src/store/archive/contents.js'
 import {
   type ArchiveRange,
   describeCutBase,
@@ -94,26 +94,6 @@ export const reachMoment = async (reader: ArchiveReader, moment: ArchiveMoment):
   if ('index' in moment) whole(0)('index', moment.index)
   else must('true', (value) => value === true)('latest', moment.latest)
   return { ...(await replayTo(reader, 'index' in moment ? moment.index : lastIndexOf(reader.inventory))), next: null, neighbours: [] }
-}
-
-/** Yields the indexes of the changes without a time that follow an entry, up to one that has a time. */
-export async function* followUntimed(reader: ArchiveReader, index: number): AsyncGenerator<number, void> {
-  try {
-    for await (const entry of reader.followLog({ index, checksum: null }, lastIndexOf(reader.inventory))) {
-      if (timeOfEntry(entry) !== null) return
-      if (lacksTime(entry)) yield entry.index
-    }
-  } catch (error) {
-    // This only looks ahead. A replay that needs the object reports it.
-    if (!(error instanceof ArchiveError)) throw error
-  }
-}
-
-/** A next change without a time may precede the time that was asked for, and also that of a base. */
-export const isTimeApproximate = async (reader: ArchiveReader, moment: ArchiveMoment, reached: Reached): Promise<boolean> => {
-  const { index, isApproximate } = reached
-  if (isApproximate === true || (isApproximate === false && !('at' in moment))) return isApproximate
-  return (await followUntimed(reader, index).next()).done !== true
 }
 
 const stopBefore = async (reader: ArchiveReader, position: Position): Promise<Reached> => {

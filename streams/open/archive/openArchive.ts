@@ -13,9 +13,10 @@ import { positionText, statePosition } from '../../raft/server/position.js'
 import { prepareSnapshot } from '../backup/contents.js'
 import { type BackupSource, backupStream } from '../backup/format.js'
 import { type ArchiveChangesOptions, type ArchivedChange, parseSelection, replayChanges } from './changes.js'
-import { isTimeApproximate, type Reached, reachMoment } from './moments.js'
+import { type Reached, reachMoment } from './moments.js'
 import { ArchiveReader, askSink, type SinkAccess } from './reader.js'
 import { type ArchiveSink, checkSink } from './sink.js'
+import { isTimeApproximate } from './untimed.js'
 import { type ArchiveFinding, verifyHistory } from './verify.js'
 
 /** The options of `openArchive`. */
@@ -40,7 +41,7 @@ export interface ArchivedState<S> {
   readonly now: number
   /** The position of the first change that it lacks, if the moment was found by a position or a time. */
   readonly next: string | null
-  /** True if this may not be the state at `at` or `now`, because a leader of 0.4.0 gave nearby changes no time. */
+  /** True if this may not be the state at `at` or `now`, because nearby changes are lost or come from 0.4.0. */
   readonly isApproximate: boolean
   /** The commands that precede `next` in the same entry. The state lacks them too, because an entry is atomic. */
   readonly neighbours: ReadonlyArray<{ readonly position: string; readonly type: string; readonly user: string | null }>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { lastValueFrom, toArray } from 'rxjs'
 import { openArchive } from '../../../streams/node.js'
-import { base, begun, deleted, edited, entries, founded, renamed, segment, sinkWith, timeAt } from './recorded.js'
+import { base, begun, damaged, deleted, edited, entries, founded, renamed, segment, sinkWith, timeAt } from './recorded.js'
 
 /* A leader of 0.4.0 gives its changes no time. These tests try all places for such changes, and all segments. */
 
@@ -48,7 +48,13 @@ it('marks a state that is too late, because the clock of an upload was behind', 
   })
 })
 
-it('marks a base that may be older than its time', async () => {
-  const archive = await openArchive(sinkWith([base(begun), segment(begun, renamed, edited(founded, /,"now":\d+/, ''))]))
-  expect(await archive.stateAt({ index: begun })).toMatchObject({ isApproximate: true })
+it.each([
+  ['has no time', [segment(begun, renamed, edited(founded, /,"now":\d+/, ''))], true],
+  ['is damaged', [damaged(segment(begun, renamed))], true],
+  ['is missing', [segment(founded, renamed)], true],
+  ['has a time', [segment(begun, renamed)], false],
+  ['has not come yet', [], false],
+])('says whether a base may be older than its time, if the next change %s', async (_, segments, isApproximate) => {
+  const archive = await openArchive(sinkWith([base(begun), ...segments]))
+  expect(await archive.stateAt({ index: begun })).toMatchObject({ isApproximate })
 })
