@@ -64,6 +64,8 @@ interface ServerSubscriptions {
   /** Undefined: it has no queries. */
   readonly limits: QueryLimits | undefined
   readonly requested: ReadonlyMap<string, Ask['wants']>
+  /** The results that were restored after the welcome. The snapshot does not show whether the user may see them. */
+  readonly late: ReadonlyArray<WireResult>
 }
 
 export type SubscriptionsEvent<Page extends ReceivedState = ReceivedState> =
@@ -99,13 +101,17 @@ export const stepSubscriptions = <Page extends ReceivedState>(
       const others = [...state.subscriptions].filter(([key]) => key !== event.key)
       return reconcile({ ...state, subscriptions: new Map([...others, [event.key, event._tag]]) })
     }
-    case 'Restored':
+    case 'Restored': {
       // They count as the newest, and replace none.
-      return reconcile({ ...state, results: new Map([...results, ...event.results, ...results]) })
+      const all = new Map([...results, ...event.results, ...results])
+      if (connection._tag === 'Offline') return reconcile({ ...state, results: all })
+      const late = [...all].flatMap(([key, result]) => (!results.has(key) || connection.late.includes(result) ? [result] : []))
+      return reconcile({ ...state, results: all, connection: { ...connection, late } })
+    }
     case 'Welcomed': {
       const { limits } = event
       const held = Object.fromEntries([...results].filter(([, result]) => hasValue(result)))
-      const [next, asks] = reconcile({ ...state, connection: { _tag: 'Asking', held, limits, requested: new Map() } })
+      const [next, asks] = reconcile({ ...state, connection: { _tag: 'Asking', held, limits, requested: new Map(), late: [] } })
       const withHash = (ask: Ask): Ask =>
         ask.wants !== 'Right' && ask.query in held ? { ...ask, hash: atOnce(hashPart(held[ask.query])) } : ask
       return [next, limits === undefined ? [] : [...asks.map(withHash), { _tag: 'Ready' }]]
@@ -116,7 +122,7 @@ export const stepSubscriptions = <Page extends ReceivedState>(
       // After a welcome, only a snapshot changes the state.
       const isSnapshot = connection._tag === 'Asking' && event.page.state !== page?.state
       const next: ConnectionPhase = isSnapshot
-        ? { _tag: 'Following', limits: connection.limits, requested: connection.requested }
+        ? { _tag: 'Following', limits: connection.limits, requested: connection.requested, late: connection.late }
         : connection
       const kept = [...results].filter(([key]) => isSame && !isWithdrawn(state, key, event.page))
       return reconcile({ ...state, page: event.page, connection: next, results: new Map(kept) })
@@ -135,6 +141,12 @@ const isWithdrawn = (state: SubscriptionsState, key: string, { state: parts }: R
 /** The result that the present connection has sent. */
 export const liveResult = (state: SubscriptionsState, key: string): WireResult | undefined =>
   state.connection._tag === 'Following' && !isOtherVersion(state) ? (state.page!.state[key] as WireResult | undefined) : undefined
+
+/** The live result, or the last one. While a server is followed, a result that it may not have checked is hidden. */
+export const lastResult = ({ results, connection }: SubscriptionsState, key: string): WireResult | undefined => {
+  const result = results.get(key)
+  return connection._tag === 'Following' && connection.late.includes(result!) ? undefined : result
+}
 
 /** The live result, or a refusal that holds now. One of a former connection may be over. */
 export const currentResult = (state: SubscriptionsState, key: string): WireResult | undefined =>

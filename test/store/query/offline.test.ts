@@ -92,6 +92,30 @@ describe('a stored result', () => {
     expect(await stored()).not.toMatch(/t10|t20/)
   })
 
+  it('of another tab does not show while the server checks it', async () => {
+    const { tab, visit, stored, dispatch, run } = await browser()
+    const open = await tab(true)
+    await run(1_300)
+    await visit('a')
+    await dispatch(work.left(['acme', 'ann']))
+    expect(await stored()).toContain('t10')
+    open.query$('issue', 'b').subscribe() // Its answer causes a save, which reads the results of other tabs.
+    const seen = new Set<string>()
+    for (let ms = 0; ms < 1_300; ms++) await run(1).then(() => seen.add(open.title('a')))
+    expect([[...seen], await stored()]).toEqual([['Loading'], expect.not.stringContaining('t10')])
+  })
+
+  it('of another tab shows once the page is offline', async () => {
+    const { tab, visit, run } = await browser()
+    const open = await tab(true)
+    await visit('a')
+    open.query$('issue', 'b').subscribe()
+    await run(1_300)
+    expect(open.title('a')).toBe('Loading')
+    await open.goOffline()
+    expect(open.title('a')).toBe('Stored t10')
+  })
+
   it('of another shape is not shown, and is deleted', async () => {
     const { tab, visit, stored } = await browser()
     await visit('a')

@@ -17,6 +17,7 @@ import {
 } from 'rxjs'
 import {
   currentResult,
+  lastResult,
   liveResult,
   noSubscriptions,
   shownResults,
@@ -82,8 +83,6 @@ const leftAfterGrace = (event$: Observable<SubscriptionsEvent>, scheduler: Sched
       return of({ _tag: 'Left', key: event.key } as const).pipe(delay(graceMs, scheduler), takeUntil(shown$))
     }),
   )
-
-const lastResult = ({ results }: SubscriptionsState, key: string): WireResult | undefined => results.get(key)
 
 /** Runs `stepSubscriptions` for one page. */
 class QueryClient implements PageQueries {
