@@ -105,8 +105,8 @@ export const stepSubscriptions = <Page extends ReceivedState>(
       // They count as the newest, and replace none.
       const all = new Map([...results, ...event.results, ...results])
       if (connection._tag === 'Offline') return reconcile({ ...state, results: all })
-      const late = [...all].flatMap(([key, result]) => (!results.has(key) || connection.late.includes(result) ? [result] : []))
-      return reconcile({ ...state, results: all, connection: { ...connection, late } })
+      const late = [...results.values()].filter((result) => connection.late.includes(result))
+      return reconcile({ ...state, results: all, connection: { ...connection, late: [...late, ...event.results.values()] } })
     }
     case 'Welcomed': {
       const { limits } = event
@@ -142,10 +142,10 @@ const isWithdrawn = (state: SubscriptionsState, key: string, { state: parts }: R
 export const liveResult = (state: SubscriptionsState, key: string): WireResult | undefined =>
   state.connection._tag === 'Following' && !isOtherVersion(state) ? (state.page!.state[key] as WireResult | undefined) : undefined
 
-/** The live result, or the last one. While a server is followed, a result that it may not have checked is hidden. */
+/** The live result, or the last one. A connected page hides a result that its server may not have checked. */
 export const lastResult = ({ results, connection }: SubscriptionsState, key: string): WireResult | undefined => {
   const result = results.get(key)
-  return connection._tag === 'Following' && connection.late.includes(result!) ? undefined : result
+  return connection._tag !== 'Offline' && connection.late.includes(result!) ? undefined : result
 }
 
 /** The live result, or a refusal that holds now. One of a former connection may be over. */
@@ -159,7 +159,7 @@ const isOtherVersion = ({ page, builtFor }: SubscriptionsState): boolean =>
 /** The results that are shown, and whose rows join the page's tables. While a server is followed, those are live. */
 export const shownResults = (state: SubscriptionsState): ReadonlyArray<PackedResult> =>
   [...state.subscriptions.keys()].flatMap((key) => {
-    const result = state.results.get(key)
+    const result = lastResult(state, key)
     const isJoined = state.connection._tag !== 'Following' || result === liveResult(state, key)
     return result !== undefined && hasValue(result) && isJoined ? [result] : []
   })

@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { firstValueFrom, switchMap } from 'rxjs'
 import { maxStoredResults } from '../../../src/store/page/messages.js'
+import { lastResult, noSubscriptions, shownResults, stepSubscriptions } from '../../../src/store/page/subscriptions.js'
 import { offlineStorage, type OfflineOptions } from '../../../streams/store.js'
 import { database } from '../../../streams/store/page/offline/database.js'
 import { lockAsBrowsersDo } from '../../browser/locks.js'
@@ -103,6 +104,13 @@ describe('a stored result', () => {
     const seen = new Set<string>()
     for (let ms = 0; ms < 1_300; ms++) await run(1).then(() => seen.add(open.title('a')))
     expect([[...seen], await stored()]).toEqual([['Loading'], expect.not.stringContaining('t10')])
+  })
+
+  it('that is read between the welcome and the snapshot does not show, nor do its rows', () => {
+    const [shown] = stepSubscriptions(noSubscriptions(1), { _tag: 'Shown', key: 'a' })
+    const [asking] = stepSubscriptions(shown, { _tag: 'Welcomed', limits: { maxQueries: 1, maxKeyLength: 10 } })
+    const [state] = stepSubscriptions(asking, { _tag: 'Restored', results: new Map([['a', { value: 1, sources: [] }]]) })
+    expect([state.results.size, lastResult(state, 'a'), shownResults(state)]).toEqual([1, undefined, []])
   })
 
   it('of another tab shows once the page is offline', async () => {
