@@ -21,7 +21,7 @@ export class SiteData {
   hasFailed = false
   /** How often an answer was put off. */
   delays = 0
-  private readonly records = new Map<string, unknown>()
+  private records = new Map<string, unknown>()
   private readonly connections = new Map<Connection, Process>()
   private readonly locks = new Map<string, Process>()
   private readonly channels = new Map<EventTarget, Process>()
@@ -59,7 +59,8 @@ export class SiteData {
       later(() => {
         for (const [connection, owner] of this.connections) owner.after(0, () => connection.onversionchange?.())
         this.connections.clear()
-        this.records.clear()
+        // A browser waits for the transactions that are under way. So those keep the former records.
+        this.records = new Map()
         request.onsuccess?.()
       })
       return request
