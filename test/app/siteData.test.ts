@@ -16,7 +16,7 @@ const openTab = (site: SiteData) => {
   return { indexedDB, database: opening.result, answer }
 }
 
-it('the simulated IndexedDB deletes the writes that were under way too, as browsers do', () => {
+it('the simulated IndexedDB also deletes the writes that had begun, as browsers do', () => {
   const site = new SiteData()
   const [writer, eraser] = [openTab(site), openTab(site)]
   writer.database.transaction().put('secret', 'state')

@@ -59,7 +59,7 @@ export class SiteData {
       later(() => {
         for (const [connection, owner] of this.connections) owner.after(0, () => connection.onversionchange?.())
         this.connections.clear()
-        // A browser waits for the transactions that are under way. So those keep the former records.
+        // A browser waits for the transactions that have begun. So those keep the former records.
         this.records = new Map()
         request.onsuccess?.()
       })
