@@ -1,6 +1,5 @@
 import { crc32 } from '../../../src/crc32.js'
 import { maxTermLead, type Term, term } from '../../../src/raft/ids.js'
-import type { Server } from '../../../src/raft/state/server.js'
 import { utf8 } from '../wire/codec.js'
 
 /**
@@ -22,7 +21,3 @@ const leap = 1_000_000
  * only one entry (§5.3).
  */
 export const termOfNewHistory = (last: Term, name: string): Term => term(recoveredTerm(last) + leap + (crc32(utf8.encode(name)) % leap))
-
-/** True while a server has applied only entries from before the restore or the recovery that began its cluster. */
-export const isInFormerHistory = ({ log, lastApplied, currentTerm }: Server): boolean =>
-  currentTerm - (log.termAt(lastApplied) ?? 0) >= leap

@@ -22,6 +22,7 @@ import { type CaughtUp, failed, type Failed } from '../../../src/store/page/serv
 import { awaitReadIndex } from '../read/linearizableReads.js'
 import type { StoreInternals } from '../internals.js'
 import type { PagesContext } from './context.js'
+import { historyOf } from './signing.js'
 
 /*
  * Keeps pages away from a server whose state is stale: one that replays its log, is partitioned from the majority, or
@@ -61,25 +62,22 @@ export const watchMajority = (store: Pick<StoreInternals, 'readIndex' | 'schedul
  * that is committed. Without a view it is enough that the server has caught up since its start. A server that stays
  * without a leader serves its last view, so that pages load during an outage, but it calls no result `Live`.
  */
-export const catchUp = (
-  { has, asks }: Hello,
-  history: string,
-  { store, options, hasLeader$ }: PagesContext,
-): Observable<CaughtUp | Failed> => {
+export const catchUp = ({ has, asks }: Hello, { store, options, hasLeader$ }: PagesContext): Observable<CaughtUp | Failed> => {
   const { view, queries, scheduler } = options
   const mayBeStale = store.hasCaughtUp$.value && (asks !== true || queries === undefined)
   const outage$ = hasLeader$.pipe(switchMap((hasLeader) => (mayBeStale && !hasLeader ? timer(outageMs, scheduler) : EMPTY)))
   const present$ = view === undefined && store.hasCaughtUp$.value ? of(null) : race(awaitReadIndex(store), outage$).pipe(take(1))
   return present$.pipe(
-    map(() => reachPage(has, history, store, scheduler)),
+    map(() => reachPage(has, store, scheduler)),
     timeout({ first: behindMs, scheduler, with: () => of(of(failed('noMajority'))) }),
     concatAll(),
   )
 }
 
 /** Waits until this server has what a page has. If it lacks that with a fresh state, no server has it. */
-const reachPage = (has: Hello['has'], history: string, store: StoreInternals, scheduler: SchedulerLike): Observable<CaughtUp | Failed> => {
-  if (has?.history !== history) return of({ _tag: 'CaughtUp', log: 'Other' })
+const reachPage = (has: Hello['has'], store: StoreInternals, scheduler: SchedulerLike): Observable<CaughtUp | Failed> => {
+  // The key counts only now: a server that joins a recovered cluster begins with that of the former history.
+  if (has?.history !== historyOf(store.replica$.value.pagesKey!)) return of({ _tag: 'CaughtUp', log: 'Other' })
   const hasAll = (): boolean => store.replica$.value.appliedIndex >= has.place.index
   const fresh$ = timer(probeMs, scheduler).pipe(concatMap(() => awaitReadIndex(store)))
   return merge(store.replica$.pipe(filter(hasAll)), fresh$).pipe(

@@ -30,7 +30,6 @@ import { catchUp } from './freshness.js'
 import { countClose } from './metrics.js'
 import type { User } from './options.js'
 import { Sender } from './sender.js'
-import { historyOf } from './signing.js'
 
 type Event = ServerEvent<User | null>
 
@@ -48,7 +47,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
       case 'Authenticate':
         return access.verdicts(effect.token).pipe(delayWhen(() => turn$))
       case 'CatchUp':
-        return key$.pipe(concatMap((key) => catchUp(effect.hello, historyOf(key), context)))
+        return key$.pipe(concatMap(() => catchUp(effect.hello, context)))
       case 'Admit':
         sender = new Sender(socket, effect.hello, context, (why) => outcome$.next(failed(why)))
         sender.welcome(effect.user, effect.log)

@@ -1,18 +1,16 @@
 import { randomBytes } from 'node:crypto'
 import { concatMap, filter, map, type Observable, take } from 'rxjs'
-import type { Server } from '../../../src/raft/state/server.js'
-import { isInFormerHistory } from '../../raft/storage/recoveredTerm.js'
 import type { StoreInternals } from '../internals.js'
 
 /** The key that signs the sessions of pages. The log has it, so it is the same on all servers. */
 export interface PagesKey {
   /** Gives the log a key, if this is the first server that serves pages. */
   readonly give$: Observable<unknown>
-  /** Emits once. A recovery replaces the key, so a server that still replays the log before it has none. */
+  /** Emits once, when the replica has a key. A recovery replaces it, so it is final only after `catchUp`. */
   readonly key$: Observable<string>
 }
 
-export const pagesKey = ({ replica$, execute }: StoreInternals, server$: Observable<Server>): PagesKey => {
+export const pagesKey = ({ replica$, execute }: StoreInternals): PagesKey => {
   const keyOrNull$ = replica$.pipe(
     filter(({ version }) => version > 0),
     map((replica) => replica.pagesKey),
@@ -23,10 +21,7 @@ export const pagesKey = ({ replica$, execute }: StoreInternals, server$: Observa
       filter((key) => key === null),
       concatMap(() => execute({ _tag: 'PagesKey', key: randomBytes(32).toString('base64url') })),
     ),
-    key$: server$.pipe(
-      filter((server) => !isInFormerHistory(server)),
-      take(1),
-      concatMap(() => keyOrNull$),
+    key$: keyOrNull$.pipe(
       filter((key) => key !== null),
       take(1),
     ),

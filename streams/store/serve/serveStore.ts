@@ -54,9 +54,7 @@ export const serveStore = <S, Type extends string = string, Result extends Authe
   const tuned = tunedServeStore(options as unknown as AnyServeStoreOptions)
   const internals = internalsOfStore(store)
   const hasLeader$ = store.raft.leader$.pipe(map((leader) => leader !== null))
-  return new Observable((subscriber) =>
-    subscriber.add(listen(internals, pagesKey(internals, store.raft.state$), hasLeader$, tuned, subscriber)),
-  )
+  return new Observable((subscriber) => subscriber.add(listen(internals, pagesKey(internals), hasLeader$, tuned, subscriber)))
 }
 
 const listen = (
