@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { BehaviorSubject, firstValueFrom, of, Subject, VirtualTimeScheduler } from 'rxjs'
+import { BehaviorSubject, firstValueFrom, Subject, VirtualTimeScheduler } from 'rxjs'
 import { catchUp } from '../../../streams/store/serve/freshness.js'
 import { historyOf } from '../../../streams/store/serve/signing.js'
 
@@ -11,7 +11,7 @@ it.each([
   const replica$ = new BehaviorSubject({ appliedIndex: 9, pagesKey: 'former' })
   const store = { replica$, scheduler, hasCaughtUp$: new BehaviorSubject(false), readIndex: () => read$ }
   const hello = { has: { history: historyOf(key), place: { index: 9, term: 3 } } }
-  const verdict = firstValueFrom(catchUp(hello as never, { store, options: { scheduler }, hasLeader$: of(true) } as never))
+  const verdict = firstValueFrom(catchUp(hello as never, { store, options: { scheduler }, hasLeader$: new BehaviorSubject(true) } as never))
   replica$.next({ appliedIndex: 12, pagesKey: 'new' })
   read$.next({ _tag: 'Read' })
   expect(await verdict).toEqual({ _tag: 'CaughtUp', log })
