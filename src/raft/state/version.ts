@@ -7,7 +7,7 @@ import * as t from 'io-ts'
  */
 
 /** The newest cluster version that this build knows. */
-export const newestVersion = 5
+export const newestVersion = 6
 
 /** The version of a cluster, from 1. A configuration that was written before there were versions is of version 1. */
 export const ClusterVersion = new t.Type<number, number>(
@@ -27,6 +27,7 @@ export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
  * A feature that came with a cluster version. `stateMachineVersion` and `expelled` are fields of configurations.
  * `storeFormat3` to `storeFormat5` are formats of a store's log, and `images` are snapshots of the key/value store.
  * `notices` are messages of a hand-over, which a member reads or drops. Older leaders would promote `nonVoters`.
+ * `outcomes` are what the leader of a `scanMachine` appends with each command.
  */
 const cameWith = {
   command: 1,
@@ -40,6 +41,7 @@ const cameWith = {
   notices: 4,
   storeFormat5: 5,
   nonVoters: 5,
+  outcomes: 6,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith
