@@ -34,6 +34,7 @@ room('src/raft')
 room('src/service', 'src/raft')
 room('src/kv', 'src/service')
 room('src/store', 'src/service', 'src/options')
+room('src/scan', 'src/store')
 room('src/shards', 'src/kv')
 room('streams/base', 'src/service', 'src/options')
 room('streams/raft', 'streams/base')
@@ -52,6 +53,7 @@ describe('imports go one way', () => {
   const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
   const leadsUp = imports((i, path) => {
     const folder = Object.keys(rooms).find((name) => isIn(path, name))
+    if (isIn(path, 'streams/raft/scan') && isIn(i.target, 'src/scan', 'src/store/reduce/reply.ts')) return false
     return folder !== undefined && isOurs(i) && !isShared(i.target) && !isIn(i.target, folder, ...rooms[folder]!)
   })
 

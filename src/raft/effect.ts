@@ -87,8 +87,18 @@ export type Effect =
   | { readonly _tag: 'ScheduleFlush' }
   /** To the operator: a message of `from` was ignored. */
   | { readonly _tag: 'Ignored'; readonly from: NodeId; readonly why: Disbelief }
-  /** To the proposer: the first `count` commands of the batch got these indexes. Later steps report their results. */
-  | { readonly _tag: 'Appended'; readonly request: RequestId; readonly term: Term; readonly firstIndex: LogIndex; readonly count: number }
+  /**
+   * To the proposer: the first `count` commands of the batch got these indexes. Later steps report their results. With
+   * `returnsRest`, the leader has not looked at the other commands, so the proposer offers them again.
+   */
+  | {
+      readonly _tag: 'Appended'
+      readonly request: RequestId
+      readonly term: Term
+      readonly firstIndex: LogIndex
+      readonly count: number
+      readonly returnsRest?: boolean
+    }
   /** To the proposer: the commands after the first `appended` ones were not appended. */
   | { readonly _tag: 'Refused'; readonly request: RequestId; readonly appended: number; readonly refusal: Refusal }
   /**

@@ -22,8 +22,11 @@ export type RaftEvent =
    * if the network is sure of it; otherwise it is left out or null. `run` is the sender's run, in the same way.
    */
   | { readonly _tag: 'Received'; readonly message: Message; readonly incarnation?: Incarnation | null; readonly run?: Run | null }
-  /** "command received from client" (§5.3), any number of them at once. */
-  | { readonly _tag: 'Proposed'; readonly request: RequestId; readonly commands: ReadonlyArray<Uint8Array> }
+  /**
+   * "command received from client" (§5.3), any number of them at once. `isResent`: a leader that has blocked had them
+   * before, so a follower forwards them also without `forwardProposals`.
+   */
+  | { readonly _tag: 'Proposed'; readonly request: RequestId; readonly commands: ReadonlyArray<Uint8Array>; readonly isResent?: true }
   /**
    * Readers wait who must see the present state (thesis §6.4), any number of them at once. Answered by `ReadConfirmed`
    * or `ReadRefused`. The next request comes after the answer.

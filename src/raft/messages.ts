@@ -205,8 +205,7 @@ const implausible = (m: Message): string | null => {
       return m.commands.length === 0 ? 'it proposes nothing' : null
     case 'ProposeReply':
       if ((m.count === 0) !== (m.firstIndex === 0)) return 'firstIndex and count do not agree'
-      if (!Number.isSafeInteger(m.firstIndex + m.count)) return 'the last index is not a safe integer'
-      return m.count === 0 && m.refusal === null ? 'nothing was appended or refused' : null
+      return Number.isSafeInteger(m.firstIndex + m.count) ? null : 'the last index is not a safe integer'
     case 'TimeoutNow':
       return m.leaderId !== m.from ? 'leaderId is not the sender' : null
     case 'RequestVoteReply':

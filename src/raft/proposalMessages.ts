@@ -44,6 +44,9 @@ export type LeaderRefusal = t.TypeOf<typeof LeaderRefusal>
  * The leader appended the first `count` commands, from `firstIndex` on, in the term of this message. `refusal` says why
  * it refused the others, or is null if there are none. If `count` is 0, so is `firstIndex`.
  *
+ * From cluster version 6 on, the leader of a `scanMachine` may append fewer commands without a refusal: the follower
+ * then sends the rest again. With a `count` of 0 that leader only says that it still holds the batch.
+ *
  * @example
  * const taken: ProposeReply = {
  *   _tag: 'ProposeReply', from: nodeId('n1'), to: nodeId('n2'), re: messageSeq(1), term: term(1),

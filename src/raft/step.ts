@@ -85,7 +85,7 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
     case 'Received':
       return receive(server, event, at)
     case 'Proposed':
-      return leads(server) ? propose(server, event.request, event.commands) : forward(server, event.request, event.commands, at)
+      return leads(server) ? propose(server, event.request, event.commands) : forward(server, event, at)
     case 'ReadRequested':
       return readRequested(server, event.request, at)
     case 'Paused':
@@ -186,7 +186,7 @@ const handle = (server: ServerDraft, message: Message, incarnation: Incarnation 
     case 'Propose':
       return receivePropose(server, message)
     case 'ProposeReply':
-      return receiveProposeReply(server, message)
+      return receiveProposeReply(server, message, at)
     case 'Ask':
     case 'Answer':
       return none // They are for the software around Raft (streams/raft/server/asks.ts).

@@ -17,6 +17,16 @@ export interface TimedEvent {
 }
 
 /** The first byte of each event. */
-export const tags = { Other: 0, HeartbeatDue: 1, Flush: 2, Persisted: 3, Applied: 4, Proposed: 5, ReadRequested: 6, Received: 7 } as const
+export const tags = {
+  Other: 0,
+  HeartbeatDue: 1,
+  Flush: 2,
+  Persisted: 3,
+  Applied: 4,
+  Proposed: 5,
+  ReadRequested: 6,
+  Received: 7,
+  Resent: 8,
+} as const
 
 export const decodeAscii = (bytes: Uint8Array): string => Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')

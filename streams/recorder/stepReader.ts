@@ -47,6 +47,8 @@ export class StepReader {
         return { _tag: 'ReadRequested', request: this.number() }
       case tags.Proposed:
         return { _tag: 'Proposed', request: this.number(), commands: this.commands() }
+      case tags.Resent:
+        return { _tag: 'Proposed', request: this.number(), commands: this.commands(), isResent: true }
       case tags.Received: {
         const incarnation = this.optionalName()
         const run = this.run()

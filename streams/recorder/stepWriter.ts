@@ -45,7 +45,7 @@ export class StepWriter {
         this.begin(tags.ReadRequested, at)
         return this.number(event.request)
       case 'Proposed':
-        this.begin(tags.Proposed, at)
+        this.begin(event.isResent === true ? tags.Resent : tags.Proposed, at)
         this.number(event.request)
         return this.lengths(event.commands)
       case 'Received':

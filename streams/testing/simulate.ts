@@ -1,12 +1,11 @@
 import type { Simulated, SimulateOptions } from './simulate/options.js'
-import { overRaft } from './simulate/overRaft.js'
 import { registers } from './simulate/registers.js'
-import { type AnySimulateOptions, plainWorkload } from './simulate/scanWorkload.js'
+import { type AnySimulateOptions, softwareOf } from './simulate/scanWorkload.js'
 import type { Shrunk } from './simulate/shrink.js'
 import { simulating } from './simulate/simulating.js'
 import type { Workload } from './simulate/workload.js'
 
-const simulator = simulating(({ workload }) => overRaft(plainWorkload((workload?.() ?? registers()) as Workload<unknown, unknown>)))
+const simulator = simulating(({ workload }) => softwareOf((workload?.() ?? registers()) as Workload<unknown, unknown>))
 
 /**
  * Runs a whole cluster in one virtual time: the real core and the real streams, with a network, disks, clients and
@@ -17,7 +16,7 @@ const simulator = simulating(({ workload }) => overRaft(plainWorkload((workload?
  * @example
  * const { violation, hash } = simulate(7, { servers: 5, forMs: 60_000 })
  */
-export const simulate = <C, R, S = unknown>(seed: number, options: AnySimulateOptions<C, R, S> = {}): Simulated =>
+export const simulate = <C, R, S = unknown, E = never>(seed: number, options: AnySimulateOptions<C, R, S, E> = {}): Simulated =>
   simulator.simulate(seed, options as SimulateOptions)
 
 /**
@@ -28,8 +27,11 @@ export const simulate = <C, R, S = unknown>(seed: number, options: AnySimulateOp
  * const shrunk = shrink(29, { servers: 3 })
  * if (shrunk !== null) simulate(29, shrunk.options) // fails in the same way, sooner
  */
-export const shrink = <C, R, S = unknown>(seed: number, options: AnySimulateOptions<C, R, S> = {}, maxRuns?: number): Shrunk | null =>
-  simulator.shrink(seed, options as SimulateOptions, maxRuns)
+export const shrink = <C, R, S = unknown, E = never>(
+  seed: number,
+  options: AnySimulateOptions<C, R, S, E> = {},
+  maxRuns?: number,
+): Shrunk | null => simulator.shrink(seed, options as SimulateOptions, maxRuns)
 
 /**
  * Reports a run as lines that a person can read: its faults, its leaders, and, if it fails, its last steps one by one.
@@ -37,5 +39,5 @@ export const shrink = <C, R, S = unknown>(seed: number, options: AnySimulateOpti
  * @example
  * explain(7, { servers: 3, forMs: 10_000 }).split('\n').at(-1) // 'nothing is wrong'
  */
-export const explain = <C, R, S = unknown>(seed: number, options: AnySimulateOptions<C, R, S> = {}): string =>
+export const explain = <C, R, S = unknown, E = never>(seed: number, options: AnySimulateOptions<C, R, S, E> = {}): string =>
   simulator.explain(seed, options as SimulateOptions)

@@ -1,8 +1,8 @@
 import type { Decision, Decisions } from '../decision.js'
-import type { RequestId } from '../event.js'
+import type { RaftEvent } from '../event.js'
 import type { Message, Propose, ProposeReply } from '../messages.js'
 import type { LastPropose } from '../state/forwarded.js'
-import { leaderOf, leads, type Server, type ServerDraft } from '../state/server.js'
+import { type LeaderDraft, leaderOf, leads, type Server, type ServerDraft } from '../state/server.js'
 import { refuse } from './followers.js'
 import { appendCommands } from './leaders.js'
 import { nextMessage, scheduleFlush } from './shared.js'
@@ -16,9 +16,13 @@ import { nextMessage, scheduleFlush } from './shared.js'
  */
 
 /** The clients of a follower propose. One batch is in flight at a time. */
-export const forward = (server: ServerDraft, request: RequestId, commands: ReadonlyArray<Uint8Array>, at: number): Decisions => {
+export const forward = (
+  server: ServerDraft,
+  { request, commands, isResent }: Extract<RaftEvent, { readonly _tag: 'Proposed' }>,
+  at: number,
+): Decisions => {
   const { role, id, currentTerm, settings } = server
-  if (!settings.forwardProposals || role._tag !== 'Follower' || role.leader === null) return refuse(server, request)
+  if (!(isResent ?? settings.forwardProposals) || role._tag !== 'Follower' || role.leader === null) return refuse(server, request)
   if (commands.length === 0) return []
   if (role.forwarded !== undefined)
     return [{ _tag: 'Refused', request, appended: 0, refusal: { _tag: 'Overloaded', limit: 'maxProposals' } }]
@@ -33,9 +37,7 @@ export const forward = (server: ServerDraft, request: RequestId, commands: Reado
  * it answered. It answers only newer messages than the last one, because an older one may be a copy.
  */
 export const receivePropose = (server: ServerDraft, rpc: Propose): Decisions => {
-  if (!leads(server) || rpc.term !== server.currentTerm || server.role.follower(rpc.from) === undefined) return []
-  const last = server.role.lastProposes.find(({ from }) => from === rpc.from)
-  if (last !== undefined && !isNewer(rpc, last)) return []
+  if (!leads(server) || !isAnswerable(server, rpc)) return []
   server.role = server.role.withLastPropose({ from: rpc.from, heard: rpc.heard, seq: rpc.seq })
   const { firstIndex, count, refusal } = appendCommands(server, rpc.commands)
   const { id, currentTerm } = server
@@ -44,18 +46,26 @@ export const receivePropose = (server: ServerDraft, rpc: Propose): Decisions => 
   return count === 0 ? [reply] : [reply, scheduleFlush]
 }
 
+export const isAnswerable = ({ role, currentTerm }: LeaderDraft, rpc: Propose): boolean => {
+  const last = role.lastProposes.find(({ from }) => from === rpc.from)
+  return rpc.term === currentTerm && role.follower(rpc.from) !== undefined && (last === undefined || isNewer(rpc, last))
+}
+
 /** A follower that restarts counts its messages from another number. But it has heard more of the leader. */
 const isNewer = (a: Omit<LastPropose, 'from'>, b: LastPropose): boolean => a.heard > b.heard || (a.heard === b.heard && a.seq > b.seq)
 
 /** The leader's answer arrives. One that does not fit the question is ignored. */
-export const receiveProposeReply = (server: ServerDraft, { re, term, firstIndex, count, refusal }: ProposeReply): Decisions => {
+export const receiveProposeReply = (server: ServerDraft, { re, term, firstIndex, count, refusal }: ProposeReply, at: number): Decisions => {
   const { role, currentTerm } = server
   const forwarded = role._tag === 'Follower' ? role.forwarded : undefined
   if (role._tag !== 'Follower' || forwarded?.seq !== re || term !== currentTerm) return []
-  if (refusal === null ? count !== forwarded.count : count >= forwarded.count) return []
+  if (refusal === null ? count > forwarded.count : count >= forwarded.count) return []
   const { request } = forwarded
-  server.role = role.forwarding()
-  const appended: Decisions = count === 0 ? [] : [{ _tag: 'Appended', request, term, firstIndex, count }]
+  const isHeld = refusal === null && count === 0
+  server.role = isHeld ? role.forwarding({ ...forwarded, sentAt: at }) : role.forwarding()
+  const returnsRest = refusal === null && count < forwarded.count
+  const appended: Decisions =
+    count === 0 ? [] : [{ _tag: 'Appended', request, term, firstIndex, count, ...(returnsRest && { returnsRest }) }]
   return refusal === null ? appended : [...appended, { _tag: 'Refused', request, appended: count, refusal }]
 }
 

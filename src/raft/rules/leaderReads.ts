@@ -53,7 +53,7 @@ export const confirmReads = (leader: LeaderDraft): Decisions => {
 }
 
 /** The greatest number N such that a majority has answered request N or a later one. */
-const answeredByQuorum = ({ id, role, log }: LeaderDraft): number =>
+export const answeredByQuorum = ({ id, role, log }: LeaderDraft): number =>
   quorumValue(voterSets(log.configuration), (voter) => (voter === id ? Number.MAX_SAFE_INTEGER : (role.follower(voter)?.answered.seq ?? 0)))
 
 /**

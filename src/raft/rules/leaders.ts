@@ -70,7 +70,7 @@ export const appendCommands = (leader: LeaderDraft, commands: ReadonlyArray<Uint
 }
 
 /** The number of commands that fit, and the limit that the next one would exceed. */
-const admissible = (
+export const admissible = (
   leader: LeaderDraft,
   commands: ReadonlyArray<Uint8Array>,
 ): { readonly count: number; readonly limit: LeaderLimit | null } => {

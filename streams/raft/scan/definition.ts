@@ -1,14 +1,28 @@
+import type { Reduced } from '../../../src/scan/code.js'
 import type { Codec } from '../wire/codec.js'
 
-/** The definition of a replicated `scan`. It holds no state, so several servers can share it. */
-export interface ScanMachine<C, S, R = S> {
+/**
+ * The definition of a replicated `scan`. It holds no state, so several servers can share it. `C` is the type of its
+ * commands, `S` of its state, `R` of a proposer's result, and `E` of the reasons for which its reducer declines.
+ */
+export interface ScanMachine<C, S, R = S, E = never> {
   readonly _tag: 'ScanMachine'
   /** Makes the state before the first command. */
   readonly seed: () => S
-  /** Computes the next state, and the proposer's result. Throws if the command fails. */
+  /** Computes the next state, and the proposer's result. Throws if the command fails or is declined. */
   readonly reduce: (state: S, command: C) => { readonly state: S; readonly result: R }
   /** The codec of its snapshots. `decode` reads the `data` of a `State` in `changes()`. */
   readonly codec: Codec<S>
+  /** It only carries the type `E`, and has no value. */
+  readonly _E?: E
+}
+
+/** What `scanMachine` gives a server beyond the public definition. */
+export interface ScanInternals<C, S, R> {
+  readonly isJson: boolean
+  readonly reduce: (state: S, command: C, complete?: (returned: S) => S) => Reduced<S, R>
+  /** Undefined: the result is the state. */
+  readonly result: ((state: S, command: C, previous: S) => R) | undefined
 }
 
 /** True for the definition of a replicated `scan`. */

@@ -46,6 +46,7 @@ const checkDepth = (path: Path): void => {
 export const throughJson: RoundTrip = (state, previous) => toJsonValue(state, previous, []) as typeof state
 
 const toJsonValue = (value: unknown, previous: unknown, path: Path): unknown => {
+  if (value === 0) return 0 // A delta cannot tell -0 from 0.
   if (value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value
   if (!isObject(value) || !['Object', 'Array'].includes(constructorOf(value) ?? 'Object'))
     throw new InvalidState(
@@ -60,9 +61,9 @@ const toJsonValue = (value: unknown, previous: unknown, path: Path): unknown => 
   for (const key of isArray ? value.keys() : Object.keys(value)) {
     const part = value[key]
     if (part === undefined && !isArray) replaced.set(key, undefined)
-    else if (part !== before[key] || !Object.hasOwn(before, key)) {
+    else if (!Object.is(part, before[key]) || !Object.hasOwn(before, key)) {
       const restored = toJsonValue(part, before[key], [...path, key])
-      if (restored !== part) replaced.set(key, restored)
+      if (!Object.is(restored, part)) replaced.set(key, restored)
     }
   }
   if (replaced.size === 0 && isLiteral(value)) return value

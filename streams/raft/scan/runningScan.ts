@@ -1,49 +1,130 @@
-import { defer, identity, map, type Observable, of, ReplaySubject } from 'rxjs'
-import { type Either, isLeft, left, right, tryCatch } from '../../../src/either.js'
+import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject } from 'rxjs'
+import { isLeft, isRight } from '../../../src/either.js'
+import { contentIn, hasCommand, Kind, kindIn } from '../../../src/raft/annotated.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
-import type { Applied, ApplyMsg, Snapshot, StateMachine } from '../stateMachine/stateMachine.js'
-import type { ScanMachine } from './definition.js'
+import type { Failure } from '../../../src/scan/code.js'
+import { follow, type Followed, lacksOutcome } from '../../../src/scan/follow.js'
+import { areEqual, dataOf, firstReplica, type Replica } from '../../../src/scan/replica.js'
+import { restoreReplica, snapshotOf } from '../../../src/scan/snapshot.js'
+import { type Applied, type ApplyMsg, type Snapshot, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
+import { type Outcome, outcomeOf } from './outcome.js'
+import type { UserCode } from './userCode.js'
 
-/** The command is in the log, but its reducer threw `error`. It has changed nothing. */
-export interface Threw {
-  readonly _tag: 'Threw'
-  readonly index: LogIndex
-  readonly error: unknown
-}
+const maxLoggedErrors = 16
 
 /** A `scanMachine` at one server: its state, and the options `stateMachine`, `take` and `check` that it stands for. */
-export class RunningScan<C, S, R> {
-  /** Each new state. Replays the last. */
+export class RunningScan<S = unknown> {
+  /** Each new state that this server can decode. Replays the last. */
   readonly value$ = new ReplaySubject<S>(1)
-  value: S
-  private index = logIndex(0)
+  readonly isReadable$ = new BehaviorSubject(true)
+  /** The last entry that `replica` has. */
+  index = logIndex(0)
+  replica: Replica<S>
+  /** The time that a restart would spend on the entries since the last snapshot. */
+  replayMs = 0
+  /** What the reducer has thrown while this server led, until the entry is applied. */
+  readonly thrown = new WeakMap<Uint8Array, unknown>()
+  /** What `changes()` cannot see in an entry itself. Each start applies the whole log, and so fills these again. */
+  readonly failedEntries = new WeakSet<Uint8Array>()
+  readonly wholeStates = new WeakMap<Uint8Array, Uint8Array>()
+  private readonly loggedPlaces = new Set<string | undefined>()
 
-  constructor(private readonly definition: ScanMachine<C, S, R>) {
-    this.value = definition.seed()
+  constructor(
+    readonly code: UserCode<S>,
+    private readonly now: () => number,
+    /** False while no client of this server waits. Then no result is computed. */
+    private readonly isAwaited: () => boolean,
+  ) {
+    this.replica = firstReplica(code)
   }
 
-  readonly stateMachine: StateMachine<C, Either<Threw, R>> = (apply$, snapshot) => {
+  readonly stateMachine: StateMachine<Uint8Array, Outcome | undefined> = (apply$, snapshot) => {
     if (snapshot !== null) {
       this.index = snapshot.index
-      this.value = this.definition.codec.decode(snapshot.data)
+      this.replica = restoreReplica(this.code, snapshot.data)
     }
-    this.value$.next(this.value)
-    return apply$.pipe(map((msg) => this.apply(msg)))
+    this.show()
+    return apply$.pipe(map(this.apply))
   }
 
-  readonly take = (): Observable<Snapshot> => defer(() => of({ index: this.index, data: this.definition.codec.encode(this.value) }))
+  readonly take = (): Observable<Snapshot> =>
+    defer(() => {
+      this.replayMs = 0
+      const data = snapshotOf(this.code, this.replica)
+      return data === null ? EMPTY : of({ index: this.index, data })
+    })
 
-  readonly check = ({ data }: Snapshot): Observable<unknown> => defer(() => of(this.definition.codec.decode(data)))
+  /** A snapshot with an annotation needs no decoding, because the next deltas apply to its bytes. */
+  readonly check = ({ data }: Snapshot): Observable<unknown> =>
+    defer(() => (kindIn(data) === Kind.Snapshot ? EMPTY : of(this.code.decode(contentIn(data)))))
 
-  private readonly apply = ({ index, command }: ApplyMsg<C>): Applied<Either<Threw, R>> => {
-    const reduced = tryCatch(() => this.definition.reduce(this.value, command), identity)
-    this.index = index
-    if (isLeft(reduced)) return { index, result: left({ _tag: 'Threw', index, error: reduced.left }) }
-    const { state, result } = reduced.right
-    if (!Object.is(state, this.value)) {
-      this.value = state
-      this.value$.next(state)
+  /** Applies an entry to any replica. What it throws stops the server. */
+  follow(before: Replica<S>, index: LogIndex, entry: Uint8Array): Followed<S> {
+    try {
+      return follow(this.code, before, entry)
+    } catch (cause) {
+      throw stateMachineFailed(
+        lacksOutcome(entry)
+          ? `The command at index ${index} cannot be decoded: every server of a cluster must use the same codec. What \`decode\` threw is the cause.`
+          : `The change at index ${index} does not fit the state of this server: let it join again with an empty data directory.`,
+        cause,
+      )
     }
-    return { index, result: right(result) }
+  }
+
+  private readonly apply = ({ index, command: entry }: ApplyMsg): Applied<Outcome | undefined> => {
+    const before = this.replica
+    const begunAt = this.now()
+    let followed = this.follow(before, index, entry)
+    const { replica, verdict } = followed
+    this.replayMs += Math.max(0, this.now() - begunAt)
+    this.index = index
+    this.replica = replica
+    if ('thrown' in followed) this.failedEntries.add(entry)
+    if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)
+    if (before.origin === 'Log' && replica.origin === 'Reducer') this.code.warnOnce(leaderWithoutScan)
+    if (verdict.threw !== undefined) {
+      this.logError(verdict.threw)
+      followed = { thrown: this.thrown.get(entry), ...followed }
+      this.thrown.delete(entry)
+    }
+    if (isLeft(before.value) || isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
+    return { index, result: this.isAwaited() && hasCommand(entry) ? outcomeOf(this.code, index, entry, before, followed) : undefined }
+  }
+
+  private show(): void {
+    const { value } = this.replica
+    if (isRight(value)) this.value$.next(value.right)
+    if (isRight(value) !== this.isReadable$.value) this.isReadable$.next(isRight(value))
+  }
+
+  private noteWholeState(entry: Uint8Array, { origin, value }: Replica<S>): void {
+    const { code, replica, index } = this
+    this.wholeStates.set(entry, dataOf(code, replica))
+    if (origin !== 'Reducer' || isLeft(value) || isLeft(replica.value) || value.right === replica.value.right) return
+    if (!haveEqualBytes(code, value.right, replica.value.right))
+      code.warnOnce(
+        `This server's own run of the commands before index ${index} gave a state that differs from the leader's. It has the leader's state now.`,
+        'differs',
+      )
+  }
+
+  /** A reducer may throw to refuse commands all day, so only the first error from each place is logged. */
+  private logError({ text, place }: Failure): void {
+    if (this.loggedPlaces.size >= maxLoggedErrors || this.loggedPlaces.has(place)) return
+    this.loggedPlaces.add(place)
+    const error = place === undefined ? text : `${text}, ${place}`
+    this.code.warnOnce(`The reducer threw, so the command at index ${this.index} has changed nothing: ${error}. Repeats are not logged.`)
   }
 }
+
+const haveEqualBytes = <S>({ encode }: UserCode<S>, a: S, b: S): boolean => {
+  try {
+    return areEqual(encode(a), encode(b))
+  } catch {
+    return false
+  }
+}
+
+const leaderWithoutScan =
+  'A leader without the scanMachine has appended commands, so each server reduces those itself, and a changed reducer can change their outcomes. Take the vote from that member.'

@@ -1,15 +1,17 @@
-import { type Draft, enableMapSet, freeze, Immer } from 'immer'
+import { type Draft, enableMapSet, freeze } from 'immer'
+import { identity } from 'rxjs'
 import { fn, having, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { classOf } from '../../../src/options/kind.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
-import { withoutPollution } from '../../../src/pollution.js'
+import type { Answer, Decline, ReasonOf } from '../../../src/store/reduce/reply.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json } from '../wire/codec.js'
-import type { ScanMachine } from './definition.js'
-import { copyMutableParts, isMutable } from './mutableParts.js'
+import type { ScanInternals, ScanMachine } from './definition.js'
+import { copyMutableParts } from './mutableParts.js'
 import { type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
+import { notAsync, runReducer } from './runReducer.js'
 import { createScanServer, type ScanServerFactory } from './scanServer.js'
 
 /** The options of `scanMachine`. */
@@ -19,64 +21,98 @@ export interface ScanOptions<C, S, R> {
    * command. Default: JSON, which checks only what has changed.
    */
   readonly codec?: Codec<S> | IoTsCodec<S>
-  /** Selects what the proposer of a command gets. Default: the state after the command. */
+  /** Selects what the proposer of a command gets, unless the reducer answers. Default: the state after the command. */
   readonly result?: (state: S, command: C, previous: S) => R
 }
+
+/* eslint-disable @typescript-eslint/no-invalid-void-type -- a reducer that writes to its draft returns nothing */
+
+/** What a reducer may return: the next state, nothing after it has written to its draft, or a reply. */
+type Returned<S> = S | void | Answer<unknown, S> | Decline<unknown>
+
+/**
+ * The seed for a reducer whose parameter names the type `S`, so that `{}`, `[]` and `null` do not narrow it. It is
+ * `never` if the reducer names no type, or only a part of the seed: the next overload then takes the seed's type.
+ */
+type SeedOf<S, Seed> = unknown extends S ? never : Seed extends object ? (keyof Seed extends KeysOf<S> | keyof [] ? S : never) : S
+type KeysOf<S> = S extends unknown ? keyof S : never
+
+/** `never` unless a reducer that returns `T` may reply. One that returns `any` does not count. */
+type IfReplies<T> = unknown extends T ? never : T extends Answer<unknown, unknown> | Decline<unknown> ? unknown : never
+
+/** The result of a reducer that returns `T`: its answer, or `R` where it gives none. */
+type ResultOf<T, R> = T extends Answer<infer V, unknown> ? V : T extends Decline<unknown> ? never : R
 
 /**
  * Defines a state machine as RxJS's `scan` does: by a reducer and a seed. The reducer returns the next state, or writes
  * to its draft of immer. A server with this `stateMachine` takes snapshots by itself, and has `value$` and `readValue`.
  *
- * Every server runs the reducer, again at each start. So it must be deterministic, and keep its meaning. If it throws,
- * the command changes nothing, and ends as `Threw`. Throws `InvalidOption`.
+ * Only the leader runs the reducer, and the log holds each command with its outcome and its change. So you can deploy
+ * another reducer, or a seed with a new field. If the reducer throws, the command changes nothing, and ends as `Threw`.
+ * It may also return `answer(value)` for the proposer, or `decline(reason)`. Throws `InvalidOption`.
  *
  * @example
  * const sum = scanMachine((total: number, n: number) => total + n, 0)
  * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
  */
+export function scanMachine<S, C, T extends Returned<S>, R = S, Seed = S>(
+  reducer: (state: S, command: C) => T,
+  seed: Seed & NoInfer<SeedOf<S, Seed> & IfReplies<T>>,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
+/** The same for a reducer that returns neither `answer(value)` nor `decline(reason)`. */
+export function scanMachine<S, C, R = S, Seed = S>(
+  reducer: (state: S, command: C) => NoInfer<S> | void,
+  seed: Seed & NoInfer<SeedOf<S, Seed>>,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, R>
+/** The same, where the seed gives the type of the state. */
 export function scanMachine<S, C, R = S>(
-  // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- a reducer that writes to its draft returns nothing
   reducer: (state: S, command: C) => NoInfer<S> | void,
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, R>
 /** The same for a state with `readonly` fields, whose reducer takes a `Draft`. */
 export function scanMachine<S, C, R = S>(
-  // eslint-disable-next-line @typescript-eslint/no-invalid-void-type, @typescript-eslint/unified-signatures -- a union would infer nothing
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- a union would infer nothing
   reducer: (draft: Draft<NoInfer<S>>, command: C) => NoInfer<S> | void,
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, R>
+/** The same for a reducer that answers or declines, where the seed gives the type of the state. */
+export function scanMachine<S, C, T extends Returned<S>, R = S>(
+  reducer: (draft: Draft<NoInfer<S>>, command: C) => T,
+  seed: S,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
+/** The same for the seed `null`, which has another type than the states that the reducer returns. */
+export function scanMachine<Seed extends null, C, Next, R = Next>(
+  reducer: (state: NoInfer<Seed>, command: C) => Next,
+  seed: Seed,
+  options?: ScanOptions<NoInfer<C>, NoInfer<Next | Seed>, R>,
+): ScanMachine<C, Next | Seed, R>
 export function scanMachine<S, C>(
   reducer: (draft: never, command: C) => unknown,
   seed: S,
   options: ScanOptions<C, S, unknown> = {},
-): ScanMachine<C, S, unknown> & ScanServerFactory {
+): ScanMachine<C, S, unknown> & ScanInternals<C, S, unknown> & ScanServerFactory {
   checkArguments(reducer, options)
-  const { result = (state: S): S => state } = options
+  const { result } = options
+  const isJson = options.codec === undefined
   const codec = codecOf(options.codec)
-  const roundTrip = options.codec === undefined ? throughJson : throughCodec(codec)
+  const roundTrip = isJson ? throughJson : throughCodec(codec)
   const seedBytes = encodeSeed(seed, codec, roundTrip)
-  const immer = new Immer({ autoFreeze: false })
-  if (options.codec !== undefined) enableMapSet()
+  if (!isJson) enableMapSet()
 
-  const produce = (state: S, command: C): S => {
-    const recipe = (draft: unknown): unknown => withoutPollution(() => refusePromise(reducer(draft as never, command)), true, usePrefix)
-    if (typeof state !== 'object') return requireState(recipe(state)) as S
-    if (!isMutable(state)) return immer.produce<S>(state, (draft) => recipe(draft) as Draft<S>)
-    const returned = recipe(state)
-    return returned === undefined ? state : (returned as S)
-  }
-  const reduce: ScanMachine<C, S, unknown>['reduce'] = (previous, command) => {
-    const produced = produce(options.codec === undefined ? previous : copyMutableParts(previous, codec), command)
+  const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, complete = identity) => {
+    const { next, isReturned, answer } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command)
+    const produced = isReturned ? complete(next) : next
     const state = freeze(roundTrip(produced, previous), true)
-    return { state, result: result(state, command, previous) }
+    if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
+    return { state, result: result === undefined ? state : result(state, command, previous) }
   }
-  return { _tag: 'ScanMachine', seed: () => codec.decode(seedBytes), reduce, codec, createServer: createScanServer }
+  return { _tag: 'ScanMachine', seed: () => codec.decode(seedBytes), reduce, codec, isJson, result, createServer: createScanServer }
 }
-
-const usePrefix = 'Give the keys that users choose a prefix.'
-const notAsync = 'must not be async: wait before you propose, and put what you get into the command'
 
 const checkArguments = <C, S>(reducer: unknown, options: ScanOptions<C, S, unknown>): void => {
   fn('reducer', reducer)
@@ -87,19 +123,6 @@ const checkArguments = <C, S>(reducer: unknown, options: ScanOptions<C, S, unkno
   optional(fn)('result', options.result)
   if (isStandardSchema(options.codec)) throw new InvalidOption('codec', 'is a schema: write json(schema)')
   optional(having('encode', 'decode'))('codec', options.codec)
-}
-
-const refusePromise = (returned: unknown): unknown => {
-  if (classOf(returned) !== 'Promise') return returned
-  // Its rejection must not end every server that applies the command.
-  Promise.resolve(returned).catch(() => undefined)
-  throw new TypeError(`The reducer ${notAsync}.`)
-}
-
-/** A primitive has no draft, so `sum += n` would change nothing without a word. */
-const requireState = (returned: unknown): unknown => {
-  if (returned === undefined) throw new TypeError('The reducer must return the next state if the state is not an object.')
-  return returned
 }
 
 const isIoTs = <S>(codec: Codec<S> | IoTsCodec<S>): codec is IoTsCodec<S> => 'validate' in codec

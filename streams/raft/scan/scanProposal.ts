@@ -1,10 +1,24 @@
 import { map } from 'rxjs'
-import { type Either, isLeft } from '../../../src/either.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
 import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
 import { NotAPromise } from '../../base/callHandle.js'
 import { describeThrown } from '../../base/text/thrown.js'
-import { type ProposalEvent, proposalKind } from '../sinks/proposal.js'
-import type { Threw } from './runningScan.js'
+import { ProposalError, type ProposalEvent, proposalKind } from '../sinks/proposal.js'
+import type { Outcome } from './outcome.js'
+
+/** The command is in the log, but its reducer threw `error`. It has changed nothing. */
+export interface Threw {
+  readonly _tag: 'Threw'
+  readonly index: LogIndex
+  readonly error: unknown
+}
+
+/** The command is in the log, but its reducer returned `decline(reason)`. It has changed nothing. */
+export interface Declined<E> {
+  readonly _tag: 'Declined'
+  readonly index: LogIndex
+  readonly reason: E
+}
 
 /**
  * The error of a proposal whose reducer threw. `cause` is what it threw.
@@ -25,24 +39,61 @@ export class ReducerError extends Error {
   }
 }
 
-type Progress<R> = ProposalEvent<R> | Aborted
+/** The error of `result()` if the reducer has declined. `outcome()` gives the reason with its type, and no error. */
+export class DeclinedError extends Error {
+  override readonly name = 'DeclinedError'
+  /** The command has changed nothing. */
+  readonly mayBeApplied = false
 
-/** A proposal to a `scanMachine`. It ends as `Threw` in place of `Applied` if the reducer threw. */
-export class ScanProposal<R> extends NotAPromise<Progress<R> | Threw> implements Call<Progress<R> | Threw, R> {
-  protected readonly kind = proposalKind
-
-  constructor(private readonly call$: Call<Progress<Either<Threw, R>>, Either<Threw, R>>) {
-    super((subscriber) => call$.pipe(map(unwrap)).subscribe(subscriber))
-  }
-
-  async result(options?: WaitOptions): Promise<R> {
-    const result = await this.call$.result(options)
-    if (isLeft(result)) throw new ReducerError(result.left)
-    return result.right
+  constructor(
+    /** The last event of the proposal. */
+    readonly reason: Declined<unknown>,
+  ) {
+    super(`The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(reason.reason))}`)
   }
 }
 
-const unwrap = <R>(event: Progress<Either<Threw, R>>): Progress<R> | Threw => {
-  if (event._tag !== 'Applied') return event
-  return isLeft(event.result) ? event.result.left : { ...event, result: event.result.right }
+type Progress<R> = ProposalEvent<R> | Aborted
+type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
+type DeclinedIfAny<E> = [E] extends [never] ? never : Declined<E>
+
+/** A proposal to a `scanMachine`. In place of `Applied` it may end as `Declined` or `Threw`. */
+export interface ScanCall<R, E> extends Call<Progress<R> | Threw | DeclinedIfAny<E>, R> {
+  /** Resolves with `Applied` and its `result`, or with `Declined` and its `reason`. Rejects at any other ending. */
+  outcome(options?: WaitOptions): Promise<AppliedEvent<R> | DeclinedIfAny<E>>
+}
+
+type ScanEvent<R> = Progress<R> | Threw | Declined<unknown>
+
+export class ScanProposal<R> extends NotAPromise<ScanEvent<R>> implements ScanCall<R, unknown> {
+  protected readonly kind = proposalKind
+
+  constructor(private readonly call$: Call<Progress<Outcome<R>>, Outcome<R>>) {
+    super((subscriber) => call$.pipe(map((event) => (event._tag === 'Applied' ? eventOf(event.result) : event))).subscribe(subscriber))
+  }
+
+  async outcome(options?: WaitOptions): Promise<AppliedEvent<R> | Declined<unknown>> {
+    return verdictOf(await this.call$.result(options))
+  }
+
+  async result(options?: WaitOptions): Promise<R> {
+    const verdict = verdictOf(await this.call$.result(options))
+    if (verdict._tag === 'Declined') throw new DeclinedError(verdict)
+    return verdict.result
+  }
+}
+
+const threwOf = ({ index, error }: Extract<Outcome, { readonly _tag: 'Threw' }>): Threw => ({ _tag: 'Threw', index, error: error() })
+
+const eventOf = <R>(outcome: Outcome<R>): ScanEvent<R> => {
+  if (outcome._tag === 'NoResult') return { _tag: 'Indeterminate', index: outcome.index }
+  return outcome._tag === 'Threw' ? threwOf(outcome) : outcome
+}
+
+const verdictOf = <R>(outcome: Outcome<R>): AppliedEvent<R> | Declined<unknown> => {
+  if (outcome._tag === 'Threw') throw new ReducerError(threwOf(outcome))
+  if (outcome._tag !== 'NoResult') return outcome
+  const { index, cause } = outcome
+  const message = `The command was applied, so do not repeat it. But the code of this server cannot compute its result: ${describeThrown(cause)}`
+  throw Object.assign(new ProposalError({ _tag: 'Indeterminate', index }, { cause }), { message })
 }

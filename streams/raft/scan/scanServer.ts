@@ -1,38 +1,46 @@
-import { from, type Observable, type SchedulerLike, tap } from 'rxjs'
-import { type Either, isLeft } from '../../../src/either.js'
-import { optional, record } from '../../../src/options/checks.js'
+import { defer, EMPTY, filter, map, type Observable, startWith, take, tap } from 'rxjs'
+import { fn, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import { endOfPast } from '../../../src/scan/newLeader.js'
 import { type Aborted, type Call, signalIn, type WaitOptions } from '../../base/abort.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { completeSafely } from '../../base/rx/watcher.js'
-import { describeThrownAndPlace, placeOf } from '../../base/text/thrown.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
-import { type ServerHooks, warnOf } from '../server/hooks.js'
-import type { RaftOptions } from '../server/options.js'
+import { plainSteps } from '../loop/throughImmer.js'
+import { type ScanHooks, type ServerHooks, warnOf } from '../server/hooks.js'
+import { type RaftOptions, tuned, type Tuning } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
-import type { Warn } from '../server/warnings.js'
-import type { ProposalEvent } from '../sinks/proposal.js'
+import { caughtUp } from '../server/whileLeading.js'
 import type { ReadEvent } from '../sinks/reading.js'
 import type { ReadOptions } from '../sinks/reads.js'
-import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
-import type { Applied, Snapshot } from '../stateMachine/stateMachine.js'
+import { defaultSnapshots, type SnapshotOptions } from '../sinks/snapshotPolicy.js'
+import type { StateMachine } from '../stateMachine/stateMachine.js'
 import { type Codec, json } from '../wire/codec.js'
-import { RunningScan, type Threw } from './runningScan.js'
 import type { ScanMachine } from './definition.js'
-import { ScanProposal } from './scanProposal.js'
+import { Gate } from './gate.js'
+import type { Outcome } from './outcome.js'
+import { logReadability, readableState, whyUnreadable } from './readability.js'
+import { RunningScan } from './runningScan.js'
+import { scanClients } from './scanClients.js'
+import { type ScanCall, ScanProposal } from './scanProposal.js'
+import { userCodeOf } from './userCode.js'
 
 /** The options of a server with a `scanMachine`. */
-export interface ScanRaftOptions<C, S, R = S, Input = C> extends Omit<RaftOptions<C, R, Input>, 'stateMachine' | 'snapshots' | 'codec'> {
-  readonly stateMachine: ScanMachine<C, S, R>
+export interface ScanRaftOptions<C, S, R = S, Input = C, E = never> extends Omit<
+  RaftOptions<C, R, Input>,
+  'stateMachine' | 'snapshots' | 'codec'
+> {
+  readonly stateMachine: ScanMachine<C, S, R, E>
   /** The codec of the commands. Default: `json()`. */
   readonly codec?: Codec<NoInfer<C>, Input>
-  /** When the log is compacted. By default that also happens when a restart would reduce for five seconds. */
+  /** When the log is compacted. By default that also happens when a restart would replay for five seconds. */
   readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
 }
 
 /** What a `scanMachine` adds to its server. */
-export interface ScanMembers<S, R, Input> {
+export interface ScanMembers<S, R, Input, E = never> {
   /**
    * The state at this server, frozen, and then each new one. It may be behind: after a start it begins with the seed or
    * the last snapshot, and passes the states of the log.
@@ -41,55 +49,120 @@ export interface ScanMembers<S, R, Input> {
   /** Reads the state with every command that any server acknowledged before the call (thesis §6.4). */
   readValue(options?: ReadOptions & WaitOptions): Call<ReadEvent<S> | Aborted, S>
   /** Proposes a command. If the reducer throws, it ends as `Threw`, and `result()` rejects with a `ReducerError`. */
-  propose(command: Input, options?: WaitOptions): Call<ProposalEvent<R> | Threw | Aborted, R>
+  propose(command: Input, options?: WaitOptions): ScanCall<R, E>
+  /** @internal Why this server answers no read. Null if it does. */
+  readonly whyUnreadable?: () => string | null
 }
 
 /** A server with a `scanMachine`. */
-export type ScanRaft<C, S, R = S, Input = C> = ScanMembers<S, R, Input> & Raft<C, R, Input>
+export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & Raft<C, R, Input>
 
 /** What `propose` takes: the input of the codec, or the reducer's commands if the codec names no type. */
 export type InputOf<C, Input> = unknown extends Input ? C : Input
 
-/** A reducer on a large state may take milliseconds, so a turn ends after this time. */
+/** The change of a large state may take milliseconds, so a turn ends after this time. */
 const maxApplyMsPerTurn = 8
 const maxReplayMs = 5_000
-const maxLoggedErrors = 16
 
 /** A `scanMachine` brings the code of its server, so that a bundle without one has none of it. */
 export interface ScanServerFactory {
   readonly createServer: typeof createScanServer
 }
 
+/** What the tools for tests ask of a server with a `scanMachine`. */
+export interface ScanTestHooks {
+  /** True: each server computes the outcome of each command, so that they can be compared. */
+  readonly isJudged?: boolean
+  /** True: the leader appends no entry of its own, also if the first log has commands without outcomes. */
+  readonly keepsIndexes?: boolean
+}
+
 /** Makes the server of a `scanMachine` from a plain one. */
 export const createScanServer = <C, S, R>(
-  options: ScanRaftOptions<C, S, R> & ServerHooks,
-  createServer: <Result>(options: RaftOptions<C, Result> & ServerHooks) => Raft<C, Result>,
+  options: ScanRaftOptions<C, S, R, C, unknown> & ServerHooks & ScanTestHooks,
+  createServer: (options: RaftOptions<C, Outcome> & ServerHooks) => Raft<C, Outcome>,
 ): ScanRaft<C, S, R> => {
   checkSnapshots(options.snapshots)
-  const timed = timeReducer(options.stateMachine, options.scheduler ?? defaultClock)
-  const scan = new RunningScan(timed.definition)
-  const logError = errorLogger<R>(warnOf(options))
-  const take = (): Observable<Snapshot> => {
-    timed.spentMs = 0
-    return scan.take()
+  const { codec = json<C>(), isJudged = false, keepsIndexes = false } = options
+  const tuning = tuned(options)
+  const { heartbeatMs, maxLogBytes, leaderNoop } = tuning
+  const scheduler = clockOf(options.scheduler ?? defaultClock)
+  const now = wallNowOf(scheduler)
+  const warn = warnOf(options)
+  const maxEntryBytes = maxEntryBytesOf(tuning, options.snapshots)
+  let isAwaited = (): boolean => false
+  let termOfWork = 0
+
+  const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, codec, warn)
+  const scan = new RunningScan(code, now, () => isJudged || isAwaited())
+  const hasWorked = (term: number): boolean => term === termOfWork
+  const gate = new Gate({ scan, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep: leaderNoop && !keepsIndexes })
+  const hooks: ScanHooks = {
+    message$: gate.message$,
+    takes: gate.takes,
+    isPatient: gate.isPatient,
+    proposals: (how) => {
+      const clients = scanClients(how, gate)
+      isAwaited = clients.isAwaited
+      return clients
+    },
+    hasFailed: (entry) => scan.failedEntries.has(entry),
+    stateAfter: (entry) => scan.wholeStates.get(entry)?.slice(),
   }
-  const server = createServer<Either<Threw, R>>({
+  const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > maxLogBytes
+  const server = createServer({
     ...options,
-    codec: options.codec ?? json(),
-    stateMachine: (apply$, snapshot) => from(scan.stateMachine(apply$, snapshot)).pipe(tap(logError)),
-    snapshots: { ...options.snapshots, take, check: scan.check, isReplayLong: () => timed.spentMs >= maxReplayMs },
+    codec,
+    // With these hooks the state machine gets bytes. It has an outcome for each command that a client waits for.
+    stateMachine: scan.stateMachine as unknown as StateMachine<C, Outcome>,
+    scan: hooks,
+    snapshots: { ...options.snapshots, take: scan.take, check: scan.check, isReplayLong },
     maxApplyMsPerTurn,
   })
-  server.role$.subscribe({ complete: () => completeSafely(scan.value$) })
-
-  const members: ScanMembers<S, R, C> = {
-    value$: new IterableObservable(scan.value$),
-    readValue: (how) => server.read$(() => scan.value, { ...how, signal: signalIn(how, 'consistency'), waitsForLeader: true }),
-    propose: (command, how) => new ScanProposal(server.propose(command, how)),
-  }
+  const logging = logReadability(scan, warn, heartbeatMs, scheduler)
+  server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)
+  Object.assign(server.role$, { [caughtUp]: whenCaughtUp(server, gate, scan).pipe(tap((term) => (termOfWork = term))) })
   // A `ScanProposal` has all public members of a `Proposal`, so the server can stand where a `Raft` is expected.
-  return { ...server, snapshot: refuseSnapshot, ...members } as unknown as ScanRaft<C, S, R>
+  return { ...server, snapshot: refuseSnapshot, ...membersOf(server, scan) } as unknown as ScanRaft<C, S, R>
 }
+
+const membersOf = <C>(
+  server: Raft<C, Outcome>,
+  scan: RunningScan,
+): ScanMembers<unknown, unknown, C, unknown> & { readonly read$: unknown } => ({
+  value$: new IterableObservable(scan.value$),
+  readValue: (how) => server.read$(() => readableState(scan), { ...how, signal: signalIn(how, 'consistency'), waitsForLeader: true }),
+  read$: (read: (index: LogIndex) => unknown, how?: ReadOptions) => {
+    fn('read', read)
+    return server.read$((index) => {
+      readableState(scan)
+      return read(index)
+    }, how)
+  },
+  propose: (command, how) => new ScanProposal(server.propose(command, how)),
+  whyUnreadable: () => whyUnreadable(scan),
+})
+
+/** Emits the term when a leader has applied the commands of earlier terms, and can decode its state. */
+const whenCaughtUp = ({ inspect$ }: Pick<Raft, 'inspect$'>, gate: Gate, scan: RunningScan): Observable<number> =>
+  defer(() => {
+    const { server } = gate
+    if (server === null) return EMPTY
+    const last = endOfPast(server, server.log.firstIndexOf(server.currentTerm) - 1)
+    return plainSteps(inspect$).pipe(
+      startWith(null),
+      filter(() => scan.index >= last && scan.isReadable$.value),
+      take(1),
+      map(() => server.currentTerm),
+    )
+  })
+
+/** A longer entry is cut into pieces, which shift the indexes. So a small `maxCommandBytes` alone does not cause that. */
+const maxEntryBytesOf = (tuning: Tuning, { everyBytes = defaultSnapshots.everyBytes }: SnapshotOptions = {}): number =>
+  Math.max(
+    tuning.maxCommandBytes,
+    Math.min(tuning.maxBytesPerMessage, Math.floor(tuning.maxUncommittedBytes / 2), tuning.maxLogBytes - everyBytes),
+  )
 
 const checkSnapshots = (snapshots: SnapshotOptions | undefined): void => {
   optional(record)('snapshots', snapshots)
@@ -99,39 +172,4 @@ const checkSnapshots = (snapshots: SnapshotOptions | undefined): void => {
 
 const refuseSnapshot = (): never => {
   throw new InvalidOption('snapshots', 'are taken by scanMachine itself: set snapshots.everyEntries to take them sooner')
-}
-
-/** Adds up the time of the reducer, which a restart would spend again. */
-const timeReducer = <C, S, R>(
-  definition: ScanMachine<C, S, R>,
-  scheduler: SchedulerLike,
-): { readonly definition: ScanMachine<C, S, R>; spentMs: number } => {
-  const now = wallNowOf(clockOf(scheduler))
-  const reduce: typeof definition.reduce = (state, command) => {
-    const begunAt = now()
-    try {
-      return definition.reduce(state, command)
-    } finally {
-      timed.spentMs += Math.max(0, now() - begunAt)
-    }
-  }
-  const timed = { definition: { ...definition, reduce }, spentMs: 0 }
-  return timed
-}
-
-/**
- * A command that throws in a replay has no proposer, so it is logged. But a reducer may throw to refuse commands all
- * day, so only the first error from each place is.
- */
-const errorLogger = <R>(warn: Warn): ((applied: Applied<Either<Threw, R>>) => void) => {
-  const places = new Set<string | undefined>()
-  return ({ index, result }) => {
-    if (!isLeft(result) || places.size >= maxLoggedErrors) return
-    const { error } = result.left
-    if (places.has(placeOf(error))) return
-    places.add(placeOf(error))
-    warn(
-      `The reducer threw, so the command at index ${index} has changed nothing: ${describeThrownAndPlace(error)}. Repeats are not logged.`,
-    )
-  }
 }

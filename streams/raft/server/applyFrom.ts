@@ -1,4 +1,5 @@
 import { filter, Observable } from 'rxjs'
+import { hasCommand } from '../../../src/raft/annotated.js'
 import { after, type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { whole } from '../../../src/options/checks.js'
@@ -49,7 +50,8 @@ export const applyFrom = <C>(index: number, { state$, machine, decode }: Sources
       checkSnapshot(log.base.index)
       if (subscriber.closed || next > machine.givenIndex()) break
       const entry = log.at(next)
-      if (entry?.kind === 'command') subscriber.next({ index: next, term: entry.term, command: decode(entry.command) })
+      if (entry?.kind === 'command' && hasCommand(entry.command))
+        subscriber.next({ index: next, term: entry.term, command: decode(entry.command) })
       next = after(next)
     }
     subscriber.add(machine.restore$.subscribe((snapshot) => checkSnapshot(snapshot.index)))

@@ -1,5 +1,6 @@
-import { concat, exhaustMap, filter, first, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
+import { concat, exhaustMap, filter, first, identity, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
 import { crc32 } from '../../../src/crc32.js'
+import { contentIn, Kind, kindIn } from '../../../src/raft/annotated.js'
 import { type LogIndex, logIndex, minIndex } from '../../../src/raft/ids.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
@@ -10,6 +11,7 @@ import type { Latest } from '../../base/rx/hotInternals.js'
 import type { ReadEvent } from '../sinks/reading.js'
 import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
 import { FormerLogs } from './formerLogs.js'
+import type { ScanHooks } from './hooks.js'
 import type { Lifecycle } from './lifecycle.js'
 import { isContradicted, type Position, positionIn, positionText, statePosition } from './position.js'
 import type { StopReason } from './stopReason.js'
@@ -35,6 +37,8 @@ export interface ChangesOptions extends WaitOptions {
 export interface ReplayOptions extends ChangesOptions {
   /** True: the stream begins with the last snapshot, and `after` is only checked. */
   readonly isReplay?: boolean
+  /** True: a snapshot keeps the annotation of a `scanMachine`, which a backup needs. */
+  readonly isForBackup?: boolean
 }
 
 /**
@@ -72,6 +76,7 @@ export interface ChangesSources<C> {
   readonly readIndex: () => Observable<ReadEvent<LogIndex>>
   readonly decode: (command: Uint8Array) => C
   readonly scheduler: SchedulerLike
+  readonly scan?: Pick<ScanHooks, 'hasFailed' | 'stateAfter'> | undefined
 }
 
 /** The options with a position that was read. Throws `InvalidOption`. */
@@ -91,7 +96,8 @@ export const changesOptions = (options: ChangesOptions = {}): { readonly after: 
 export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions): CursorObservable<Change<C>> => {
   const { after, signal } = changesOptions(options)
   const first = after === null || options?.isReplay === true ? 1 : after.index + (after.part === Infinity ? 1 : 0)
-  return new CursorObservable((reader) => new LogCursor(sources, reader, first, after, signal).step, sources.scheduler)
+  const dataOf = options?.isForBackup === true ? identity : contentIn
+  return new CursorObservable((reader) => new LogCursor({ ...sources, dataOf }, reader, first, after, signal).step, sources.scheduler)
 }
 
 /** The time between two attempts to ask the leader. */
@@ -106,7 +112,7 @@ class LogCursor<C> {
   private state: Snapshot | 'reading' | null = null
 
   constructor(
-    private readonly sources: ChangesSources<C>,
+    private readonly sources: ChangesSources<C> & { readonly dataOf: (snapshot: Uint8Array) => Uint8Array },
     private readonly reader: Reader,
     /** The index of the next entry. */
     private next: number,
@@ -168,6 +174,10 @@ class LogCursor<C> {
     const entry = log.at(index)!
     if (entry.kind !== 'command') return 'skipped'
     const { term, command } = entry
+    const { scan } = this.sources
+    const data = scan?.stateAfter(command)
+    if (data !== undefined) return { value: { _tag: 'State', position: statePosition(index, term), index, data } }
+    if (kindIn(command) > Kind.Applied || scan?.hasFailed(command) === true) return 'skipped'
     const position = positionText({ index, part: Infinity, term, checksum: crc32(command) })
     return { value: { _tag: 'Command', position, index, term, command: this.sources.decode(command) } }
   }
@@ -189,7 +199,7 @@ class LogCursor<C> {
   private takeState({ index, data }: Snapshot, { log }: Server): Step<Change<C>> {
     this.state = null
     this.next = index + 1
-    return { value: { _tag: 'State', position: statePosition(index, log.termAt(index)), index, data } }
+    return { value: { _tag: 'State', position: statePosition(index, log.termAt(index)), index, data: this.sources.dataOf(data) } }
   }
 
   private fail(error: ChangesError): void {

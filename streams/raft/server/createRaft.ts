@@ -1,4 +1,5 @@
 import { identity, type Observable } from 'rxjs'
+import { escapeMark } from '../../../src/raft/annotated.js'
 import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { maxFirstMessage } from '../../../src/raft/ids.js'
@@ -20,6 +21,7 @@ import { proposals, type ProposalsOptions } from '../sinks/proposals.js'
 import { reads } from '../sinks/reads.js'
 import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
 import { transfers } from '../sinks/transfer.js'
+import { type Snapshot, withoutAnnotation } from '../stateMachine/stateMachine.js'
 import { bytes, type Codec, commandBytes } from '../wire/codec.js'
 import { asking } from './asking.js'
 import { Asks, type AsksOptions } from './asks.js'
@@ -81,10 +83,10 @@ export function createRaft<C = Uint8Array, R = undefined>(
  * const sum = scanMachine((total: number, n: number) => total + n, 0)
  * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
  */
-export function createRaft<C, S, R, Input>(options: ScanRaftOptions<C, S, R, Input>): ScanRaft<C, S, R, InputOf<C, Input>>
+export function createRaft<C, S, R, Input, E = never>(options: ScanRaftOptions<C, S, R, Input, E>): ScanRaft<C, S, R, InputOf<C, Input>, E>
 /** Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command. */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
-export function createRaft<C, R>(options: RaftOptions<C, R> | ScanRaftOptions<C, unknown, R>): Raft<C, R> | NeedsCodec {
+export function createRaft<C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>): Raft<C, R> | NeedsCodec {
   record('options', options)
   if (!hasScanMachine(options)) return createPlainServer(options)
   const { stateMachine }: { readonly stateMachine: object & Partial<ScanServerFactory> } = options
@@ -92,7 +94,9 @@ export function createRaft<C, R>(options: RaftOptions<C, R> | ScanRaftOptions<C,
   return stateMachine.createServer<C, unknown, R>(options, createPlainServer)
 }
 
-const hasScanMachine = <C, R>(options: RaftOptions<C, R> | ScanRaftOptions<C, unknown, R>): options is ScanRaftOptions<C, unknown, R> =>
+type AnyScanOptions<C, R> = ScanRaftOptions<C, unknown, R, C, unknown>
+
+const hasScanMachine = <C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>): options is AnyScanOptions<C, R> =>
   isScanMachine(options.stateMachine)
 
 const createPlainServer = <C, R>(options: RaftOptions<C, R>): Raft<C, R> =>
@@ -109,7 +113,7 @@ type ServerOptions<C, R> = RaftOptions<C, R> & StoreHooks & ServerHooks
 /** `shown` makes the states that users get. */
 const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (states: States) => States): Raft<C, R> => {
   checkNames(options)
-  const { network, snapshots, step = checkedStep, random = Math.random, isPatient, leaderWaitMs, maxApplyMsPerTurn } = options
+  const { network, snapshots, step = checkedStep, random = Math.random, isPatient, leaderWaitMs, maxApplyMsPerTurn, scan } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
@@ -122,10 +126,17 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const { state$ } = observed
   const location = locate(options, { state$, scheduler, warn, opened: () => lifecycle.storage!.snapshots })
   const decode = (command: Uint8Array): C => codec.decode(command)
-  const machine: AppliedSink<C, R> = applied({ ...location, decode, scheduler, maxAppliesPerTurn, maxApplyMsPerTurn })
+  const machine: AppliedSink<C, R> = applied({
+    ...location,
+    decode,
+    scheduler,
+    maxAppliesPerTurn,
+    maxApplyMsPerTurn,
+    readsAnnotations: !!scan,
+  })
   const handOver = options.handOver?.(state$, tuning, scheduler)
   const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: handOver?.isLeaderClosing }
-  const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, ...forwarding })
+  const clients = (scan?.proposals ?? proposals)<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, ...forwarding })
   const leases = leasing(tuning, scheduler)
   const readers = reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers })
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
@@ -133,11 +144,20 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const policy = snapshotPolicy({ ...location.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
   const asks = options.answer && asksOf(options, observed, { id, answer: options.answer, maxAsked: maxReads })
   const timers = [
-    electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
+    electionTimer({
+      timeoutMs: tuning.electionTimeoutMs,
+      priority: tuning.electionPriority,
+      random,
+      scheduler,
+      isPatient: scan?.isPatient ?? isPatient,
+    }),
     heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
   ]
   const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
   const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink]
+
+  const check = snapshots?.check
+  const checkSnapshot = scan || !check ? check : (snapshot: Snapshot) => check(withoutAnnotation(snapshot))
 
   const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
     const settings = { ...settingsOf(tuning), ...(options.holdsVersion === true && { holdsVersion: true }) }
@@ -153,14 +173,14 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
       stateMachine,
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
-      beside: [handOver, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
-      storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
+      beside: [scan, handOver, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
+      storage: { ...opened, maxWaitingSends, checkSnapshot, snapshotSink: snapshots?.sink },
       rejected: observed.onRejected,
     })
   }
   const completes = [state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
   const lifecycle: Lifecycle = new Lifecycle({ storage: location.storage, loop, onStep: observed.onStep, completes })
-  const encode = (command: C): Uint8Array => commandBytes(codec, command)
+  const encode = (command: C): Uint8Array => escapeMark(commandBytes(codec, command))
   const isBusy = (): boolean => handOver?.drainFollowers() === true || clients.counts().pending + readers.counts().pending > 0
   const { close, isSettling } = closing({ ...options, lifecycle, operators, state$, isBusy, scheduler, tuning })
   const calls = asking({ encode, lifecycle, isSettling, clients, readers, members, operators })
@@ -177,7 +197,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
     },
     ...calls,
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
-    ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close, warn }),
+    ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close, warn, scan }),
   }
 }
 

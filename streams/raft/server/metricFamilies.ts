@@ -1,3 +1,4 @@
+import type { ProposalCounts } from '../sinks/proposals.js'
 import type { Durations } from './durations.js'
 import type { Metrics } from './metrics.js'
 
@@ -129,15 +130,18 @@ const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
     ),
     counter('rejected_total', 'Messages and connections from other servers that were rejected.', metrics.rejected),
     gauge('proposals_pending', 'Proposals in flight.', proposals.pending),
-    counter(
-      'proposals_total',
-      'Completed proposals, by outcome.',
-      byLabel('outcome', { applied: proposals.applied, refused: proposals.refused, indeterminate: proposals.indeterminate }),
-    ),
+    counter('proposals_total', 'Completed proposals, by outcome.', byLabel('outcome', outcomesOf(proposals))),
     gauge('reads_pending', 'Reads in flight.', reads.pending),
     counter('reads_total', 'Completed reads, by outcome.', byLabel('outcome', { answered: reads.answered, refused: reads.refused })),
   ]
 }
+
+const outcomesOf = ({ applied, refused, indeterminate, declined, threw = 0 }: ProposalCounts): Record<string, number> => ({
+  applied,
+  refused,
+  indeterminate,
+  ...(declined !== undefined && { declined, threw }),
+})
 
 export const hashAlarmFamily = (groups: number): MetricFamily =>
   gauge('hash_alarms', 'Groups on this server whose replicas have different states.', groups)

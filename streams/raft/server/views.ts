@@ -1,4 +1,5 @@
 import { filter, map, type Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
+import { contentIn } from '../../../src/raft/annotated.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
 import { disposing } from '../../base/dispose.js'
@@ -19,7 +20,7 @@ import type { Raft } from './raftServer.js'
 import type { StopReason } from './stopReason.js'
 import { type Warn, warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
 
-export interface ViewsOptions<C> extends Pick<ChangesSources<C>, 'readState' | 'readIndex'> {
+export interface ViewsOptions<C> extends Pick<ChangesSources<C>, 'readState' | 'readIndex' | 'scan'> {
   readonly observed: Observed
   /** The states as users get them. */
   readonly states: States
@@ -46,7 +47,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   const stopped$ = warnOfUnseenFailure(lifecycle.stopped$, options.warn)
   const { apply$, restore$ } = warnOfSkippedCommands(machine, options.warn)
   // A codec may return the bytes that it gets, and a subscriber must not reach those of the log.
-  const decode = (command: Uint8Array): C => options.codec.decode(new Uint8Array(command))
+  const decode = (command: Uint8Array): C => options.codec.decode(new Uint8Array(contentIn(command)))
   const close = (): Observable<StopReason> => {
     options.close()
     return iterable(stopped$)

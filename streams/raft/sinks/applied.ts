@@ -9,6 +9,7 @@ import {
   take,
   throwIfEmpty,
 } from 'rxjs'
+import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type LogIndex, logIndex, type SnapshotRef, type Term } from '../../../src/raft/ids.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
@@ -26,6 +27,7 @@ import {
   type Snapshot,
   type StateMachine,
   stateMachineFailed,
+  withoutAnnotation,
 } from '../stateMachine/stateMachine.js'
 
 /**
@@ -50,6 +52,8 @@ export interface AppliedOptions<C, R> {
   readonly maxAppliesPerTurn: number
   /** The same limit as a time. Default: none. */
   readonly maxApplyMsPerTurn?: number | undefined
+  /** @internal True for a `scanMachine`: it gets each entry and snapshot as bytes, with its annotation. */
+  readonly readsAnnotations?: boolean | undefined
   /**
    * Reads the first `size` bytes of a snapshot, as one value. You may leave it out if the server never has snapshots; a
    * snapshot from a leader then stops the server.
@@ -129,6 +133,8 @@ class Applying<C, R> {
   private restoring = false
   /** Answered commands that were not yet reported to the core. */
   private reached: LogIndex | null = null
+  /** The entries that only a `scanMachine` reads. They count as answered when their turn comes. */
+  private readonly skipped = new Set<LogIndex | null>()
 
   constructor(
     private readonly options: AppliedOptions<C, R>,
@@ -178,13 +184,18 @@ class Applying<C, R> {
   }
 
   private readonly give = (index: LogIndex, term: Term, bytes: Uint8Array): void => {
-    const { stateMachine, decode } = this.options
+    const { stateMachine, decode, readsAnnotations = false } = this.options
+    const isCommand = hasCommand(bytes)
+    if (!isCommand && !readsAnnotations) {
+      this.skipped.add(index)
+      return this.answerSkipped()
+    }
     let command: C
     let copy: ApplyMsg<C> | undefined
     try {
-      command = decode(bytes)
+      command = readsAnnotations ? (bytes as C) : decode(contentIn(bytes))
       // Without a listener, make no message: these messages were a third of the allocations of a commit.
-      if (this.seen.apply$.observed) copy = { index, term, command: decode(new Uint8Array(bytes)) }
+      if (this.seen.apply$.observed && isCommand) copy = { index, term, command: decode(new Uint8Array(contentIn(bytes))) }
     } catch (cause) {
       return this.fail(
         `The command at index ${index} cannot be decoded: every server of a cluster must use the same codec. What \`decode\` threw is the cause.`,
@@ -210,6 +221,10 @@ class Applying<C, R> {
     this.seen.result$.next(result === hadBefore ? { _tag: 'Restored', index } : { _tag: 'Applied', index, term, result })
     // A state machine may answer hundreds of commands in a row: the core is notified once, in the next turn.
     if (!this.inTurn) this.schedule()
+  }
+
+  private answerSkipped(): void {
+    while (this.skipped.size > 0 && this.skipped.delete(this.queue.expected)) this.answer(this.queue.expected!, undefined as R)
   }
 
   private reportReached(): void {
@@ -247,12 +262,14 @@ class Applying<C, R> {
 
   private begin(snapshot: Snapshot | null): void {
     this.machine?.unsubscribe()
-    if (snapshot !== null) this.reportRestored(snapshot)
+    const plain = snapshot && withoutAnnotation(snapshot)
+    if (plain !== null) this.reportRestored(plain)
     this.apply$ = new MachineInput<C>(() => this.schedule())
-    this.machine = this.answersAfter(snapshot).subscribe({
+    this.machine = this.answersAfter(this.options.readsAnnotations === true ? snapshot : plain).subscribe({
       next: (answer: Applied<R> | undefined) => {
         if (typeof answer?.index === 'number') this.answer(answer.index, answer.result)
         else this.fail(`The state machine emitted ${kindOf(answer)} without an index: emit { index, result } for each command.`)
+        this.answerSkipped()
       },
       error: (error: unknown) => {
         if (saysWhy(error)) this.subscriber.error(error)

@@ -39,6 +39,8 @@ export interface ProposalsOptions<R = unknown> {
   readonly leaderWaitMs?: number | undefined
   /** @internal True if proposals should wait for the leader after that of this term. */
   readonly isLeaderClosing?: ((term: number) => boolean) | undefined
+  /** @internal True if a leader may answer in a later turn. It then gets one batch at a time, as from a follower. */
+  readonly isPaced?: boolean
 }
 
 /**
@@ -53,6 +55,10 @@ export interface ProposalCounts {
   readonly applied: number
   readonly refused: number
   readonly indeterminate: number
+  /** Only for a `scanMachine`: its reducer has returned `decline`. They do not count as applied. */
+  readonly declined?: number
+  /** Only for a `scanMachine`: its reducer has thrown. They do not count as applied. */
+  readonly threw?: number
 }
 
 /** Clients, as a sink, and the function with which they propose. */
@@ -144,9 +150,12 @@ class Clients<R> {
   }
 
   private offerInTurn(): void {
-    const { forwards, scheduler } = this.options
-    const isWaiting = forwards !== undefined && this.asked.size > 0
-    if (this.gathered.length > 0 && !isWaiting) this.turn ??= scheduler.schedule(this.offerGathered)
+    const isWaiting = this.takesTurns && this.asked.size > 0
+    if (this.gathered.length > 0 && !isWaiting) this.turn ??= this.options.scheduler.schedule(this.offerGathered)
+  }
+
+  private get takesTurns(): boolean {
+    return this.options.forwards !== undefined || this.options.isPaced === true
   }
 
   private readonly offerGathered = (): void => {
@@ -179,7 +188,7 @@ class Clients<R> {
     if (before === null) return
     if (now.commitIndex !== before.commitIndex) this.appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
-    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.refuseGathered(now)
+    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.takesTurns) this.refuseGathered(now)
     if (this.leaderless.isEmpty || this.lacksLeader(now)) return
     this.gathered = [...this.leaderless.release(), ...this.gathered]
     this.offerInTurn()
@@ -215,7 +224,7 @@ class Clients<R> {
     this.offerInTurn()
   }
 
-  private onAppended({ request, term, firstIndex, count }: EffectOf<'Appended'>): void {
+  private onAppended({ request, term, firstIndex, count, returnsRest }: EffectOf<'Appended'>): void {
     const batch = this.asked.get(request)
     const { server } = this
     if (batch === undefined || server === null) return
@@ -236,6 +245,10 @@ class Clients<R> {
       else this.end(proposal, { _tag: 'Indeterminate', index })
     }
     this.appended.notifyCommitted(server)
+    if (returnsRest !== true || !this.asked.has(request)) return
+    if (!isLed) return this.endAsked(request, { _tag: 'NotLeader', leader: leaderOf(server) })
+    this.asked.delete(request)
+    this.gathered = [...batch.slice(count), ...this.gathered]
   }
 
   private endAsked(request: RequestId, event: ProposalFailure): void {

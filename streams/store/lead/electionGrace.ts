@@ -1,41 +1,14 @@
-import { distinctUntilChanged, EMPTY, map, type Observable, type SchedulerLike } from 'rxjs'
-import { leaderOf, type Server } from '../../../src/raft/state/server.js'
+import { distinctUntilChanged, map, type Observable, type SchedulerLike } from 'rxjs'
+import type { Server } from '../../../src/raft/state/server.js'
 import { gracesOf, type Marked } from '../../../src/store/log/attempts.js'
-import type { Beside } from '../../raft/loop/sources.js'
+import { type ElectionGrace, electionGrace } from '../../raft/server/electionGrace.js'
 
-/** While `isPatient`, this server starts no election, and drops the pre-votes of others. */
-export interface ElectionGrace extends Beside {
-  readonly isPatient: () => boolean
-}
-
-/**
- * Keeps a leader in office while a slow reducer or job blocks it. A grace period begins with an attempt marker of the
- * current term, and ends with that work, or with a timeout which nothing else renews. There is none for a leader whose
- * process has ended, or which asks for votes itself.
- */
+/** In a store, a grace period begins with an attempt marker of a slow reducer or job, and ends with that work. */
 export const createElectionGrace = (store$: Observable<Marked>, server: () => Server | null, scheduler: SchedulerLike): ElectionGrace => {
-  let periods = new Map<object, { readonly term: number; readonly endsAt: number }>()
-  store$
-    .pipe(
-      map(({ attemptMarkers, jobs }) => ({ attemptMarkers, jobs })), // A whole state must not stay alive.
-      distinctUntilChanged((a, b) => a.attemptMarkers === b.attemptMarkers && a.jobs === b.jobs),
-      map(gracesOf),
-    )
-    .subscribe((graces) => {
-      periods = new Map(graces.map(({ marker, term, ms }) => [marker, periods.get(marker) ?? { term, endsAt: scheduler.now() + ms }]))
-    })
-  const isPatient = (): boolean => {
-    const current = periods.size === 0 ? null : server()
-    if (current === null || leaderOf(current) === null || current.counters.leaderEndedAt !== null) return false
-    return [...periods.values()].some(({ term, endsAt }) => term === current.currentTerm && scheduler.now() < endsAt)
-  }
-  return {
-    isPatient,
-    message$: EMPTY,
-    takes: (event) => {
-      if (event._tag !== 'Received' || event.message._tag !== 'PreVote' || !isPatient()) return false
-      if (event.message.from === leaderOf(server()!)) periods.clear()
-      return periods.size > 0
-    },
-  }
+  const graces$ = store$.pipe(
+    map(({ attemptMarkers, jobs }) => ({ attemptMarkers, jobs })), // A whole state must not stay alive.
+    distinctUntilChanged((a, b) => a.attemptMarkers === b.attemptMarkers && a.jobs === b.jobs),
+    map(gracesOf),
+  )
+  return electionGrace(graces$, server, scheduler)
 }

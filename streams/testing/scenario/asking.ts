@@ -1,4 +1,4 @@
-import type { Threw } from '../../raft/scan/runningScan.js'
+import type { Declined, Threw } from '../../raft/scan/scanProposal.js'
 import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import { changeIn } from '../words.js'
 import type { Player } from './player.js'
@@ -19,9 +19,10 @@ export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign
   if (running === null) return refused('Stopped')
   switch (what.split(' ')[0]) {
     case 'propose':
-      running.propose(program.commandOf(sign)).subscribe((event: ProposalEvent | Threw) => {
+      running.propose(program.commandOf(sign)).subscribe((event: ProposalEvent | Threw | Declined<unknown>) => {
         if (event._tag === 'Applied') program.answered(event.result)
         else if (event._tag === 'Threw') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.error } })
+        else if (event._tag === 'Declined') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.reason } })
         else if (!inFlight.includes(event._tag)) refused(event._tag)
       })
       return

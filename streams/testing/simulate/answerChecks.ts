@@ -1,3 +1,4 @@
+import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Applied } from '../../raft/stateMachine/stateMachine.js'
 import { SameAnswers } from '../checkers/answers.js'
@@ -50,7 +51,8 @@ export class AnswerChecks {
     while (this.modelled < upTo) {
       const index = ++this.modelled
       const entry = this.committed.at(index)?.entry
-      if (entry?.kind === 'command') this.right.set(index, model.apply(index, this.judged.codec.decode(entry.command)))
+      if (entry?.kind === 'command' && hasCommand(entry.command))
+        this.right.set(index, model.apply(index, this.judged.codec.decode(contentIn(entry.command))))
     }
   }
 

@@ -1,3 +1,4 @@
+import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
 import type { Codec } from '../../raft/wire/codec.js'
 import type { Committed } from '../checkers/record.js'
 import type { Window } from '../checkers/window.js'
@@ -39,8 +40,8 @@ export class Offers {
     const timesOffered = new Map<string, number>()
     for (let index = committed.lowest; index <= committed.last; index++) {
       const entry = committed.at(index)?.entry
-      if (entry?.kind !== 'command') continue
-      const key = entry.command.join()
+      if (entry?.kind !== 'command' || !hasCommand(entry.command)) continue
+      const key = contentIn(entry.command).join()
       const times = (timesOffered.get(key) ?? 0) + 1
       const offered = this.mayStand.get(key) ?? 0
       timesOffered.set(key, times)

@@ -1,11 +1,15 @@
-import { from, map } from 'rxjs'
-import { isLeft } from '../../../src/either.js'
-import { describeThrown } from '../../base/text/thrown.js'
-import { RunningScan } from '../../raft/scan/runningScan.js'
+import { from, map, NEVER, noop } from 'rxjs'
 import { isScanMachine, type ScanMachine } from '../../raft/scan/definition.js'
-import { json } from '../../raft/wire/codec.js'
+import type { Outcome } from '../../raft/scan/outcome.js'
+import { createScanServer } from '../../raft/scan/scanServer.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import { type Codec, json } from '../../raft/wire/codec.js'
 import type { SimulateOptions } from './options.js'
-import type { SnapshotMachine, Workload } from './workload.js'
+import { overRaft } from './overRaft.js'
+import type { Host, Process } from './process.js'
+import type { Software } from './software.js'
+import type { Workload } from './workload.js'
 
 /** The result of a command whose reducer threw. `error` is a line such as `RangeError: overdrawn`. */
 interface Thrown {
@@ -13,33 +17,51 @@ interface Thrown {
   readonly error: string
 }
 
+/** The result of a command whose reducer returned `decline(reason)`. */
+type Refused<E> = [E] extends [never] ? never : { readonly _tag: 'Declined'; readonly reason: E }
+
 /** The workload of a `scanMachine`. By default its codec is `json()`, and clients repeat no command. */
-export interface ScanWorkload<C, S, R = S> extends Partial<Omit<Workload<C, R | Thrown>, 'stateMachine' | 'command'>> {
-  readonly stateMachine: ScanMachine<C, S, R>
+export interface ScanWorkload<C, S, R = S, E = never> extends Partial<
+  Omit<Workload<C, R | Thrown | Refused<E>>, 'stateMachine' | 'command'>
+> {
+  readonly stateMachine: ScanMachine<C, S, R, E>
   /** The next command of a client; `serial` counts its commands from 1. */
   readonly command: (random: () => number, client: number, serial: number) => NoInfer<C>
 }
 
 /** The options of a simulation with either kind of workload. */
-export type AnySimulateOptions<C, R, S> = Omit<SimulateOptions, 'workload'> & {
-  readonly workload?: () => Workload<C, R> | ScanWorkload<C, S, R>
+export type AnySimulateOptions<C, R, S, E = never> = Omit<SimulateOptions, 'workload'> & {
+  readonly workload?: () => Workload<C, R> | ScanWorkload<C, S, R, E>
 }
 
-/** The same workload, in which each start of a server runs the `scanMachine` anew. */
-export const plainWorkload = (workload: Workload<unknown, unknown> | ScanWorkload<unknown, unknown>): Workload<unknown, unknown> => {
-  const { stateMachine } = workload
-  if (!isScanMachine(stateMachine)) return workload as Workload<unknown, unknown>
-  return { codec: json(), retries: false, ...workload, stateMachine: () => startScan(stateMachine) }
+/** The servers and clients of either kind of workload. */
+export const softwareOf = (workload: Workload<unknown, unknown> | ScanWorkload<unknown, unknown>): Software => {
+  const { stateMachine, codec = json() } = workload
+  if (!isScanMachine(stateMachine)) return overRaft(workload as Workload<unknown, unknown>)
+  const withoutMachine = overRaft({ retries: false, ...workload, codec, stateMachine: () => () => NEVER })
+  return { ...withoutMachine, serve: (host) => serveScan(stateMachine, codec, host) }
 }
 
-const startScan = (definition: ScanMachine<unknown, unknown>): SnapshotMachine<unknown, unknown> => {
-  const { stateMachine, take } = new RunningScan(definition)
-  const thrown = (error: unknown): Thrown => ({ _tag: 'Threw', error: describeThrown(error) })
-  return {
-    take,
-    stateMachine: (apply$, snapshot) =>
-      from(stateMachine(apply$, snapshot)).pipe(
-        map(({ index, result }) => ({ index, result: isLeft(result) ? thrown(result.left.error) : result.right })),
-      ),
-  }
+/** The real server of a `scanMachine`. The clients and the checks get its outcomes as plain values. */
+const serveScan = (
+  stateMachine: ScanMachine<unknown, unknown>,
+  codec: Codec<unknown>,
+  { options, snapshotEvery, applier }: Host,
+): Process => {
+  let raft!: Raft<unknown>
+  const snapshots = { everyEntries: snapshotEvery ?? Number.MAX_SAFE_INTEGER }
+  createScanServer({ ...options, codec, stateMachine, snapshots, isJudged: true, logWarning: noop }, (inner) => {
+    const machine = inner.stateMachine as StateMachine<unknown, Outcome | undefined>
+    const plain: StateMachine<unknown> = (apply$, snapshot) =>
+      from(machine(apply$, snapshot)).pipe(map(({ index, result }) => ({ index, result: result && resultOf(result) })))
+    raft = applier.createRaft({ ...inner, stateMachine: plain })
+    return raft as Raft<unknown, Outcome>
+  })
+  return { raft, start: () => raft.start() }
+}
+
+const resultOf = (outcome: Outcome): unknown => {
+  if (outcome._tag === 'Applied') return outcome.result
+  if (outcome._tag === 'Declined') return { _tag: 'Declined', reason: outcome.reason }
+  return outcome._tag === 'Threw' ? { _tag: 'Threw', error: outcome.text } : { _tag: outcome._tag }
 }

@@ -49,7 +49,7 @@ export const eventOf = (event: Exclude<TraceEvent, { readonly _tag: 'Resumed' }>
         ...(event.run !== undefined && { run: event.run }),
       }
     case 'Proposed':
-      return { _tag: 'Proposed', request: event.request, commands: event.commands.map(bytesOf) }
+      return { ...event, commands: event.commands.map(bytesOf) }
     case 'SnapshotTaken':
       return { _tag: 'SnapshotTaken', index: logIndex(event.index), data: bytesOf(event.data) }
     case 'ChunkRead':

@@ -135,7 +135,10 @@ const TraceEvent = t.union([
   t.type({ _tag: t.literal('ElectionTimedOut'), generation: t.number }),
   t.type({ _tag: t.literal('HeartbeatDue'), generation: t.number }),
   t.intersection([t.type({ _tag: t.literal('Received'), message: TraceMessage }), t.partial({ incarnation, run: TraceRun })]),
-  t.type({ _tag: t.literal('Proposed'), request: t.number, commands: list(bytes) }),
+  t.intersection([
+    t.type({ _tag: t.literal('Proposed'), request: t.number, commands: list(bytes) }),
+    t.partial({ isResent: t.literal(true) }),
+  ]),
   t.type({ _tag: t.literal('ReadRequested'), request: t.number }),
   t.intersection([t.type({ _tag: t.literal('Paused'), forMs: t.number }), t.partial({ isAnnounced: t.literal(true) })]),
   t.type({ _tag: t.literal('MembershipRequested'), request: t.number, change: TraceChange }),

@@ -118,7 +118,7 @@ const eventLine = (bytesLine: BytesLine, event: RaftEvent, before: Server): Trac
         ...(event.run && { run: event.run }),
       }
     case 'Proposed':
-      return { _tag: 'Proposed', request: event.request, commands: event.commands.map(bytesLine) }
+      return { ...event, commands: event.commands.map(bytesLine) }
     case 'MembershipRequested':
       return { _tag: 'MembershipRequested', request: event.request, change: { ...event.change } }
     case 'SnapshotTaken':

@@ -93,9 +93,13 @@ describe('a server with a scanMachine', () => {
     expect(await result).toBe('a')
   })
 
-  it('gives a slow reducer short turns, and takes a snapshot before a replay takes long', () => {
-    const slow = scanMachine((count: number, ms: number): number => ((wall.ms += ms), count + 1), 0)
-    const { leader, run, wall } = started(slow, {})
+  it('gives a slow codec short turns, and takes a snapshot before a replay takes long', () => {
+    const { encode, decode } = json<number>()
+    const codec: Codec<number> = { encode, decode: (data) => (decode(data) > 0 && (wall.ms += 1_000), decode(data)) }
+    const { leader, run, wall } = started(
+      scanMachine((count: number) => count + 1, 0, { codec }),
+      {},
+    )
     const applied = seen(leader.state$, ({ lastApplied }) => lastApplied)
     for (let i = 0; i < 6; i++) leader.propose(1_000)
     run(100)

@@ -116,6 +116,7 @@ const sends = (model: Model, server: ModelServer, { reply }: Done, { send }: Tra
       replies++
       must(reply !== null && keyOf(reply) === keyOf(message), `Figure 2 answers ${reply === null ? 'nothing' : JSON.stringify(reply)}`)
     }
+    if (message._tag === 'Propose') model.sent.add(keyOf({ ...message, commands: [] }))
     if (after === null) model.sent.add(keyOf(message))
     else server.waiting = [...server.waiting, { message, after }]
   }

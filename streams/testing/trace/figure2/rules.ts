@@ -5,7 +5,7 @@ import { electionTimedOut, isElected, leaderEnded, preVoted, timeoutNow } from '
 import { type Done, done, keyOf, type Model, type ModelServer } from './model.js'
 import { learnDisk, membershipRequested } from './membership.js'
 import { must, Unexplained } from './must.js'
-import { propose } from './forwarding.js'
+import { isOfScan, propose } from './forwarding.js'
 import { isWanted, preVote } from './preVote.js'
 import { opened, readRequested } from './reads.js'
 import { appendEntries, appendEntriesReply, requestVote, requestVoteReply } from './rpcs.js'
@@ -169,7 +169,7 @@ const isBelieved = (server: ModelServer, message: TraceMessage, incarnation: str
 const received = (model: Model, server: ModelServer, line: TraceLine, event: TraceEventOf<'Received'>): Done => {
   const { message } = event
   const incarnation = event.incarnation ?? null
-  must(model.sent.has(keyOf(message)), `no server has sent this ${message._tag}`)
+  must(model.sent.has(keyOf(message)) || isOfScan(model, message), `no server has sent this ${message._tag}`)
   if (message.to !== server.id || message.from === server.id) return done()
   const run = event.run ?? null
   if (isOfCopy(server, message.from, incarnation, run)) return done()

@@ -1,0 +1,40 @@
+import { decodeUtf8, encodeUtf8 } from '../platform.js'
+import { annotate, annotationIn, contentIn, headerBytes, Kind, kindIn, noBytes } from '../raft/annotated.js'
+import type { Delta } from '../store/values/delta.js'
+import { fromJson, stateToJson } from '../store/values/json.js'
+import type { Failure } from './code.js'
+import type { SeedHistory } from './fields.js'
+
+/** The outcome of a command. A command without any of these was applied, and its result follows from the state. */
+export interface Verdict {
+  readonly answer?: { readonly value?: unknown }
+  readonly declined?: { readonly reason?: unknown }
+  readonly threw?: Failure
+}
+
+/** What a leader appends beside a command, as JSON: its outcome, and the change of the state. */
+export interface Annotation extends Verdict, Partial<Delta> {
+  /** The whole state, in place of a delta. */
+  readonly state?: unknown
+  /** Left out while it stays the same. */
+  readonly seeds?: SeedHistory
+  /** The reducer has returned the very state that it got, so `value$` does not emit. */
+  readonly isSame?: true
+}
+
+export const writeJson = (value: unknown): Uint8Array => encodeUtf8(stateToJson(value))
+
+export const readJson = (bytes: Uint8Array): unknown => fromJson(decodeUtf8(bytes))
+
+/** A longer piece would keep heartbeats waiting. */
+const maxPieceBytes = 1 << 20
+
+/** Moves the annotation of a long entry into pieces, which must be appended just before what is left of the entry. */
+export const cutIntoPieces = (entry: Uint8Array, maxEntryBytes: number): readonly [pieces: ReadonlyArray<Uint8Array>, rest: Uint8Array] => {
+  const annotation = annotationIn(entry)
+  const size = Math.max(1, Math.min(maxPieceBytes, maxEntryBytes) - headerBytes)
+  const pieces = Array.from({ length: Math.ceil(annotation.length / size) }, (_, i) =>
+    annotate(i === 0 ? Kind.FirstPiece : Kind.Piece, noBytes, annotation.subarray(i * size, (i + 1) * size)),
+  )
+  return [pieces, annotate(kindIn(entry), contentIn(entry))]
+}

@@ -1,0 +1,37 @@
+/** What the log keeps of an error. */
+export interface Failure {
+  /** A line such as `RangeError: overdrawn`. */
+  readonly text: string
+  /** The first frame of its stack. */
+  readonly place?: string | undefined
+}
+
+/** What a reducer has made of a command. */
+export interface Reduced<S, R = unknown> {
+  readonly state: S
+  readonly result: R
+  /** @internal The result is the reducer's `answer`, so only the log can bring it to another server. */
+  readonly isAnswer?: true
+}
+
+/** `reduce` throws this if the reducer returns `decline(reason)`. */
+export class Declination extends Error {
+  constructor(readonly reason: unknown) {
+    super(`The reducer declined: ${JSON.stringify(reason)}`)
+  }
+}
+
+/** The user's code at one server. During a deployment, other servers have other code. */
+export interface Code<S = unknown> {
+  readonly seed: S
+  /** True if the state has no codec of its own. */
+  readonly isJson: boolean
+  readonly encode: (state: S) => Uint8Array
+  readonly decode: (data: Uint8Array) => S
+  readonly decodeCommand: (command: Uint8Array) => unknown
+  /** `complete` gets a state that the reducer has returned in place of its draft. Throws if the command fails. */
+  readonly reduce: (state: S, command: unknown, complete?: (returned: S) => S) => Reduced<S>
+  readonly describe: (thrown: unknown) => Failure
+  /** Logs a message, unless one with the same `key` was logged. */
+  readonly warnOnce: (message: string, key?: string) => void
+}

@@ -1,0 +1,69 @@
+import { isLeft, isRight, right } from '../either.js'
+import { annotationIn, contentIn, Kind, kindIn } from '../raft/annotated.js'
+import { concatBytes } from '../store/rows/byteLines.js'
+import { applyDelta } from '../store/values/delta.js'
+import { type Annotation, readJson, type Verdict } from './annotation.js'
+import type { Code } from './code.js'
+import { compareSeed } from './fields.js'
+import { noPieces, readState, type Replica, storedOf, verdictOf } from './replica.js'
+import { shareParts } from './sharing.js'
+
+/** A replica after an entry, and the outcome of that entry's command. */
+export interface Followed<S> {
+  readonly replica: Replica<S>
+  readonly verdict: Verdict
+  /** What the reducer has thrown, if it ran here. */
+  readonly thrown?: unknown
+}
+
+/** True for a command whose leader has not reduced it. */
+export const lacksOutcome = (entry: Uint8Array): boolean => kindIn(entry) <= Kind.Resent
+
+/**
+ * Applies an entry. Every server does that, and needs no reducer unless the entry lacks its outcome. Throws if such a
+ * command cannot be decoded, or if a delta does not fit.
+ */
+export const follow = <S>(code: Code<S>, before: Replica<S>, entry: Uint8Array): Followed<S> => {
+  if (lacksOutcome(entry)) return reduceHere(code, before, contentIn(entry))
+  const kind = kindIn(entry)
+  const own = annotationIn(entry)
+  if (kind === Kind.FirstPiece || kind === Kind.Piece)
+    return { replica: { ...before, pieces: kind === Kind.Piece ? [...before.pieces, own] : [own], isAnnotated: true }, verdict: {} }
+  // Each other entry drops the pieces, also those that a lost leader has left.
+  const annotation = readJson(own.length > 0 ? own : concatBytes(before.pieces)) as Annotation
+  const replica = kind === Kind.Failed ? { ...before, pieces: noPieces, isAnnotated: true } : applyChange(code, before, annotation)
+  return { replica, verdict: annotation }
+}
+
+const applyChange = <S>(code: Code<S>, before: Replica<S>, annotation: Annotation): Replica<S> => {
+  const isWhole = annotation.state !== undefined
+  const isNew = annotation.isSame !== true
+  const stored = isWhole ? annotation.state : applyDeltaTo(code, before, annotation)
+  const fields = annotation.seeds === undefined ? before.fields : compareSeed(code.seed, annotation.seeds)
+  const isUnchanged = stored === before.stored && fields === before.fields
+  const read = stored === undefined || (isUnchanged && !isNew) ? before.value : readState(code, stored, fields)
+  // The patches of a JSON value keep its unchanged parts by themselves.
+  const isPatched = code.isJson && !isWhole && !isUnchanged && isNew
+  const value = isPatched || isLeft(read) || isLeft(before.value) ? read : right(shareParts(before.value.right, read.right, isNew))
+  // Later patches must begin with the shared parts.
+  const shared = isRight(read) && isRight(value) && read.right === stored ? value.right : stored
+  return { origin: isWhole ? 'Log' : before.origin, stored: shared, value, fields, pieces: noPieces, isAnnotated: true }
+}
+
+/** A delta follows a state that is not stored only after the snapshot of a leader without the `scanMachine`. */
+const applyDeltaTo = <S>(code: Code<S>, { stored, value }: Replica<S>, { patches = [], splices = [] }: Annotation): unknown => {
+  const base = stored === undefined && isRight(value) ? storedOf(code, value.right) : stored
+  return base === undefined ? undefined : applyDelta(base, { patches, splices })[0]
+}
+
+const reduceHere = <S>(code: Code<S>, before: Replica<S>, bytes: Uint8Array): Followed<S> => {
+  const replica: Replica<S> = { ...before, origin: 'Reducer', stored: undefined, pieces: noPieces }
+  if (isLeft(before.value)) return { replica, verdict: {} }
+  const command = code.decodeCommand(bytes)
+  try {
+    const { state, result } = code.reduce(before.value.right, command)
+    return { replica: { ...replica, value: right(state) }, verdict: { answer: { value: result } } }
+  } catch (thrown) {
+    return { replica, verdict: verdictOf(code, thrown), thrown }
+  }
+}

@@ -1,0 +1,27 @@
+import { logIndex, type NodeId } from '../raft/ids.js'
+import { answers } from '../raft/rules/checkQuorum.js'
+import { voterSets } from '../raft/state/configuration.js'
+import { leads, type Server } from '../raft/state/server.js'
+
+/**
+ * The last command up to `last` that a new leader must apply before its state is current. Without
+ * `leaderNoop`, entries that are not committed yet wait for the next proposal, so they do not count.
+ */
+export const endOfPast = ({ log, commitIndex, settings }: Server, last: number = log.lastIndex): number => {
+  let index = settings.leaderNoop ? last : Math.min(last, commitIndex)
+  while (index > log.base.index && log.at(logIndex(index))!.kind !== 'command') index--
+  return index
+}
+
+/**
+ * The voter after the leader, among those that answer. Leaders that cannot decode the state pass the lead around this
+ * ring, so it reaches a voter that can. Null if there is no other.
+ */
+export const nextVoter = (server: Server): NodeId | null => {
+  if (!leads(server)) return null
+  const others = voterSets(server.log.configuration)
+    .flat()
+    .filter((id) => id !== server.id && answers(server, id))
+    .sort()
+  return others.find((id) => id > server.id) ?? others[0] ?? null
+}

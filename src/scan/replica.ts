@@ -1,0 +1,67 @@
+import { freeze } from 'immer'
+import { type Either, isLeft, isRight, right, tryCatch } from '../either.js'
+import { encodeUtf8 } from '../platform.js'
+import { type Code, Declination } from './code.js'
+import type { Verdict } from './annotation.js'
+import { isBytes } from '../store/values/plain.js'
+import { compareSeed, type Fields, withEncodedFields, withFields } from './fields.js'
+
+/** The state of a `scanMachine` at one server, after one entry. */
+export interface Replica<S = unknown> {
+  /**
+   * What has made the state. Only a state of the `Log` is the same at all servers, whatever their code. A server's own
+   * `Reducer` runs for a command without an outcome, which a leader of 0.5.0 or without the `scanMachine` appends.
+   */
+  readonly origin: 'Seed' | 'Reducer' | 'Log'
+  /**
+   * What the deltas of the log apply to: a JSON value, or the bytes of a codec. So a server follows the log even if it
+   * cannot decode the state. Undefined while only `value` has the state.
+   */
+  readonly stored: unknown
+  /** The state as this server's code reads it, or what its codec has thrown. */
+  readonly value: Either<unknown, S>
+  readonly fields: Fields
+  /** The pieces of the next annotation. */
+  readonly pieces: ReadonlyArray<Uint8Array>
+  /** False while 0.5.0 can read the log, and must therefore be able to read the snapshots. */
+  readonly isAnnotated: boolean
+}
+
+export const noPieces: Replica['pieces'] = []
+
+export const firstReplica = <S>({ seed }: Code<S>): Replica<S> => ({
+  origin: 'Seed',
+  stored: undefined,
+  value: right(seed),
+  fields: compareSeed(seed, null),
+  pieces: noPieces,
+  isAnnotated: false,
+})
+
+export const storedOf = <S>({ isJson, encode }: Code<S>, state: S): unknown => (isJson ? state : encode(state))
+
+const bytesOf = (stored: unknown): Uint8Array => (isBytes(stored) ? stored : encodeUtf8(JSON.stringify(stored)))
+
+/** The state as the bytes of its codec. */
+export const dataOf = <S>(code: Code<S>, { stored, value }: Replica<S>): Uint8Array =>
+  stored === undefined && isRight(value) ? code.encode(value.right) : bytesOf(stored)
+
+/** Decodes a stored state, and adds the new fields of this server's seed. */
+export const readState = <S>(code: Code<S>, stored: unknown, { added }: Fields): Either<unknown, S> => {
+  if (code.isJson && !isBytes(stored)) return right(withFields(freeze(stored as S, true), code.seed, added))
+  const decode = (data: Uint8Array): Either<unknown, S> =>
+    tryCatch(
+      () => withFields(code.decode(data), code.seed, added),
+      (thrown) => thrown,
+    )
+  const decoded = decode(bytesOf(stored))
+  // The codec may require the new fields.
+  const completed = isLeft(decoded) && added.length > 0 ? withEncodedFields(bytesOf(stored), code.encode(code.seed), added) : null
+  return completed === null ? decoded : decode(completed)
+}
+
+/** The outcome of a command whose `reduce` has thrown. */
+export const verdictOf = ({ describe }: Pick<Code, 'describe'>, thrown: unknown): Verdict =>
+  thrown instanceof Declination ? { declined: { reason: thrown.reason } } : { threw: describe(thrown) }
+
+export const areEqual = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, i) => byte === b[i])

@@ -1,0 +1,43 @@
+import { isLeft } from '../either.js'
+import { decodeUtf8 } from '../platform.js'
+import { annotate, annotationIn, contentIn, escapeMark, Kind, kindIn } from '../raft/annotated.js'
+import { isBytes } from '../store/values/plain.js'
+import { readJson, writeJson } from './annotation.js'
+import type { Code } from './code.js'
+import { compareSeed, type SeedHistory } from './fields.js'
+import { dataOf, firstReplica, readState, type Replica } from './replica.js'
+
+/** What a snapshot holds beside the state. */
+interface SnapshotAnnotation extends Pick<Replica, 'origin' | 'pieces'> {
+  readonly seeds: SeedHistory | null
+  /** True if the deltas apply to the state as a JSON value, and not to its bytes. */
+  readonly isJson: boolean
+}
+
+/** Null if only this server's reducer could have computed the state, and its codec has prevented that. */
+export const snapshotOf = <S>(code: Code<S>, replica: Replica<S>): Uint8Array | null => {
+  const { origin, stored, value, fields, pieces, isAnnotated } = replica
+  if (stored === undefined && isLeft(value)) return null
+  const data = dataOf(code, replica)
+  if (!isAnnotated) return escapeMark(data)
+  const annotation: SnapshotAnnotation = { origin, pieces, seeds: fields.history, isJson: stored !== undefined && !isBytes(stored) }
+  return annotate(Kind.Snapshot, data, writeJson(annotation))
+}
+
+export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<S> => {
+  const first = firstReplica(code)
+  const data = contentIn(snapshot)
+  if (kindIn(snapshot) !== Kind.Snapshot) return { ...first, origin: 'Reducer', value: readState(code, data, first.fields) }
+  const { origin, pieces, seeds, isJson } = readJson(annotationIn(snapshot)) as SnapshotAnnotation
+  if (origin === 'Seed') return { ...first, pieces, isAnnotated: true }
+  const fields = compareSeed(code.seed, seeds)
+  const stored: unknown = isJson ? JSON.parse(decodeUtf8(data)) : data
+  return {
+    origin,
+    stored: origin === 'Log' ? stored : undefined,
+    value: readState(code, stored, fields),
+    fields,
+    pieces,
+    isAnnotated: true,
+  }
+}

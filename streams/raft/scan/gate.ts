@@ -1,0 +1,152 @@
+import { Observable, Subject, type Subscriber, type Subscription } from 'rxjs'
+import type { RaftEvent } from '../../../src/raft/event.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { leaderOf, type Server } from '../../../src/raft/state/server.js'
+import { type Forwarded, type Proposed, upkeep } from '../../../src/scan/batch.js'
+import { hasOutcomes } from '../../../src/scan/lead.js'
+import { type ClientAnswer, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
+import { type Sink, sinkOf } from '../loop/sink.js'
+import type { Beside } from '../loop/sources.js'
+import type { NetworkEvent } from '../network/network.js'
+import { isMember } from '../server/asks.js'
+import { Leading, type LeadingOptions } from './leading.js'
+import { SlowWork } from './slowWork.js'
+
+/**
+ * Stands between the commands and the loop, for which it is an ordinary sink. At a leader, commands go on as entries
+ * with their outcomes. At a follower they pass as they are, and are resent if they have blocked a leader.
+ *
+ *   clients ── Proposed ──┐
+ *                         ├──▶ gate ── the same events, with entries ──▶ step
+ *   network ── Propose ───┘
+ */
+export class Gate implements Beside {
+  readonly message$ = new Subject<Message>()
+  readonly isPatient: () => boolean
+  /** Null unless the server runs. */
+  server: Server | null = null
+  private readonly answer$ = new Subject<ClientAnswer>()
+  private readonly slowWork: SlowWork
+  private readonly leading: Leading
+  private resend = noResend
+  /** The number of commands that Raft has got of the clients' batch. */
+  private submitted = 0
+  private out: Subscriber<RaftEvent> | null = null
+  private turn: Subscription | undefined
+  private timer: Subscription | undefined
+
+  constructor(private readonly options: LeadingOptions) {
+    const { submit, wake, giveBack } = this
+    const server = (): Server | null => this.server
+    const send = (message: Message): void => this.message$.next(message)
+    this.slowWork = new SlowWork(server, send, options.scheduler)
+    this.isPatient = this.slowWork.grace.isPatient
+    this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.slowWork)
+  }
+
+  /** The sink of the clients, behind this gate. */
+  around(clients: Sink): Sink {
+    return sinkOf(
+      ['Appended', 'Refused', 'Unanswered'],
+      (effect$, state$) =>
+        new Observable<RaftEvent>((subscriber) => {
+          this.out = subscriber
+          subscriber.add(() => this.stop())
+          subscriber.add(state$.subscribe((server) => this.moved(server)))
+          subscriber.add(effect$.subscribe((answer) => this.answered(answer)))
+          subscriber.add(clients(this.answer$, state$).subscribe((batch) => this.attempt(() => this.propose(batch as Proposed))))
+        }),
+    )
+  }
+
+  readonly takes = (event: NetworkEvent): boolean => {
+    if (event._tag === 'Ended') this.stepResend(event)
+    if (event._tag !== 'Received') return false
+    const { message, incarnation = null } = event
+    if (message._tag === 'Propose' && this.leading.isInOffice) {
+      this.attempt(() => this.leading.offer(event as Forwarded))
+      return true
+    }
+    if (message._tag === 'ProposeReply' && this.resend._tag === 'Awaited' && isMember(this.server, message.from, incarnation))
+      this.stepResend(message)
+    return this.slowWork.takes(event)
+  }
+
+  private propose(batch: Proposed): void {
+    const { server } = this
+    if (server === null) return
+    if (this.leading.isInOffice) return this.leading.offer(batch)
+    this.submit(batch.isResent === true ? firstMessageOf(batch, server) : batch)
+    if (hasOutcomes(server)) this.stepResend({ _tag: 'Forwarded', batch })
+  }
+
+  private readonly submit = (event: RaftEvent): void => {
+    if (event._tag === 'Proposed' && event.request !== upkeep.request) this.submitted = event.commands.length
+    this.out?.next(event)
+  }
+
+  private readonly giveBack = (batch: Proposed, mayResend: boolean): void => {
+    const refusal = { _tag: 'NotLeader', leader: this.server && leaderOf(this.server) } as const
+    this.stepResend(mayResend ? { _tag: 'Returned', batch } : { _tag: 'Refused', request: batch.request, appended: 0, refusal })
+  }
+
+  private answered(answer: ClientAnswer): void {
+    if (answer.request === upkeep.request) return
+    this.stepResend(answer._tag === 'Appended' && answer.count === this.submitted ? { ...answer, returnsRest: true } : answer)
+  }
+
+  private stepResend(event: ResendEvent): void {
+    const { server, isPatient } = this
+    if (server === null) return
+    const [resend, effects] = stepResend(this.resend, event, { server, now: this.options.scheduler.now(), isPatient })
+    this.resend = resend
+    for (const effect of effects)
+      if (effect._tag === 'Proposed') this.propose(effect)
+      else this.answer$.next(effect)
+    if (event._tag !== 'Woken' && this.isResending) this.wake()
+  }
+
+  private get isResending(): boolean {
+    return this.resend._tag === 'Awaited' || this.resend._tag === 'Returned'
+  }
+
+  /** The loop would put off an event that a new state causes. So the gate acts in a turn of its own. */
+  private moved(server: Server): void {
+    this.server = server
+    this.leading.moved(server)
+    if (this.leading.isBusy || this.isResending) this.wake()
+  }
+
+  private readonly wake = (): void => {
+    if (this.server === null) return
+    this.turn ??= this.options.scheduler.schedule(() => {
+      this.turn = undefined
+      this.attempt(() => {
+        this.leading.woken()
+        this.stepResend({ _tag: 'Woken' })
+      })
+    })
+  }
+
+  /** A failure of the work stops the server. While anything waits afterwards, a timer runs. */
+  private attempt(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      this.out?.error(error)
+    }
+    if (this.server === null || !(this.leading.isBusy || this.isResending)) return
+    this.timer ??= this.options.scheduler.schedule(() => {
+      this.timer = undefined
+      this.leading.beat(this.server!)
+      this.wake()
+    }, this.options.heartbeatMs)
+  }
+
+  private stop(): void {
+    this.server = null
+    this.out = null
+    this.turn?.unsubscribe()
+    this.timer?.unsubscribe()
+  }
+}

@@ -1,0 +1,139 @@
+import { isLeft, isRight } from '../../../src/either.js'
+import { contentIn } from '../../../src/raft/annotated.js'
+import { after, type LogIndex } from '../../../src/raft/ids.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { cutIntoPieces } from '../../../src/scan/annotation.js'
+import { type Batch, commandsOf, upkeep } from '../../../src/scan/batch.js'
+import { decide, type Decided, decideWholeState, needsWholeState } from '../../../src/scan/decide.js'
+import { lacksOutcome } from '../../../src/scan/follow.js'
+import type { LeadEvent, Run } from '../../../src/scan/lead.js'
+import { nextVoter } from '../../../src/scan/newLeader.js'
+import type { Replica } from '../../../src/scan/replica.js'
+import type { RunningScan } from './runningScan.js'
+
+export interface LeaderReducerOptions {
+  /** A clock that also moves within a turn. */
+  readonly now: () => number
+  readonly heartbeatMs: number
+  readonly maxEntryBytes: number
+  /** False if no entry may shift the indexes of commands. The whole state then goes with the next command. */
+  readonly hasUpkeep: boolean
+}
+
+/** The state after an entry of the leader's log. */
+interface Tip {
+  readonly index: LogIndex
+  readonly replica: Replica
+}
+
+/** Performs the effect `Reduce` for the leader of one term, on the state at the end of its log. */
+export class LeaderReducer {
+  /** True once this leader's codec has failed on that state. */
+  isUnreadable = false
+  private tip: Tip | null = null
+  /** The last entry that was reduced, until Raft has had it. */
+  private last: Decided<unknown> | null = null
+  private hasHadUpkeep = false
+
+  constructor(
+    private readonly scan: RunningScan,
+    private readonly options: LeaderReducerOptions,
+  ) {}
+
+  /** `Busy`: the turn is used up, so call again. `Waiting`: call again when the server has moved. */
+  reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | 'Busy' | 'Waiting' {
+    const { now, heartbeatMs } = this.options
+    const begunAt = now()
+    const deadline = begunAt + heartbeatMs / 4
+    const replica = this.followLog(server, deadline)
+    if (typeof replica === 'string') return replica
+    if (this.look(replica)) return { _tag: 'UpkeepDue' }
+    // Another voter gets the lead soon. If there is none, each command fails with a sentence.
+    if (this.isUnreadable && nextVoter(server) !== null) return 'Waiting'
+    const entries = batch === upkeep ? this.reduceUpkeep(replica) : this.reduceCommands(replica, commandsOf(batch), roomBytes, deadline)
+    return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
+  }
+
+  /** Looks at the state at the end of the log. True, once, if the log needs the whole state. */
+  look(replica: Replica): boolean {
+    this.isUnreadable = isLeft(replica.value)
+    const isDue = this.options.hasUpkeep && !this.hasHadUpkeep && isRight(replica.value) && needsWholeState(replica)
+    this.hasHadUpkeep ||= isDue
+    return isDue
+  }
+
+  /** Raft has had entries. If it has refused any, the next batch finds its state by following the log. */
+  submitted({ log }: Server): void {
+    if (this.last === null || log.at(log.lastIndex)?.command !== this.last.entry) return
+    this.tip = { index: log.lastIndex, replica: this.last.replica }
+    this.last = null
+  }
+
+  private followLog({ log }: Server, deadline: number): Replica | 'Busy' | 'Waiting' {
+    const { scan, options } = this
+    if (this.tip === null || this.tip.index <= scan.index) this.tip = { index: scan.index, replica: scan.replica }
+    if (this.tip.index < log.base.index) return 'Waiting' // The snapshot is being read.
+    for (let index = after(this.tip.index); index <= log.lastIndex; index = after(index)) {
+      const { kind, command } = log.at(index)!
+      if (kind !== 'command') continue
+      // Such a command may be slow. It must not block the leader before it is committed.
+      if (options.hasUpkeep && lacksOutcome(command)) return 'Waiting'
+      this.tip = { index, replica: scan.follow(this.tip.replica, index, command).replica }
+      if (options.now() >= deadline) return 'Busy'
+    }
+    return this.tip.replica
+  }
+
+  private reduceUpkeep(replica: Replica): ReadonlyArray<Uint8Array> {
+    const { code } = this.scan
+    try {
+      this.last = decideWholeState(code, replica)
+      return [this.last.entry]
+    } catch (thrown) {
+      code.warnOnce(`The leader cannot write its state to the log: deploy a codec that accepts it. ${code.describe(thrown).text}`, 'upkeep')
+      return []
+    }
+  }
+
+  private reduceCommands(
+    first: Replica,
+    commands: ReadonlyArray<Uint8Array>,
+    roomBytes: number,
+    deadline: number,
+  ): ReadonlyArray<Uint8Array> {
+    const { now, heartbeatMs, maxEntryBytes } = this.options
+    const { code, thrown } = this.scan
+    const entries: Uint8Array[] = []
+    let replica = first
+    let room = roomBytes
+    let time = now()
+    for (const command of commands) {
+      const begunAt = time
+      const decided = decide(code, replica, contentIn(command))
+      const { entry } = decided
+      time = now()
+      if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs), 'slow')
+      // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
+      if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
+      if (decided.thrown !== undefined) thrown.set(entry, decided.thrown)
+      entries.push(entry)
+      this.last = decided
+      replica = decided.replica
+      room -= entry.length
+      if (time >= deadline || entry.length > Math.min(room, maxEntryBytes)) break
+    }
+    return entries
+  }
+
+  private runOf(entries: ReadonlyArray<Uint8Array>): Run {
+    const [first] = entries
+    if (first === undefined || first.length <= this.options.maxEntryBytes) return { pieces: [], entries }
+    const [pieces, entry] = cutIntoPieces(first, this.options.maxEntryBytes)
+    this.last = { entry, replica: this.last!.replica }
+    return { pieces, entries: [entry] }
+  }
+}
+
+const slowCommand = (tookMs: number, heartbeatMs: number): string =>
+  `A command has blocked the leader for ${Math.round(tookMs)} ms, which is longer than a heartbeat (${heartbeatMs} ms). ` +
+  'A command copies each object and array that it changes, so nest a large state, or use the tables of the store. Repeats are not logged.'

@@ -1,0 +1,178 @@
+import type { SchedulerLike } from 'rxjs'
+import { absurd } from '../../../src/absurd.js'
+import type { RaftEvent } from '../../../src/raft/event.js'
+import { logIndex } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
+import { type Batch, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
+import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../../src/scan/lead.js'
+import { endOfPast, nextVoter } from '../../../src/scan/newLeader.js'
+import { maxGraceMs } from '../../../src/service/grace.js'
+import { LeaderReducer, type LeaderReducerOptions } from './leaderReducer.js'
+import type { RunningScan } from './runningScan.js'
+import type { SlowWork } from './slowWork.js'
+
+export interface LeadingOptions extends LeaderReducerOptions {
+  readonly scan: RunningScan
+  readonly scheduler: SchedulerLike
+  /** True if `whileLeading` has started work in this term. Its commands must not reach the next leader. */
+  readonly hasWorked: (term: number) => boolean
+}
+
+/** How a leader reaches the rest of its server. */
+export interface LeadingPorts {
+  readonly server: () => Server | null
+  readonly submit: (event: RaftEvent) => void
+  readonly send: (message: Message) => void
+  /** Asks for `woken` in the next turn. */
+  readonly wake: () => void
+  /** Gives back the batch of this server's clients, which is in no log. */
+  readonly giveBack: (batch: Proposed, mayResend: boolean) => void
+}
+
+/** One term in which this server leads. */
+interface Office {
+  readonly term: number
+  readonly reducer: LeaderReducer
+  readonly begunAt: number
+  /** The state is current when this index is applied. */
+  readonly endOfPast: number
+  /** True once the leader has looked at that state, which it does also if no command comes. */
+  hasLooked: boolean
+}
+
+/** Runs the leader's pure step, and performs its effects. */
+export class Leading {
+  private lead = noLead
+  private office: Office | null = null
+  private isAnnounced = false
+  private readonly events: LeadEvent[] = []
+
+  constructor(
+    private readonly options: LeadingOptions,
+    private readonly ports: LeadingPorts,
+    private readonly slowWork: SlowWork,
+  ) {}
+
+  /** True while commands must pass the reducer before Raft gets them. */
+  get isInOffice(): boolean {
+    return this.office !== null
+  }
+
+  /** True while it needs `woken` after each step of the server, and `beat` with each heartbeat. */
+  get isBusy(): boolean {
+    const { lead, office } = this
+    return (
+      lead.batches.length > 0 ||
+      (office !== null && (office.reducer.isUnreadable || (!office.hasLooked && this.options.scan.index >= office.endOfPast)))
+    )
+  }
+
+  /** Takes each state of the server. */
+  moved(server: Server): void {
+    const { scan, scheduler } = this.options
+    if (!leads(server) || !hasOutcomes(server)) this.office = null
+    else if (this.office?.term !== server.currentTerm) {
+      const reducer = new LeaderReducer(scan, this.options)
+      this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server), hasLooked: false }
+    }
+  }
+
+  offer(batch: Batch): void {
+    this.dispatch({ _tag: 'Offered', batch })
+  }
+
+  woken(): void {
+    this.dispatch({ _tag: 'Woken' })
+    const { office, options, lead } = this
+    if (office === null || office.hasLooked || options.scan.index < office.endOfPast || lead.batches.length > 0) return
+    office.hasLooked = true
+    if (office.reducer.look(options.scan.replica)) this.dispatch({ _tag: 'UpkeepDue' })
+  }
+
+  beat(server: Server): void {
+    const { office } = this
+    if (office === null) return
+    this.reassureFollowers(server)
+    // The pause bounds the rate of elections if no voter can decode the state.
+    const isDue = office.reducer.isUnreadable && this.options.scheduler.now() - office.begunAt >= server.settings.electionTimeoutMs.min
+    const to = isDue ? nextVoter(server) : null
+    if (to !== null) this.ports.submit({ _tag: 'TransferRequested', request: 0, to })
+  }
+
+  /** An event that an effect causes waits until all effects of the step are performed. */
+  private dispatch(event: LeadEvent): void {
+    if (this.events.push(event) > 1) return
+    const { scheduler, heartbeatMs, maxEntryBytes } = this.options
+    for (const next of this.events) {
+      const server = this.ports.server()
+      if (server === null) break
+      const [lead, effects] = stepLead(this.lead, next, {
+        server,
+        now: scheduler.now(),
+        heartbeatMs,
+        maxEntryBytes,
+        graceFor: this.graceFor,
+      })
+      this.lead = lead
+      for (const effect of effects) this.perform(effect)
+    }
+    this.events.length = 0
+  }
+
+  private readonly graceFor = (batch: Batch): number => {
+    if (isResent(batch)) return maxGraceMs
+    const canBeResent = batch._tag === 'Received' || !this.options.hasWorked(this.office!.term)
+    return batch === upkeep || this.slowWork.isExpected(canBeResent) ? this.slowWork.graceMs : 0
+  }
+
+  private perform(effect: LeadEffect): void {
+    const { ports, slowWork, options } = this
+    const server = ports.server()
+    if (server === null) return
+    switch (effect._tag) {
+      case 'Reduce': {
+        const reduced = this.office?.reducer.reduce(server, effect.batch, effect.roomBytes) ?? 'Waiting'
+        if (reduced === 'Busy') return ports.wake()
+        return reduced === 'Waiting' ? undefined : this.dispatch(reduced)
+      }
+      case 'Submit':
+        // The grace ends when the next heartbeat has had time to arrive.
+        if (this.isAnnounced) slowWork.announce(options.heartbeatMs)
+        this.isAnnounced = false
+        ports.submit(effect.batch)
+        return this.office?.reducer.submitted(ports.server() ?? server)
+      case 'Announce':
+        this.isAnnounced = true
+        return slowWork.announce(effect.graceMs)
+      case 'Heartbeat':
+        this.reassureFollowers(server)
+        return ports.submit({ _tag: 'HeartbeatDue', generation: server.counters.heartbeat })
+      case 'Excuse': {
+        slowWork.blocked(effect.forMs)
+        // A pause refuses the reads in flight, so Raft hears only of one that would end the lead.
+        const endsLead = effect.forMs >= server.settings.electionTimeoutMs.max - 2 * options.heartbeatMs
+        return endsLead ? ports.submit({ _tag: 'Paused', forMs: Math.round(effect.forMs), isAnnounced: true }) : undefined
+      }
+      case 'Deposed': {
+        const { own, term, hasBlocked } = effect
+        this.isAnnounced = false
+        if (hasBlocked) slowWork.deposed()
+        return own && ports.giveBack(own, hasBlocked && !isResent(own) && !options.hasWorked(term))
+      }
+      case 'Wake':
+        return ports.wake()
+      default:
+        return absurd(effect)
+    }
+  }
+
+  /** An empty reply tells a follower that its batch is not lost. */
+  private reassureFollowers({ id }: Server): void {
+    for (const batch of this.lead.batches) {
+      if (batch._tag !== 'Received') continue
+      const { from, seq, term } = batch.message
+      this.ports.send({ _tag: 'ProposeReply', from: id, to: from, re: seq, term, firstIndex: logIndex(0), count: 0, refusal: null })
+    }
+  }
+}

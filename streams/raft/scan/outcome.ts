@@ -1,0 +1,55 @@
+import { isLeft, isRight } from '../../../src/either.js'
+import { lazy } from '../../../src/lazy.js'
+import { contentIn } from '../../../src/raft/annotated.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import type { Failure } from '../../../src/scan/code.js'
+import type { Followed } from '../../../src/scan/follow.js'
+import type { Replica } from '../../../src/scan/replica.js'
+import type { UserCode } from './userCode.js'
+
+/** What the state machine of a `scanMachine` answers for a command. */
+export type Outcome<R = unknown> =
+  | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
+  | { readonly _tag: 'Declined'; readonly index: LogIndex; readonly reason: unknown }
+  | { readonly _tag: 'Threw'; readonly index: LogIndex; readonly text: string; readonly error: () => unknown }
+  /** The command is applied, but the code of this server has thrown `cause` in place of a result. */
+  | { readonly _tag: 'NoResult'; readonly index: LogIndex; readonly cause: unknown }
+
+/** The outcome of an entry that has led from `before` to `followed`. */
+export const outcomeOf = <S>(code: UserCode<S>, index: LogIndex, entry: Uint8Array, before: Replica<S>, followed: Followed<S>): Outcome => {
+  const { answer, declined, threw } = followed.verdict
+  if (answer !== undefined) return { _tag: 'Applied', index, result: answer.value }
+  if (declined !== undefined) return { _tag: 'Declined', index, reason: declined.reason }
+  if (threw !== undefined) return { _tag: 'Threw', index, text: threw.text, error: errorOf(code, entry, before, threw, followed.thrown) }
+  try {
+    const state = stateOf(followed.replica)
+    return {
+      _tag: 'Applied',
+      index,
+      result: code.result === undefined ? state : code.result(state, code.decodeCommand(contentIn(entry)), stateOf(before)),
+    }
+  } catch (cause) {
+    return { _tag: 'NoResult', index, cause }
+  }
+}
+
+const stateOf = <S>({ value }: Replica<S>): S => {
+  if (isLeft(value)) throw value.left
+  return value.right
+}
+
+/**
+ * The log has only the words of an error. So the proposer's server runs the reducer again, for an error with its class
+ * and its fields. If other code gives other words, the log decides.
+ */
+const errorOf = <S>(code: UserCode<S>, entry: Uint8Array, { value }: Replica<S>, { text }: Failure, thrown: unknown): (() => unknown) =>
+  lazy(() => {
+    if (thrown !== undefined) return thrown
+    try {
+      if (isRight(value)) code.reduce(value.right, code.decodeCommand(contentIn(entry)))
+    } catch (again) {
+      if (code.describe(again).text === text) return again
+    }
+    const [, name = 'Error', message = text] = /^(\w+): (.*)/.exec(text) ?? []
+    return Object.assign(new Error(message), { name })
+  })

@@ -1,0 +1,28 @@
+import { debounceTime, distinctUntilChanged, type SchedulerLike, skip, startWith, type Subscription } from 'rxjs'
+import { isRight } from '../../../src/either.js'
+import { describeThrown } from '../../base/text/thrown.js'
+import type { Warn } from '../server/warnings.js'
+import { ReadError } from '../sinks/reading.js'
+import type { RunningScan } from './runningScan.js'
+
+/* A leader with later code may write a state that this server's codec refuses. This server goes on with the bytes. */
+
+/** Why this server answers no read. Null if it does. */
+export const whyUnreadable = ({ replica: { value }, index }: RunningScan): string | null =>
+  isRight(value)
+    ? null
+    : `The codec of this server cannot decode the state at index ${index}, so it answers no read and does not lead. ` +
+      `It still replicates and votes, and nothing is lost: deploy a codec that accepts the state. ${describeThrown(value.left)}`
+
+/** The state for a reader. Throws a `ReadError` that sends the reader to another server. */
+export const readableState = (scan: RunningScan): unknown => {
+  const { value } = scan.replica
+  if (isRight(value)) return value.right
+  throw Object.assign(new ReadError({ _tag: 'NotLeader', leader: null }, { cause: value.left }), { message: whyUnreadable(scan) })
+}
+
+/** A replay may pass states of a former shape, so only a condition that lasts for `afterMs` is logged. */
+export const logReadability = (scan: RunningScan, warn: Warn, afterMs: number, scheduler: SchedulerLike): Subscription =>
+  scan.isReadable$
+    .pipe(skip(1), debounceTime(afterMs, scheduler), startWith(true), distinctUntilChanged(), skip(1))
+    .subscribe(() => warn(whyUnreadable(scan) ?? 'This server can decode the state again.'))

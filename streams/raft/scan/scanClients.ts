@@ -1,0 +1,46 @@
+import { leads } from '../../../src/raft/state/server.js'
+import { Proposal } from '../sinks/proposal.js'
+import { proposals, type ProposalsOptions, type ProposalsSink } from '../sinks/proposals.js'
+import type { Gate } from './gate.js'
+import type { Outcome } from './outcome.js'
+
+/** The clients of a `scanMachine`, behind its gate. Commands that have changed nothing are counted apart. */
+export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate): ProposalsSink<R> & { readonly isAwaited: () => boolean } => {
+  const clients = proposals({ ...options, isPaced: true })
+  const ended = { declined: 0, threw: 0, overloaded: 0 }
+  let pendingBytes = 0
+
+  /** Raft does not see the commands that wait for the reducer, so their bytes are bounded here. */
+  const isFull = ({ length }: Uint8Array, { server }: Gate): boolean =>
+    server !== null && leads(server) && length <= options.maxCommandBytes && pendingBytes + length > server.settings.maxUncommittedBytes
+
+  const refuse = (command: Uint8Array): Proposal<R> => {
+    const proposal = new Proposal<R>(command)
+    ended.overloaded++
+    proposal.end({ _tag: 'Overloaded', limit: 'maxUncommittedBytes' })
+    return proposal
+  }
+
+  return {
+    sink: gate.around(clients.sink),
+    propose: (command) => {
+      if (isFull(command, gate)) return refuse(command)
+      const proposal = clients.propose(command)
+      pendingBytes += command.length
+      proposal.subscribe((event) => {
+        if (event._tag === 'Appended' || event._tag === 'Committed') return
+        pendingBytes -= command.length
+        const tag = event._tag === 'Applied' ? (event.result as Outcome | null | undefined)?._tag : undefined
+        if (tag === 'Declined') ended.declined++
+        if (tag === 'Threw') ended.threw++
+      })
+      return proposal
+    },
+    counts: () => {
+      const counts = clients.counts()
+      const { declined, threw, overloaded } = ended
+      return { ...counts, applied: counts.applied - declined - threw, refused: counts.refused + overloaded, declined, threw }
+    },
+    isAwaited: () => clients.counts().pending > 0,
+  }
+}

@@ -1,0 +1,96 @@
+import { type SchedulerLike, Subject } from 'rxjs'
+import { messageSeq } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { members } from '../../../src/raft/state/configuration.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { firstGraceMs, type Grace, maxGraceMs } from '../../../src/service/grace.js'
+import type { NetworkEvent } from '../network/network.js'
+import { isMember } from '../server/asks.js'
+import { type ElectionGrace, electionGrace } from '../server/electionGrace.js'
+
+/*
+ * Two notices travel beside Raft, each as an `Answer` to no question, which a member without the `scanMachine` drops.
+ * They are not in the log, because they must not shift its indexes. A lost one costs at most an election.
+ *
+ *   kind (1) | serial (8) | milliseconds (4)
+ */
+
+const unasked = messageSeq(0)
+const noticeBytes = 13
+/** `grace`: wait this long for the leader. `deposed`: a reducer has blocked this long, and cost its server the lead. */
+const kinds = { grace: 1, deposed: 2 } as const
+
+/** An announcement costs a round trip, and delays a failover. So a leader goes back to none after this time. */
+const cautiousMs = 60_000
+
+/** What a server knows of slow commands: when its own lead needs an election grace, and when it grants one. */
+export class SlowWork {
+  readonly grace: ElectionGrace
+  private readonly graces$ = new Subject<ReadonlyArray<Grace>>()
+  private lastBlock = { forMs: 0, at: -Infinity }
+  private hasCostALead = false
+  private sent = 0
+  private heard = { term: 0, serial: 0 }
+
+  constructor(
+    private readonly server: () => Server | null,
+    private readonly send: (message: Message) => void,
+    private readonly scheduler: SchedulerLike,
+  ) {
+    this.grace = electionGrace(this.graces$, server, scheduler)
+  }
+
+  /** The grace for work that may be slow. */
+  get graceMs(): number {
+    return Math.min(maxGraceMs, Math.max(firstGraceMs, 4 * this.lastBlock.forMs))
+  }
+
+  /** True if a batch should be announced. One that cannot be resent has no second chance, so it always is, then. */
+  isExpected(canBeResent: boolean): boolean {
+    return this.scheduler.now() < this.lastBlock.at + cautiousMs || (this.hasCostALead && !canBeResent)
+  }
+
+  blocked(forMs: number): void {
+    this.lastBlock = { forMs, at: this.scheduler.now() }
+  }
+
+  announce(graceMs: number): void {
+    this.tellAll(kinds.grace, graceMs)
+  }
+
+  deposed(): void {
+    this.hasCostALead = true
+    this.tellAll(kinds.deposed, this.lastBlock.forMs)
+  }
+
+  /** True for a notice, and for a pre-vote during a grace. */
+  takes(event: NetworkEvent): boolean {
+    if (event._tag !== 'Received') return false
+    const { message, incarnation = null } = event
+    if (message._tag !== 'Answer' || message.re !== unasked || message.data.length !== noticeBytes) return this.grace.takes(event)
+    const { from, term, data } = message
+    const server = this.server()
+    if (server === null || !isMember(server, from, incarnation)) return true
+    const view = new DataView(data.buffer, data.byteOffset)
+    const serial = view.getFloat64(1)
+    const ms = Math.min(maxGraceMs, view.getUint32(9))
+    if (data[0] === kinds.deposed) {
+      this.hasCostALead = true
+      this.blocked(ms)
+    } else if (term > this.heard.term || (term === this.heard.term && serial > this.heard.serial)) {
+      this.heard = { term, serial }
+      this.graces$.next([{ marker: message, term, ms }])
+    }
+    return true
+  }
+
+  private tellAll(kind: number, ms: number): void {
+    const { id: from, currentTerm: term, log } = this.server()!
+    const view = new DataView(new ArrayBuffer(noticeBytes))
+    view.setUint8(0, kind)
+    view.setFloat64(1, ++this.sent)
+    view.setUint32(9, ms)
+    for (const to of members(log.configuration))
+      if (to !== from) this.send({ _tag: 'Answer', from, to, re: unasked, term, data: new Uint8Array(view.buffer) })
+  }
+}

@@ -1,0 +1,34 @@
+import type { Code } from '../../../src/scan/code.js'
+import { printable } from '../../base/text/printable.js'
+import { describeThrown, placeOf } from '../../base/text/thrown.js'
+import type { Warn } from '../server/warnings.js'
+import type { Codec } from '../wire/codec.js'
+import type { ScanInternals, ScanMachine } from './definition.js'
+
+/** The user's code at one server, with what only the streams need of it. */
+export type UserCode<S = unknown> = Code<S> & Pick<ScanInternals<unknown, S, unknown>, 'result'>
+
+export const userCodeOf = <S>(
+  machine: ScanMachine<never, S, unknown, unknown>,
+  commands: Pick<Codec<unknown>, 'decode'>,
+  warn: Warn,
+): UserCode<S> => {
+  const { isJson, reduce, result } = machine as unknown as ScanInternals<unknown, S, unknown>
+  const logged = new Set<string>()
+  return {
+    ...machine.codec,
+    seed: machine.seed(),
+    isJson,
+    reduce,
+    result,
+    decodeCommand: (command) => commands.decode(command),
+    describe: (thrown) => {
+      const place = placeOf(thrown)
+      return { text: describeThrown(thrown), place: place && describeThrown(place) }
+    },
+    warnOnce: (message, key = message) => {
+      if (!logged.has(key)) warn(printable(message))
+      logged.add(key)
+    },
+  }
+}

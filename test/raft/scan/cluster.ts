@@ -1,0 +1,79 @@
+import { nodeId } from '../../../src/raft/ids.js'
+import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { createRaft, memoryNetwork, memoryStorage, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
+import { carryingAsk, type Network } from '../../../streams/raft/network/network.js'
+import { seeded } from '../../../streams/testing/random.js'
+import { Gate } from '../../../streams/testing/simulate/gate.js'
+import { now } from '../server/cluster.js'
+
+export type Server = ScanRaft<unknown, unknown, unknown, unknown, unknown>
+export const ids = ['n1', 'n2', 'n3']
+
+export type Create = (options: { readonly network: Network }) => Server
+const thisRelease = createRaft as unknown as Create
+
+/** Stands in for 0.5.0: while a follower reports cluster version 5, the leader appends commands without outcomes. */
+export const asVersion5: Create = ({ network, ...options }) =>
+  thisRelease({
+    ...options,
+    network: carryingAsk((message$, user) => network(message$, { ...user!, run: () => ({ ...user!.run!(), version: 5 }) })),
+  })
+
+/** Three processes in virtual time. `block` stalls the process whose code calls it, while the others go on. */
+export const scanCluster = ({ seed = 1, version = 6, ...faults }: { seed?: number; version?: number } & MemoryNetworkOptions = {}) => {
+  const scheduler = new VirtualScheduler()
+  const random = seeded(seed)
+  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 }, tellsEnds: true, ...faults })
+  const warnings: string[] = []
+  const stops: string[] = []
+  const servers: Server[] = []
+  let diskCount = 0
+  const newDisk = (voters: ReadonlyArray<string>) =>
+    memoryStorage(
+      { ...votersOnly(voters.map(nodeId)), version },
+      { scheduler, writeMs: 1, incarnation: String(++diskCount).padStart(32, '0') },
+    )
+  const disks = ids.map(() => newDisk(ids))
+  const gates = ids.map(() => new Gate(scheduler))
+  const blockedUntil = ids.map(() => 0)
+  const wallNow = (i: number) => Math.max(scheduler.now(), blockedUntil[i]!)
+  const run = (ms: number) => scheduler.runUntil(scheduler.now() + ms)
+
+  const block = (i: number, ms: number) => {
+    gates[i]!.stopUntil((blockedUntil[i] = wallNow(i) + ms))
+    network.hold(ids[i]!)
+    gates[i]!.schedule(() => network.release(ids[i]!))
+  }
+  const start = (i: number, options: object, create = thisRelease) => {
+    servers[i]?.kill()
+    const id = ids[i]!
+    const clock = Object.assign(gates[i]!, { wallNow: () => wallNow(i) })
+    const logWarning = (message: string) => warnings.push(`${id}: ${message}`)
+    const parts = { id, network: network.join(id), storage: disks[i], scheduler: clock, random, logWarning }
+    const all = { ...parts, forwardProposals: true, electionPriority: i === 0 ? 100 : 50, ...options }
+    const server = (servers[i] = create(all))
+    server.stopped$.subscribe((reason) => 'message' in reason && stops.push(`${id}: ${reason.message}`))
+    server.start()
+    return server
+  }
+  const leader = () => servers.find(({ role$, stopped$ }) => now(role$) === 'Leader' && now(stopped$) === undefined)
+  return {
+    ...{ scheduler, random, network, servers, disks, warnings, stops, run, block, start, leader },
+    wipe: (i: number) => (disks[i] = newDisk([])),
+    /** Restarts all servers at once, and lets n1 lead. */
+    deploy: (options: object | ((i: number) => object), create?: Create) => {
+      for (const i of ids.keys()) start(i, typeof options === 'function' ? (options(i) as object) : options, create)
+      run(3_000)
+      leader()?.transferLeadership('n1')
+      run(200)
+    },
+    /** The last events of commands that are proposed in one turn. */
+    send: (i: number, commands: ReadonlyArray<unknown>, ms = 200) => {
+      const proposals = commands.map((command) => servers[i]!.propose(command))
+      run(ms)
+      return proposals.map(now)
+    },
+    values: () => servers.map(({ value$ }) => now(value$)),
+  }
+}

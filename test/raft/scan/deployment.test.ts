@@ -1,0 +1,204 @@
+import { describe, expect, it } from '@jest/globals'
+import * as t from 'io-ts'
+import { concatMap, delay, distinctUntilChanged, map, of } from 'rxjs'
+import { bytes, type Change, json, scanMachine, type StateMachine } from 'rxraft'
+import { z } from 'zod'
+import { annotate, Kind } from '../../../src/raft/annotated.js'
+import { now, seen } from '../server/cluster.js'
+import { asVersion5, scanCluster } from './cluster.js'
+
+const thrice = <T>(value: T) => [value, value, value]
+const print = (change: Change<unknown>) => (change._tag === 'Command' ? change.command : { state: json().decode(change.data) })
+
+const buggy = scanMachine((sum: number, n: number) => {
+  if (n === 500) throw new Error('a bug')
+  return sum + n
+}, 0)
+const mended = scanMachine((sum: number, n: number) => sum + n, 0)
+
+describe('an upgrade from cluster version 5', () => {
+  it('keeps the log, and fixes its outcomes without a further command', () => {
+    const { deploy, send, values, servers, run } = scanCluster({ version: 5 })
+    deploy({ stateMachine: buggy }, asVersion5)
+    send(0, [1, 500, 2])
+    deploy({ stateMachine: buggy })
+    const changes = seen(servers[1]!.changes(), print)
+    run(10)
+    expect(changes).toEqual([1, 2, { state: 3 }])
+    expect(seen(servers[1]!.applyFrom(1), ({ command }) => command)).toEqual([1, 500, 2])
+    deploy({ stateMachine: mended })
+    expect(values()).toEqual(thrice(3))
+  })
+
+  it('writes only what 0.5.0 reads until then', () => {
+    const { deploy, send, disks } = scanCluster({ version: 5 })
+    deploy({ stateMachine: mended, snapshots: { everyEntries: 3 } }, asVersion5)
+    send(0, [1, 2, 3])
+    send(1, [4])
+    expect([disks[0]!.storedSnapshot()!, [...disks[0]!.stored().log][0]!.command].map(json().decode)).toEqual([6, 4])
+  })
+
+  it('gives servers that differ the state of the leader, and says so', () => {
+    const { deploy, send, values, warnings } = scanCluster({ version: 5 })
+    const mixed = (i: number) => ({ stateMachine: i === 2 ? mended : buggy })
+    deploy(mixed, asVersion5)
+    send(0, [1, 500])
+    deploy(mixed)
+    expect(values()).toEqual(thrice(1))
+    expect(warnings.filter((line) => line.includes('differs'))).toEqual([expect.stringMatching(/^n3/)])
+  })
+})
+
+describe('a field of a later seed', () => {
+  const later = scanMachine(
+    (state: { n: number; tags?: string[] }, tag: string | null) => void (tag === null ? delete state.tags : state.tags!.push(tag)),
+    { n: 0, tags: [] },
+  )
+  const count = ({ n }: { n: number }) => ({ n: n + 1 })
+
+  it.each([
+    ['JSON', {}],
+    ['t.strict', { codec: t.strict({ n: t.number }) }],
+    ['zod', { codec: json(z.object({ n: z.number() })) }],
+  ])('outlives a rollback to code with %s', (_, options) => {
+    const { deploy, send, values } = scanCluster()
+    const older = scanMachine(count, { n: 0 }, options)
+    for (const stateMachine of [older, later, older, later]) {
+      deploy({ stateMachine })
+      send(0, ['ä'])
+    }
+    expect(values()).toEqual(thrice({ n: 2, tags: ['ä', 'ä'] }))
+  })
+
+  it('fails the commands of a binary codec that would drop it', () => {
+    const { deploy, send } = scanCluster()
+    const wide = { encode: ({ n, m }: { n: number; m: number }) => Uint8Array.of(n, m), decode: ([n = 0, m = 0]: Uint8Array) => ({ n, m }) }
+    deploy({ stateMachine: scanMachine((state) => void state.m++, { n: 0, m: 0 }, { codec: wide }) })
+    send(0, [1])
+    deploy({
+      stateMachine: scanMachine(
+        count,
+        { n: 0 },
+        { codec: { encode: ({ n }: { n: number }) => Uint8Array.of(n), decode: ([n = 0]: Uint8Array) => ({ n }) } },
+      ),
+    })
+    expect(send(0, [1])).toMatchObject([{ _tag: 'Threw', error: { message: expect.stringContaining('would drop') } }])
+  })
+
+  it.each([2, 1_000])('does not return once a command has deleted it, with a snapshot every %d entries', (everyEntries) => {
+    const { deploy, send, values } = scanCluster()
+    deploy({ stateMachine: later, snapshots: { everyEntries } })
+    send(0, ['a', null])
+    deploy({ stateMachine: later })
+    expect(values()).toStrictEqual(thrice({ n: 0 }))
+  })
+})
+
+describe('a server whose codec cannot decode the state', () => {
+  const release = (colours: Record<string, null>) => ({
+    stateMachine: scanMachine((_: string, colour: string) => colour, 'red', { codec: t.keyof(colours) }),
+    snapshots: { everyEntries: 3 },
+  })
+  const newer = release({ red: null, blue: null })
+  const older = release({ red: null })
+  const mixed = () => {
+    const cluster = scanCluster()
+    cluster.deploy((i) => (i === 0 ? newer : older))
+    cluster.send(0, ['blue'], 500)
+    return cluster
+  }
+
+  it('says so, answers no read, and goes on replicating, also from snapshots', async () => {
+    const { servers, send, start, warnings, stops, run } = mixed()
+    servers[2]!.kill()
+    expect(send(0, thrice('blue'))).toMatchObject(thrice({ _tag: 'Applied' }))
+    start(2, older)
+    run(1_000)
+    const calls = Promise.allSettled(
+      [servers[1]!.readValue(), servers[2]!.read$(() => 1), servers[2]!.propose('blue')].map((call) => call.result()),
+    )
+    run(100)
+    const refused = { reason: { name: 'ReadError', message: expect.stringContaining('cannot decode') } }
+    expect(await calls).toMatchObject([
+      refused,
+      refused,
+      { reason: { mayBeApplied: true, message: expect.stringContaining('was applied') } },
+    ])
+    send(0, ['red'], 500)
+    expect(warnings.filter((line) => line.startsWith('n2'))).toEqual([
+      expect.stringContaining('cannot decode'),
+      expect.stringContaining('again'),
+    ])
+    expect([now(servers[2]!.value$), stops]).toEqual(['red', []])
+  })
+
+  it('passes the lead on until a server has it that can', () => {
+    const { servers, run, leader, send } = mixed()
+    servers[0]!.transferLeadership('n2')
+    run(50)
+    expect(send(1, ['red'], 3_000)).toMatchObject([{ _tag: 'Transferring' }])
+    expect(leader()?.id).toBe('n1')
+  })
+})
+
+describe('a member without the scanMachine', () => {
+  const text = scanMachine((_: string, length: number) => String(length).repeat(length), '')
+  const small = { maxCommandBytes: 500, maxUncommittedBytes: 1_000 }
+
+  it('gets each command and no piece, also with a state machine that answers later', () => {
+    const { deploy, send, servers, scheduler, stops } = scanCluster()
+    const echo: StateMachine<number> = concatMap(({ index, command }) => of({ index, result: command }).pipe(delay(30, scheduler)))
+    deploy((i) => ({ ...small, codec: json(), stateMachine: [text, undefined, echo][i] }))
+    const applied = seen(servers[1]!.apply$, ({ command }) => command)
+    const changes = seen(servers[2]!.changes(), print)
+    expect(send(2, [1, 2_000, -1, 3], 3_000)).toMatchObject([1, 2_000, -1, 3].map((result) => ({ result })))
+    expect([applied, changes, stops]).toEqual([[1, 2_000, -1, 3], [1, 2_000, 3], []])
+  })
+
+  it('gets the plain snapshot', () => {
+    const { deploy, send, servers, start, run } = scanCluster()
+    deploy({ stateMachine: mended, snapshots: { everyEntries: 2 } })
+    servers[2]!.kill()
+    send(0, [1, 2, 3], 1_000)
+    const check = ({ data }: { data: Uint8Array }) => of(json().decode(data))
+    const restored = seen(start(2, { codec: json(), snapshots: { check } }).restore$, ({ data }) => json().decode(data))
+    run(1_000)
+    expect(restored).toEqual([6])
+  })
+
+  it('may lead, with a warning', () => {
+    const { deploy, send, servers, run, warnings, leader } = scanCluster()
+    deploy((i) => ({ codec: json(), stateMachine: i < 2 ? mended : undefined }))
+    const results = ['n3', 'n1', 'n2'].flatMap((next) => {
+      const ended = send(1, [1])
+      leader()!.transferLeadership(next)
+      run(500)
+      return ended
+    })
+    expect(results).toMatchObject([{ result: 1 }, { result: 2 }, { result: 3 }])
+    expect(now(servers[0]!.value$)).toBe(3)
+    expect(warnings).toContainEqual(expect.stringContaining('without the scanMachine'))
+  })
+})
+
+it.each([[undefined], [scanMachine((count: number) => count + 1, 0)]])(
+  'a command that looks like an outcome stays a command (%#)',
+  (stateMachine) => {
+    const { deploy, send, servers } = scanCluster()
+    deploy({ codec: bytes, stateMachine })
+    const forged = annotate(Kind.State, new Uint8Array(0), json().encode({ state: 7 }))
+    const applied = seen(servers[2]!.apply$, ({ command }) => command)
+    expect(send(1, [forged])).toMatchObject([{ _tag: 'Applied', result: stateMachine && 1 }])
+    expect(applied).toEqual([forged])
+  },
+)
+
+it.each([{}, { codec: json<{ n: number; names: string[] }>() }])('value$ emits as scan does, and keeps unchanged parts (%#)', (options) => {
+  const { deploy, send, servers } = scanCluster()
+  deploy({ stateMachine: scanMachine((state, n: number) => (n < 0 ? state : { ...state, n }), { n: 0, names: ['ann'] }, options) })
+  const state$ = servers[1]!.value$.pipe(map((state) => state as { n: number; names: string[] }))
+  const numbers = seen(state$, ({ n }) => n)
+  const names = seen(state$.pipe(distinctUntilChanged((a, b) => a.names === b.names)))
+  send(0, [-1, 1, 1, -1, 2])
+  expect([numbers, names.length]).toEqual([[0, 1, 1, 2], 1])
+})

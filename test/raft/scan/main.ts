@@ -1,0 +1,41 @@
+/**
+ * `npm run harness -- scan [--minutes 1] [--first-seed N] [--from COMMIT] [--control]` runs the model with fresh seeds.
+ * With `--from`, the upgrades begin on that build of 0.5.0. `--control` runs that build alone, which must fail.
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { parseArgs } from 'node:util'
+import { buildOf } from '../../upgrade/builds.js'
+import { type Library, runModel } from './model.js'
+
+const { values } = parseArgs({
+  options: {
+    minutes: { type: 'string', default: '1' },
+    'first-seed': { type: 'string', default: String(Math.floor(Math.random() * 1e9)) },
+    from: { type: 'string' },
+    control: { type: 'boolean', default: false },
+  },
+})
+if (values.control && values.from === undefined) throw new Error('--control needs --from.')
+
+const load = async (commit: string) => {
+  const directory = mkdtempSync(join(tmpdir(), 'rxraft-scan-'))
+  process.on('exit', () => rmSync(directory, { recursive: true }))
+  return (await import(pathToFileURL(join(buildOf(commit, directory), '../../dist/esm/streams/index.js')).href)) as Library
+}
+
+const former = values.from === undefined ? undefined : await load(values.from)
+const first = Number(values['first-seed'])
+const until = Date.now() + Number(values.minutes) * 60_000
+let seed = first
+let failures = 0
+do {
+  const violations = runModel(seed, former, values.control ? former : undefined)
+  for (const { check, why } of violations) console.log(`seed ${seed}, ${check}: ${why}`)
+  failures += Number(violations.length > 0)
+  seed++
+} while (Date.now() < until)
+console.log(`${failures} of ${seed - first} seeds from ${first} have failed.`)
+process.exitCode = Number(failures > 0)

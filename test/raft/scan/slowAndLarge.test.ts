@@ -1,0 +1,116 @@
+import { describe, expect, it } from '@jest/globals'
+import { NEVER } from 'rxjs'
+import { scanMachine, whileLeading } from 'rxraft'
+import { now, seen } from '../server/cluster.js'
+import { asVersion5, scanCluster } from './cluster.js'
+
+const counted = (length: number, first = 1) => Array.from({ length }, (_, i) => ({ _tag: 'Applied', result: first + i }))
+
+describe('a command that blocks the leader', () => {
+  const slowCluster = (options: object = {}, seed = 1) => {
+    const cluster = scanCluster({ seed })
+    const reducerOf = (i: number) => (count: number, ms: number | 'crash') => {
+      if (ms === 'crash') cluster.servers[i]!.kill()
+      else cluster.block(i, ms)
+      return count + 1
+    }
+    cluster.deploy((i) => ({ ...options, electionPriority: 100, stateMachine: scanMachine(reducerOf(i), 0) }))
+    return cluster
+  }
+
+  describe.each([
+    ['the leader', 0, {}],
+    ['a leader without forwarding', 0, { forwardProposals: false }],
+    ['a follower', 1, {}],
+  ])('commits once if it comes from %s', (_, at, options) => {
+    it.each([250, 450, 1_000, 20_000])('after %d ms', (ms) => {
+      for (let seed = 1; seed <= 5; seed++) {
+        const { send, values } = slowCluster(options, seed)
+        expect(send(at, [0, ms, ms, 0, ms], 5 * ms + 3_000)).toMatchObject(counted(5))
+        expect(values()).toEqual([5, 5, 5])
+      }
+    })
+  })
+
+  it('costs one election, and is logged once by each leader', () => {
+    const { send, servers, warnings } = slowCluster()
+    send(1, [1_000], 4_000)
+    const { currentTerm } = now(servers[0]!.state$)!
+    expect([0, 1, 2].flatMap((at) => send(at, [1_000], 2_000))).toMatchObject(counted(3, 2))
+    expect(now(servers[0]!.state$)!.currentTerm).toBe(currentTerm)
+    expect(warnings).toEqual(Array(2).fill(expect.stringContaining('for 1000 ms, which is longer than a heartbeat')))
+  })
+
+  it('delays no failover after it', () => {
+    const { send, network, leader, run, servers } = slowCluster()
+    send(1, [1_000], 4_000)
+    const lost = leader()!
+    network.isolate(lost.id)
+    run(1_500)
+    expect(servers.filter((server) => server !== lost)).toContain(leader())
+  })
+
+  it('does not reach the next leader if work of the deposed one may have decided it', () => {
+    const { send, servers, values, leader, run } = slowCluster()
+    for (const { role$ } of servers) whileLeading(role$, NEVER).subscribe()
+    expect(send(0, [1_000], 4_000)).toMatchObject([{ _tag: 'NotLeader' }])
+    expect(values()).toEqual([0, 0, 0])
+    run(120_000)
+    expect(send(servers.indexOf(leader()!), [1_000], 4_000)).toMatchObject(counted(1))
+  })
+
+  it('is not resent if it has crashed the leader', () => {
+    const { send } = slowCluster()
+    expect(send(1, ['crash'], 4_000)).toMatchObject([{ _tag: 'Indeterminate' }])
+    expect(send(1, [0])).toMatchObject(counted(1))
+  })
+
+  it('for a moment, 3,000 times, lets the other servers take turns', () => {
+    const { send, servers, run } = slowCluster()
+    const burst = Array.from({ length: 3_000 }, () => servers[1]!.propose(2))
+    run(100)
+    expect(send(2, [0], 300)).toMatchObject([{ _tag: 'Applied' }])
+    run(10_000)
+    expect(new Set(burst.map((proposal) => now(proposal)?._tag))).toEqual(new Set(['Applied']))
+  })
+})
+
+describe('changes beyond the limits on bytes', () => {
+  const limits = { maxCommandBytes: 2_000, maxUncommittedBytes: 4_000, maxLogBytes: 20_000 }
+  const lists = (length: number) =>
+    scanMachine((list: number[]) => list.map((n) => n + 1), Array<number>(length).fill(0), { result: ([n]) => n })
+
+  it.each([
+    [300, 0],
+    [300, 1],
+    [20_000, 0],
+    [20_000, 1],
+  ])('are paced by commits: a list of %d, from server %d', (length, at) => {
+    const { deploy, send, servers, values } = scanCluster()
+    deploy({ ...limits, stateMachine: lists(length) })
+    const sizes = seen(servers[0]!.state$, ({ log }) => log.bytes)
+    expect(send(at, Array(12).fill(1), 20_000)).toMatchObject(counted(12))
+    expect(values()[2]).toEqual(Array(length).fill(12))
+    expect(Math.max(...sizes.map(Number))).toBeLessThanOrEqual(limits.maxLogBytes)
+  })
+
+  it('include the whole state at an upgrade', () => {
+    const { deploy, send } = scanCluster({ version: 5 })
+    deploy({ ...limits, stateMachine: lists(20_000) }, asVersion5)
+    send(0, [1])
+    deploy({ ...limits, stateMachine: lists(20_000) })
+    expect(send(1, [1], 5_000)).toMatchObject(counted(1, 2))
+  })
+
+  it('refuse only the commands whose own bytes are too many', () => {
+    const { deploy, send } = scanCluster()
+    deploy({ ...limits, stateMachine: lists(1) })
+    expect(
+      send(
+        0,
+        [1_998, 1_999, 1_998, 1].map((length) => 'x'.repeat(length)),
+        1_000,
+      ),
+    ).toMatchObject([{ result: 1 }, { limit: 'maxCommandBytes' }, { result: 2 }, { limit: 'maxUncommittedBytes' }])
+  })
+})
