@@ -1,3 +1,4 @@
+import { map, mergeMap, of, timer } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { createRaft, memoryNetwork, memoryStorage, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
@@ -50,7 +51,12 @@ export const scanCluster = ({ seed = 1, version = 6, ...faults }: { seed?: numbe
     const id = ids[i]!
     const clock = Object.assign(gates[i]!, { wallNow: () => wallNow(i) })
     const logWarning = (message: string) => warnings.push(`${id}: ${message}`)
-    const parts = { id, network: network.join(id), storage: disks[i], scheduler: clock, random, logWarning }
+    const port = network.join(id)
+    // A message leaves when its sender's block has ended.
+    const delayed = carryingAsk((message$, user) =>
+      port(message$.pipe(mergeMap((one) => (clock.isStopped ? timer(0, clock).pipe(map(() => one)) : of(one)))), user),
+    )
+    const parts = { id, network: delayed, storage: disks[i], scheduler: clock, random, logWarning }
     const all = { ...parts, forwardProposals: true, electionPriority: i === 0 ? 100 : 50, ...options }
     const server = (servers[i] = create(all))
     server.stopped$.subscribe((reason) => 'message' in reason && stops.push(`${id}: ${reason.message}`))

@@ -60,18 +60,19 @@ describe('whileLeading with a scanMachine', () => {
 
   it.each([
     [true, 10],
-    [false, 6],
+    [false, 0],
   ])('begins with the term and the committed past (leaderNoop: %p)', (leaderNoop, sum) => {
-    const { deploy, send, start, run, network } = scanCluster()
+    const { deploy, send, start, run, network, servers } = scanCluster()
     deploy({ stateMachine, leaderNoop })
     send(0, [1, 2, 3])
     network.isolate('n1')
     send(0, [4], 20)
-    network.heal()
-    const works = [0, 1, 2].map((i) => {
+    servers[2]!.kill()
+    const works = [0, 1].map((i) => {
       const { role$, value$ } = start(i, { stateMachine, leaderNoop })
       return seen(whileLeading(role$.pipe(take(9)), (term) => value$.pipe(map((value) => [term, value]))))
     })
+    network.heal()
     run(3_000)
     expect(works.flat()).toEqual([[2, sum]])
   })
