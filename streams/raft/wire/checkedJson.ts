@@ -1,5 +1,7 @@
+import type * as t from 'io-ts'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
+import { printIssues, shortened } from './ioTsIssues.js'
 import { jsonOf } from './json.js'
 
 /** A codec of io-ts, by its structure. */
@@ -25,7 +27,7 @@ export const checkedJson = (schema: StandardSchema | IoTsCodec<unknown>): Checke
   if (isIoTs(schema)) {
     const read = (text: string): unknown => decodedBy(schema, JSON.parse(text))
     const write = (value: unknown): string => {
-      const text = jsonOf(schema.encode(value))
+      const text = jsonOf(encodedBy(schema, value))
       read(text) // `encode` checks nothing, and each reader would fail.
       return text
     }
@@ -50,6 +52,26 @@ export const outputOf = (schema: StandardSchema, value: unknown): unknown => {
 
 const decodedBy = (codec: IoTsCodec<unknown>, json: unknown): unknown => {
   const decoded = codec.decode(json)
-  if (decoded._tag === 'Left') throw new TypeError(`it is not a valid ${codec.name}`)
+  if (decoded._tag === 'Left') throw refusal(codec, errorsIn(decoded))
   return decoded.right
 }
+
+/** `encode` trusts its value, and may throw at a wrong one without naming a field. */
+const encodedBy = (codec: IoTsCodec<unknown>, value: unknown): unknown => {
+  try {
+    return codec.encode(value)
+  } catch (error) {
+    // `decode` expects the stored form, so it also refuses fields that are right, such as a `Date`.
+    const errors = errorsIn(codec.decode(value)).filter(
+      ({ context }) => !context.some(({ type, actual }) => (type as Partial<t.Any>).is?.(actual) === true),
+    )
+    throw errors.length === 0 ? error : refusal(codec, errors)
+  }
+}
+
+/** A codec that only has the structure of io-ts may have other errors, or none. */
+const errorsIn = (decoded: object): t.Errors =>
+  'left' in decoded && Array.isArray(decoded.left) ? (decoded.left as t.Errors).filter((error) => Array.isArray(error?.context)) : []
+
+const refusal = ({ name }: IoTsCodec<unknown>, errors: t.Errors): TypeError =>
+  new TypeError(shortened(`it is not a valid ${name}`) + (errors.length === 0 ? '' : `: ${printIssues(errors)}`))
