@@ -22,6 +22,7 @@ import { attachArchive } from './archive/attachArchive.js'
 import { archiveFamilies } from './archive/health.js'
 import { type ArchiveOptions, tunedArchive } from './archive/options.js'
 import type { ReplicaHealth } from './health.js'
+import { warnOfIgnoredOptions } from './ignoredOptions.js'
 import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
@@ -67,7 +68,8 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const heap = heapOf(oldSpaceHere())
     const missingSlices = (): ReadonlyArray<string> => missingSlicesOf(internalsOfStore(server))
     const isRestoring = (): boolean => internalsOfStore(server).isRestoring()
-    const hooks: ServerHooks = { handOver: createHandOver({ isRestoring, countMissingSlices: () => missingSlices().length }) }
+    const handOver = createHandOver({ isRestoring, countMissingSlices: () => missingSlices().length })
+    const hooks: ServerHooks = { handOver, logWarning: events.notice }
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...hooks, ...parts })
     const archiveHealth =
       archive && attachArchive(server, { ...archive, ...origin, drainMs: options.drainMs ?? defaultDrainMs, notice: events.notice })
@@ -141,6 +143,7 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
     const handOver = createHandOver({ drainsFollowers: options.forwardProposals !== false })
     const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver, linger }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
+    warnOfIgnoredOptions(options, events.notice)
     return { server, raft: server, contents: raftContents(server, options.scheduler), answers: raftAnswers }
   })
 }

@@ -148,6 +148,15 @@ describe('openStore over TCP and real disks', () => {
     expect((await firstValueFrom(server.applyFrom(1))).command).toBe('hello')
   }, 30_000)
 
+  it.each([
+    [{ archive: {}, slices: {}, snapshots: { keep: 1 } }, [expect.stringContaining('archive, slices, snapshots.keep. Only openStore')]],
+    [{ archive: undefined, leaderWaitMs: 1, maxHandedOver: 9, heartbeatMs: 50, heal: false, snapshots: { everyEntries: 9 } }, []],
+  ])('openRaft warns of the options that it ignores in %j', async (more: object, warnings) => {
+    const lines: string[] = []
+    opened.push(await openRaft({ id: 'n1', peers: 'local', data: root, codec: utf8, log: ({ message }) => lines.push(message), ...more }))
+    expect(lines.filter((line) => line.includes('ignores'))).toEqual(warnings)
+  })
+
   it('finishes a directory that a crash left half made, and removes nothing else', async () => {
     const fill = (id: string, record: object | null): void => {
       mkdirSync(join(root, id, 'lost+found'), { recursive: true })
