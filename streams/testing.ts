@@ -1,6 +1,6 @@
 /**
- * rxraft/testing: tools for tests of programs that use rxraft. They need no test framework. All but `simulateStore`
- * also run in browsers.
+ * rxraft/testing: tools for tests of programs that use rxraft. They need no test framework. All but `simulateStore`,
+ * `marblesAsync` and `searchMarblesAsync` also run in browsers.
  *
  * @module rxraft/testing
  */
@@ -8,4 +8,5 @@ export type { SimulatedApp, SimulatedRelease, SimulatedServe, SimulatedUser } fr
 export type { PlannedStoreFault, SimulateStoreOptions, StoreFaultName } from './testing/app/options.js'
 export { type SimulatedStore, SimulationError, type StoreRule } from './testing/app/result.js'
 export { simulateStore } from './testing/app/simulateStore.js'
+export { marblesAsync, searchMarblesAsync } from './testing/scenario/awaitedMarbles.js'
 export * from './testingInBrowsers.js'

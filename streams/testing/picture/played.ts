@@ -6,6 +6,7 @@ import { Lists } from '../scenario/lists.js'
 import { errorOf, onlyScenarioIn } from '../scenario/marbles.js'
 import { checkCluster, type MarbleCluster } from '../scenario/options.js'
 import { momentsOf, rulerIn, valueRow } from '../scenario/row.js'
+import { playAtOnce } from '../scenario/runs.js'
 import type { StreamLine } from './streams.js'
 import { setupOf } from '../scenario/setup.js'
 
@@ -33,7 +34,7 @@ const streamsOf = ({ written: { rows } }: Played, cluster: MarbleCluster, column
 export const drawMarbles = <Rows, C = unknown, R = unknown, S = unknown>(text: string, options?: MarbleCluster<Rows, C, R, S>): string => {
   const cluster = options as MarbleCluster | undefined
   if (cluster !== undefined) checkCluster(cluster)
-  const played = playScenario(onlyScenarioIn(text), () => cluster)
+  const played = playAtOnce(playScenario(onlyScenarioIn(text), () => cluster))
   if (played.isBroken) throw errorOf(played)
   return pictureOf(played, cluster)
 }

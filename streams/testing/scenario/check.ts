@@ -7,10 +7,12 @@ import type { MarbleCluster } from './options.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
 import { lengthOf, type Ruler, rulerIn, valueRow } from './row.js'
+import { playAtOnce, type Runs, withoutPauses } from './runs.js'
 import { isGiven, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
 import type { Failure } from './userProgram.js'
 import { answeredCommand, gotCommand, noAnswer, playWith, printFailure } from './userRun.js'
+import { checkWaitsUnderRule, hangsAmong, printWait, type Wait } from './waits.js'
 
 /** A scenario that was played. */
 export interface Played {
@@ -29,7 +31,7 @@ export interface Played {
 /** Plays all scenarios of a file. `text` is the file with the rows that happened. */
 export const playFile = (read: string, operators: Operators = {}): { readonly played: ReadonlyArray<Played>; readonly text: string } => {
   const text = plainText(read)
-  const played = scenariosIn(text).map((scenario) => playScenario(scenario, () => operatorOf(scenario, operators)))
+  const played = scenariosIn(text).map((scenario) => playAtOnce(playScenario(scenario, () => operatorOf(scenario, operators))))
   return {
     played,
     text: withRows(
@@ -70,32 +72,40 @@ const runMs = (ruler: Ruler, rows: ReadonlyArray<Row>): number =>
 const noResult = 'no row is checked: write one such as `n1 role`, and the failure shows what happened'
 const noTime = 'no time passes, so nothing is checked: write a row such as `time  40ms`'
 
-const clusterOutcome = ({ rows }: Scenario, cluster: MarbleCluster | undefined, ruler: Ruler): ScenarioOutcome => {
+/** The first wait of a drawn row that hangs. A row that goes on beside a promise shows what its author expects. */
+const hangIn = (rows: ReadonlyArray<Row>, ruler: Ruler, waits: ReadonlyArray<Wait>): Wait | undefined =>
+  hangsAmong(waits).find(({ stream, at }) => rows.some((row) => row.name === stream && at < runMs(ruler, [row])))
+
+function* clusterOutcome({ rows }: Scenario, cluster: MarbleCluster | undefined, ruler: Ruler): Runs<ScenarioOutcome> {
   const timed = rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
   const setup = setupOf({ rows }, runMs(ruler, timed))
   if (setup.lengthMs === 0) throw new Error(noTime)
-  const { happenings, failures } = cluster === undefined ? { happenings: play(setup), failures: [] } : playWith(setup, cluster)
+  const run = cluster && (yield* playWith(setup, cluster))
+  const { happenings, failures } = run ?? { happenings: withoutPauses(play(setup)), failures: [] }
+  const wait = run?.isAwaited === false ? (checkWaitsUnderRule(run.waitsUnderRule) ?? hangIn(timed, ruler, run.waits)) : undefined
   const checksNothing = rows.every(isGiven) && cluster?.never === undefined
   const isShown = ({ subject, at }: Failure): boolean => timed.some((row) => row.name === subject && at < runMs(ruler, [row]))
   const failure = failures.find((failure) => !isShown(failure))
   return {
     happenings,
     ...(checksNothing && { problem: { message: noResult } }),
+    ...(wait && { problem: { message: printWait(wait) } }),
     ...(failure && { problem: { message: printFailure(failure), cause: failure.cause } }),
     resultOf: (row) => (isGiven(row) ? null : clusterResult(row.name, happenings, Object.keys(cluster?.rows ?? {}))),
   }
 }
 
-const streamOutcome = ({ rows }: Scenario, streams: MarbleStreams, ruler: Ruler, lists: Lists): ScenarioOutcome => {
+function* streamOutcome({ rows }: Scenario, streams: MarbleStreams, ruler: Ruler, lists: Lists): Runs<ScenarioOutcome> {
   const timed = rows.filter(({ name }) => !['operator', 'column', 'time', 'where'].includes(name) && !valueRow.test(name))
-  const results = runStreams(rows, streams, { lengthMs: runMs(ruler, timed), signs: lists.given })
+  const { results, unresolvable } = yield* runStreams(rows, streams, { lengthMs: runMs(ruler, timed), signs: lists.given })
   if (!rows.some(({ name }) => results.has(name))) throw new Error(`no row is checked: write one of ${[...results.keys()].join(', ')}`)
   if (runMs(ruler, timed) === 0) throw new Error(noTime)
-  return { happenings: [], resultOf: ({ name }) => results.get(name) ?? null }
+  const wait = hangIn(timed, ruler, unresolvable)
+  return { happenings: [], ...(wait && { problem: { message: printWait(wait) } }), resultOf: ({ name }) => results.get(name) ?? null }
 }
 
 /** Plays a scenario, and compares its rows. What throws makes it broken. */
-export const playScenario = (scenario: Scenario, testedOf: () => Tested): Played => {
+export function* playScenario(scenario: Scenario, testedOf: () => Tested): Runs<Played> {
   const { title, line, rows } = scenario
   const head = `${title} (line ${line})`
   try {
@@ -104,8 +114,8 @@ export const playScenario = (scenario: Scenario, testedOf: () => Tested): Played
     const comparison = new Comparison(rows, ruler, isStreams(tested) ? tested.values : { ...tested?.values, ...tested?.commands })
     const { lists, legend, differences, errors } = comparison
     const { happenings, problem, resultOf } = isStreams(tested)
-      ? streamOutcome(scenario, tested, ruler, lists)
-      : clusterOutcome(scenario, tested, ruler)
+      ? yield* streamOutcome(scenario, tested, ruler, lists)
+      : yield* clusterOutcome(scenario, tested, ruler)
     const compared = rows.filter(({ name }) => name !== 'where').map((row) => ({ ...row, text: comparison.compare(row, resultOf(row)) }))
     const lines = [
       ...(problem === undefined ? [] : [problem.message.replace(/^/gm, '  ')]),

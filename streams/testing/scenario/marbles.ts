@@ -3,13 +3,14 @@ import { text as isText } from '../../../src/options/checks.js'
 import { isStreams, type Played, playScenario, type Tested } from './check.js'
 import { type Scenario, scenariosInTest } from './file.js'
 import { checkCluster, type MarbleCluster } from './options.js'
+import { playAtOnce, type Runs } from './runs.js'
 import type { MarbleStreams } from './streams.js'
 
 /**
  * Plays rows of marbles in a test, at once and in virtual time. If a row differs from what happened, it throws an
  * `Error` that shows both, with a mark at the first difference. The rows describe a cluster of real servers, and
  * marbles/vocabulary.md has their names. The option `rows` adds your own streams to each server. With the option `run`,
- * there is no cluster, but only your streams.
+ * there is no cluster, but only your streams. Code with promises needs `marblesAsync`.
  *
  * @example
  * marbles(`
@@ -26,17 +27,31 @@ import type { MarbleStreams } from './streams.js'
  *   doubled     --b--c--|
  * `, { values: { a: 1, b: 2, c: 4 }, run: ({ hot }) => ({ doubled: hot<number>('numbers').pipe(map((n) => n * 2)) }) })
  */
-export const marbles = <Rows, C = unknown, R = unknown, S = unknown>(
+export function marbles<Rows, C = unknown, R = unknown, S = unknown>(
   text: string,
   options?: MarbleCluster<Rows, C, R, S> | MarbleStreams,
-): void => {
-  const tested = options as Tested
+): void
+/** The same call. `Parameters<typeof marbles>` takes this signature, whose options let a program read `run`. */
+export function marbles<Rows, C = unknown, R = unknown, S = unknown>(
+  text: string,
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- a union of both would have no `run`
+  options?: (MarbleCluster<Rows, C, R, S> & ReadableRun) | MarbleStreams,
+): void
+export function marbles(text: string, options?: object): void {
+  playAtOnce(checkMarbles(text, options))
+}
+
+/** Unlike an optional field, a pattern of keys may be left out and is still not `undefined` when it is read. */
+type ReadableRun = Readonly<Record<`${string}run`, MarbleStreams['run']>>
+
+/** Plays each scenario of a test, and throws at the first that differs. */
+export function* checkMarbles(text: string, tested: Tested): Runs<void> {
   isText('text', text)
   if (tested !== undefined && !isStreams(tested)) checkCluster(tested)
   const ofCluster = ['rows', 'never', 'stateMachine'].find((name) => isStreams(tested) && name in tested)
   if (ofCluster !== undefined) throw new InvalidOption(ofCluster, 'needs a cluster, and with run there is none: leave one out')
   for (const scenario of scenariosInTest(text)) {
-    const played = playScenario(scenario, () => tested)
+    const played = yield* playScenario(scenario, () => tested)
     if (played.difference !== null) throw errorOf(played)
   }
 }

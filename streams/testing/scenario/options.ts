@@ -24,8 +24,9 @@ export type MergedRows<Rows> = { readonly [Name in keyof Rows]: Observable<RowVa
   readonly role: Observable<RowValue<Role['_tag'] | 'Crashed'>>
 }
 
+// It is no interface, because an interface would not fit the pattern of keys in the last signature of `marbles`.
 /** Your code on the servers of a diagram. `Rows` has the type of the values of each row. */
-export interface MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> {
+export type MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> = {
   /**
    * A stream for each server: `job` gives the rows `n1 job`, `n2 job` and so on. A crash unsubscribes from it, and a
    * restart calls the function again. The timers of RxJS use the time of the diagram. `value$` and `readValue` need a

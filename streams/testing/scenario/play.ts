@@ -10,6 +10,8 @@ import { ask } from './asking.js'
 import { diskOf, seenDisk, withKnownDisks } from './parts.js'
 import { crash, type Player, type Program, start } from './player.js'
 import { Register } from './register.js'
+import { type Steps, stepsUntil } from './runs.js'
+import { noProcess, type ServerProcess, type Spawn } from './serverProcess.js'
 import type { FirstLog, ServerSetup, Setup } from './setup.js'
 import { checkTimeouts, scriptedRandom } from './timeouts.js'
 
@@ -17,6 +19,7 @@ import { checkTimeouts, scriptedRandom } from './timeouts.js'
 export interface PlayOptions {
   readonly scheduler: VirtualScheduler
   readonly programOf: (emit: (seen: Seen) => void) => Program
+  readonly spawn?: Spawn
 }
 
 const registers = (): PlayOptions => ({ scheduler: new VirtualScheduler(), programOf: (emit) => new Register(emit) })
@@ -25,7 +28,10 @@ const registers = (): PlayOptions => ({ scheduler: new VirtualScheduler(), progr
  * Plays a scenario: real servers (`createRaft`) in virtual time. Returns all that happened. Throws if a property of
  * Raft does not hold.
  */
-export const play = (setup: Setup, { scheduler, programOf }: PlayOptions = registers()): ReadonlyArray<Happening> => {
+export function* play(
+  setup: Setup,
+  { scheduler, programOf, spawn = () => noProcess }: PlayOptions = registers(),
+): Steps<ReadonlyArray<Happening>> {
   const happenings: Happening[] = []
   const { delayMs, servers, lengthMs } = setup
   const network = memoryNetwork({ scheduler, delayMs: { min: delayMs, max: delayMs } })
@@ -43,12 +49,18 @@ export const play = (setup: Setup, { scheduler, programOf }: PlayOptions = regis
         })
       }
       const storage = newDisk(server.isMember ? members : [], server.log)
-      return [server.id, { ...server, storage, newDisk: () => newDisk([], null), emit, program: programOf(emit), running: null }]
+      return [
+        server.id,
+        { ...server, storage, newDisk: () => newDisk([], null), emit, program: programOf(emit), running: null, serverProcess: noProcess },
+      ]
     }),
   )
 
   const stage = { ...setup, network, scheduler }
-  const begin = (player: Actor): void => void start(player, stage, scriptedRandom(player, setup.tuning.electionTimeoutMs, scheduler))
+  const begin = (player: Actor): void => {
+    player.serverProcess = spawn(player.id)
+    player.serverProcess.enter(() => start(player, stage, scriptedRandom(player, setup.tuning.electionTimeoutMs, scheduler)))
+  }
   // What is given comes first in its millisecond.
   cutAndHeal(setup, network, scheduler)
   for (const player of players.values()) {
@@ -58,28 +70,20 @@ export const play = (setup: Setup, { scheduler, programOf }: PlayOptions = regis
       if (untilMs < lengthMs) scheduler.schedule(() => crash(player), untilMs)
     }
   }
-  for (const request of setup.requests) scheduler.schedule(() => ask(players.get(request.id)!, request), request.at)
-  runUntil(scheduler, lengthMs - 1)
+  for (const request of setup.requests) {
+    const player = players.get(request.id)!
+    scheduler.schedule(() => player.serverProcess.enter(() => ask(player, request)), request.at)
+  }
+  yield* stepsUntil(scheduler, lengthMs - 1)
   check(happenings)
   for (const server of servers) checkTimeouts(server, happenings)
   return happenings
 }
 
-const maxActionsPerMs = 100_000
-
-const runUntil = (scheduler: VirtualScheduler, untilMs: number): void => {
-  let actions = 0
-  for (let before = 0; scheduler.step(untilMs); before = scheduler.now()) {
-    actions = scheduler.now() === before ? actions + 1 : 0
-    if (actions > maxActionsPerMs)
-      throw new Error(`the time stands still at ${before} ms: a stream repeats without a delay, as interval(0) does`)
-  }
-  scheduler.moveTo(untilMs)
-}
-
 /** A server of the scenario while it plays. */
 interface Actor extends Player, ServerSetup {
   storage: Storage
+  serverProcess: ServerProcess
   /** An empty disk for it. */
   readonly newDisk: () => Storage
 }

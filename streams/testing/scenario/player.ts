@@ -6,6 +6,7 @@ import type { RaftOptions, Tuning } from '../../raft/server/options.js'
 import type { Storage } from '../../raft/storage/storage.js'
 import type { Seen } from './happening.js'
 import { seenNetwork } from './parts.js'
+import { arrivingIn, noProcess, type ServerProcess } from './serverProcess.js'
 
 /** The options of a server that do not depend on its program. */
 export type ServerParts = Pick<RaftOptions, keyof Tuning | 'id' | 'scheduler' | 'storage' | 'network' | 'random'>
@@ -29,6 +30,8 @@ export interface Player {
   readonly storage: Storage
   readonly emit: (seen: Seen) => void
   readonly program: Program
+  /** The process of the running server, in a test that has processes. */
+  serverProcess?: ServerProcess
   /** Null while it is down. */
   running: Raft<unknown> | null
 }
@@ -43,9 +46,9 @@ export interface Stage {
 
 /** Starts the server. `random` draws its election timeouts, after the number of its first message. */
 export const start = (player: Player, { tuning, snapshotEvery, network, scheduler }: Stage, random: () => number): Raft<unknown> => {
-  const { id, storage, emit, program } = player
+  const { id, storage, emit, program, serverProcess = noProcess } = player
   const raft = program.createServer(
-    { ...tuning, id, scheduler, storage, network: seenNetwork(network.join(id), emit), random },
+    { ...tuning, id, scheduler, storage, network: arrivingIn(serverProcess, seenNetwork(network.join(id), emit)), random },
     snapshotEvery,
   )
   player.running = raft
@@ -58,5 +61,7 @@ export const crash = (player: Player): void => {
   player.program.crash?.()
   player.running?.kill()
   player.running = null
+  player.serverProcess?.end()
+  player.serverProcess = noProcess
   player.emit({ _tag: 'Stopped' })
 }

@@ -2,7 +2,11 @@ import { defer, Observable, type Observer, type SchedulerLike, Subject, Subscrip
 import { TestScheduler } from 'rxjs/testing'
 import type { Row } from './file.js'
 import { type Marble, marbleOf, type Marbles } from './legend.js'
+import { withPatches } from '../patches.js'
+import { PromiseWatch } from './promiseWatch.js'
 import { columnIn, momentsOf, type Span, spansOf, valueRow } from './row.js'
+import { resultOfRun, type Runs, stepsUntil } from './runs.js'
+import type { Wait } from './waits.js'
 
 /**
  * The given rows of a scenario as streams, and the virtual time in which they run.
@@ -46,10 +50,36 @@ interface Time {
   readonly signs: (letter: string) => string
 }
 
-/** Runs streams on a `TestScheduler`. The row `lives` says when they are subscribed to; without it, always. */
-export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { lengthMs, signs }: Time): StreamResults => {
-  const { values = {}, run } = streams
-  const scheduler = new TestScheduler(() => undefined)
+interface StreamRun {
+  readonly results: StreamResults
+  /** The waits for promises that could not resolve. */
+  readonly unresolvable: ReadonlyArray<Wait>
+}
+
+/** Runs streams in virtual time. The row `lives` says when they are subscribed to; without it, always. */
+export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, time: Time): Runs<StreamRun> =>
+  resultOfRun<StreamRun>({
+    atOnce: () => {
+      const scheduler = new TestScheduler(() => undefined)
+      const promises = new PromiseWatch(scheduler)
+      const finish = withPatches(promises.patch(), () => scheduler.run(() => schedule(rows, streams, time, scheduler, promises)))
+      return { results: finish(), unresolvable: [...promises.waits] }
+    },
+    *awaited(scheduler, promises) {
+      const finish = schedule(rows, streams, time, scheduler, promises)
+      yield* stepsUntil(scheduler, time.lengthMs)
+      return { results: finish(), unresolvable: [] }
+    },
+  })
+
+/** Schedules the given rows and the subscriptions. The returned function gives the results when the time has passed. */
+const schedule = (
+  rows: ReadonlyArray<Row>,
+  { values = {}, run }: MarbleStreams,
+  { lengthMs, signs }: Time,
+  scheduler: SchedulerLike,
+  promises: PromiseWatch,
+): (() => StreamResults) => {
   const columnMs = columnIn(rows)
   const results = new Map<string, Marbles>()
   const watch = (name: string): ((marble: Marble) => void) => {
@@ -77,33 +107,33 @@ export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { l
   }
   const hots: (() => void)[] = []
 
-  scheduler.run(() => {
-    const results$ = run({
-      scheduler,
-      text,
-      hot: (name) => {
-        const values$ = new Subject<unknown>()
-        hots.push(() => play(name, values$))
-        return given(name, () => values$)
-      },
-      cold: (name) =>
-        given(name, () =>
-          defer(() => {
-            const values$ = new Subject<unknown>()
-            play(name, values$)
-            return values$
-          }),
-        ),
-    })
-    const [{ fromMs, untilMs } = { fromMs: 0, untilMs: lengthMs }, again] = spansOf(text('lives') ?? '^', columnMs)
-    if (again !== undefined) throw new Error('lives: the streams are subscribed to once, so write one ^')
-    for (const [name, result$] of Object.entries(results$))
-      subscribeFor(result$, { fromMs, untilMs: Math.min(untilMs, lengthMs) }, scheduler, observerOf(watch(name)))
-    for (const begin of hots) begin() // After the subscriptions, as in RxJS.
+  const results$ = run({
+    scheduler,
+    text,
+    hot: (name) => {
+      const values$ = new Subject<unknown>()
+      hots.push(() => play(name, values$))
+      return given(name, () => values$)
+    },
+    cold: (name) =>
+      given(name, () =>
+        defer(() => {
+          const values$ = new Subject<unknown>()
+          play(name, values$)
+          return values$
+        }),
+      ),
   })
-  const unknown = rows.find(({ name }) => !read.has(name) && !results.has(name) && !valueRow.test(name))
-  if (unknown !== undefined) throw new Error(`there is no stream ${unknown.name}: there are ${[...results.keys()].join(', ')}`)
-  return results
+  const [{ fromMs, untilMs } = { fromMs: 0, untilMs: lengthMs }, again] = spansOf(text('lives') ?? '^', columnMs)
+  if (again !== undefined) throw new Error('lives: the streams are subscribed to once, so write one ^')
+  for (const [name, result$] of Object.entries(results$))
+    subscribeFor(promises.watch(name, result$), { fromMs, untilMs: Math.min(untilMs, lengthMs) }, scheduler, observerOf(watch(name)))
+  for (const begin of hots) begin() // After the subscriptions, as in RxJS.
+  return () => {
+    const unknown = rows.find(({ name }) => !read.has(name) && !results.has(name) && !valueRow.test(name))
+    if (unknown !== undefined) throw new Error(`there is no stream ${unknown.name}: there are ${[...results.keys()].join(', ')}`)
+    return results
+  }
 }
 
 const emit = (to: Subject<unknown>, sign: string, values: Readonly<Record<string, unknown>>): void => {

@@ -22,6 +22,8 @@ export interface Failure {
 /** Where the programs of a run report. */
 export interface Reports {
   readonly next: (row: string, id: NodeId, value: unknown) => void
+  /** The same stream, whose promises are watched. */
+  readonly watch: (row: string, id: NodeId, row$: Observable<unknown>) => Observable<unknown>
   readonly fail: (failure: Omit<Failure, 'at'>) => void
 }
 
@@ -98,8 +100,10 @@ export class UserProgram implements Program {
   }
 
   private subscribe(row: string, id: NodeId, row$: Observable<unknown>): void {
-    if (!isObservable(row$)) throw new InvalidOption(`rows.${row}`, 'must return an Observable. A promise does not resolve in virtual time')
-    const subscription = row$.pipe(map((value) => ({ value, marble: marbleOf(value) }))).subscribe({
+    if (!isObservable(row$))
+      throw new InvalidOption(`rows.${row}`, 'must return an Observable. Wrap a promise in defer, and await marblesAsync')
+    const watched$ = this.reports.watch(row, id, row$)
+    const subscription = watched$.pipe(map((value) => ({ value, marble: marbleOf(value) }))).subscribe({
       next: ({ value, marble }) => {
         this.draw(row, marble)
         this.reports.next(row, id, value)

@@ -1,5 +1,6 @@
+import { define } from '../../patches.js'
 import { type Process, running } from './process.js'
-import { type Callback, define, replace, replaceValue, type Undo } from './replace.js'
+import { type Callback, replace, replaceValue, type Undo } from './replace.js'
 
 const dates = (): ReadonlyArray<Undo> => {
   const value = new Proxy(Date, {

@@ -39,10 +39,10 @@ const fakedTicks = (): ReadonlyArray<Undo> =>
  * sinon and `mock.timers` of `node:test` put their fakes into Node's own modules. They would stop the run, and
  * `syncBuiltinESMExports` would leave them in the imports of all later tests.
  */
-const refuseMockedTimers = (): void => {
+const refuseMockedTimers = (tool: string): void => {
   const found = [nodeTimers.setTimeout, nodeTimers.setInterval, nodeTimers.setImmediate]
   const refusal = (remedy: string): Error =>
-    new Error(`simulateStore has its own clocks, and Node's timers are mocked. Call ${remedy} before it.`)
+    new Error(`${tool} has its own clocks, and Node's timers are mocked. Call ${remedy} before it.`)
   if (found.some(isOfSinon)) throw refusal('`clock.restore()` of sinon, or `useRealTimers()`,')
   if (found.some(({ name }) => name.startsWith('bound '))) throw refusal('`mock.timers.reset()`')
 }
@@ -51,8 +51,8 @@ let runs = 0
 let installed = Subscription.EMPTY
 
 /** Puts everything back after the last of the runs that overlap, also after a throw. */
-export const withSimulatedGlobals = async <T>(run: () => Promise<T>): Promise<T> => {
-  refuseMockedTimers()
+export const withSimulatedGlobals = async <T>(run: () => Promise<T>, tool = 'simulateStore'): Promise<T> => {
+  refuseMockedTimers(tool)
   try {
     if (runs++ === 0) {
       installed = new Subscription(() => running.disable())

@@ -1,13 +1,8 @@
+import { define, type Undo } from '../../patches.js'
 import { type Process, running } from './process.js'
 
-export type Undo = () => void
+export type { Undo }
 export type Callback = (...args: ReadonlyArray<unknown>) => unknown
-
-export const define = (object: object, name: string, descriptor: PropertyDescriptor): Undo => {
-  const before = Object.getOwnPropertyDescriptor(object, name)
-  Object.defineProperty(object, name, { configurable: true, ...descriptor })
-  return () => void (before === undefined ? Reflect.deleteProperty(object, name) : Object.defineProperty(object, name, before))
-}
 
 /** A call of a replaced function by a simulated process. */
 export interface Call {

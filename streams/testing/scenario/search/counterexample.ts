@@ -2,6 +2,7 @@ import { playScenario } from '../check.js'
 import { aligned, type Row } from '../file.js'
 import { errorOf } from '../marbles.js'
 import type { MarbleCluster } from '../options.js'
+import type { Runs } from '../runs.js'
 import { isGiven } from '../setup.js'
 import { rowsOfPlan, type Space } from './plan.js'
 import type { Failing } from './shrink.js'
@@ -9,13 +10,14 @@ import type { Failing } from './shrink.js'
 /** A diagram goes on for this many columns after its failure. */
 const columnsAfter = 3
 
-/** A failing run as a call of `marbles`: the rows of the test, those of the plan, and what happened. */
-export const printCounterexample = (
+/** A failing run as a test that begins with `call`: the rows of the test, those of the plan, and what happened. */
+export function* printCounterexample(
   rows: ReadonlyArray<Row>,
   { plan, failure }: Failing,
   { setup, columnMs }: Space,
   options: MarbleCluster,
-): string => {
+  call: string,
+): Runs<string> {
   const failingColumn = Math.floor(failure.at / columnMs)
   const columns = Math.min(failingColumn + 1 + columnsAfter, setup.lengthMs / columnMs)
   const usual = setup.servers.flatMap(({ id }) => ['role', ...Object.keys(options.rows ?? {})].map((row) => `${id} ${row}`))
@@ -26,12 +28,12 @@ export const printCounterexample = (
     { name: 'time', text: `${columns * columnMs}ms`, line: 0 },
     ...[...shown].map((name) => ({ name, text: '', line: 0 })),
   ]
-  const played = playScenario({ title: '', section: '', description: '', line: 0, rows: diagram }, () => options)
+  const played = yield* playScenario({ title: '', section: '', description: '', line: 0, rows: diagram }, () => options)
   if (played.isBroken) throw errorOf(played)
   const written = played.written.rows.flatMap(wrapped)
   const mark = { name: '//', text: `${' '.repeat(failingColumn)}▲`, line: 0 }
   const marked = written.toSpliced(written.findLastIndex(({ name }) => shown.has(name)) + 1, 0, mark)
-  return ['marbles(`', ...aligned(marked).map((line) => `  ${inTemplate(line)}`), '`, options)'].join('\n')
+  return [`${call}(\``, ...aligned(marked).map((line) => `  ${inTemplate(line)}`), '`, options)'].join('\n')
 }
 
 /** A long row `where` as several. */

@@ -8,14 +8,19 @@ import { onlyScenarioIn } from '../marbles.js'
 import { checkCluster, type MarbleCluster } from '../options.js'
 import { resultOf } from '../results.js'
 import { rulerIn } from '../row.js'
+import { playAtOnce, type Runs } from '../runs.js'
 import { isGiven, setupOf } from '../setup.js'
 import { answeredCommand, gotCommand, noAnswer, playWith, printFailure, type UserRun } from '../userRun.js'
+import { checkWaitsUnderRule, hangsAmong, printWait, rowOf, type Wait } from '../waits.js'
 import { printCounterexample } from './counterexample.js'
 import { drawPlan, type MarbleFault, marbleFaults, type Plan, rowsOfPlan, type Space } from './plan.js'
 import { shrinkPlan } from './shrink.js'
 
 /** The options of `searchMarbles`. `marbles` takes the same object. */
-export interface MarbleSearch<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> extends MarbleCluster<Rows, C, R, S> {
+export type MarbleSearch<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> = Omit<
+  MarbleCluster<Rows, C, R, S>,
+  'never'
+> & {
   /** The rule, as a stream of its violations. */
   readonly never: NonNullable<MarbleCluster<Rows>['never']>
   /** The same seed gives the same runs. Default 1. */
@@ -33,7 +38,8 @@ const maxColumns = 2_000
 /**
  * Tries to break the rule `never` with seeded election timeouts, partitions, crashes and commands. If a run breaks it,
  * or a row or a state machine fails, it shrinks that run and throws it as a diagram for `marbles`. Otherwise it returns
- * the number of runs. It also throws if a row had no value in any run. `text` has the rows that all runs share.
+ * the number of runs. It also throws if a row had no value in any run, or hangs at a promise, which needs
+ * `searchMarblesAsync`. `text` has the rows that all runs share.
  *
  * @example
  * // No server votes in term 0.
@@ -46,9 +52,11 @@ const maxColumns = 2_000
 export const searchMarbles = <Rows, C = unknown, R = unknown, S = unknown>(
   text: string,
   options: MarbleSearch<Rows, C, R, S>,
-): { readonly runs: number } => search(onlyScenarioIn(text).rows, options as unknown as MarbleSearch)
+): { readonly runs: number } => playAtOnce(search(text, options as unknown as MarbleSearch, { isAwaited: false }))
 
-const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly runs: number } => {
+/** The runs of a search. */
+export function* search(text: string, options: MarbleSearch, { isAwaited }: Pick<UserRun, 'isAwaited'>): Runs<{ readonly runs: number }> {
+  const { rows } = onlyScenarioIn(text)
   checkCluster(options)
   const { never, seed = 1, runs = 200 } = options
   fn('never', never)
@@ -57,27 +65,30 @@ const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly run
   const space = spaceOf(rows, options)
   const { lengthMs } = space.setup
   const { watched, checkReducer } = watchReducer(options)
-  const run = (plan: Plan, untilMs = lengthMs): UserRun =>
+  const run = (plan: Plan, untilMs = lengthMs): Runs<UserRun> =>
     playWith(setupOf({ rows: [...rows, ...rowsOfPlan(plan, lengthMs / space.columnMs)] }, untilMs), watched)
   const random = seeded(seed)
   const silent = new Set(Object.keys(options.rows ?? {}))
+  const waits = new Map<string, Wait>() // It keeps one wait of each kind.
   let hadLeader = false
   let hadCommand = false
   let hadAnswer = false
 
   for (let count = 1; count <= runs; count++) {
     const plan = drawPlan(random, space).filter(({ row }) => !rows.some(({ name }) => name === row))
-    const { failures, emitted, happenings } = run(plan)
+    const { failures, emitted, happenings, waitsUnderRule } = yield* run(plan)
+    for (const wait of waitsUnderRule) waits.set(`${wait.stream} ${wait.depth} ${wait.status}`, wait)
     for (const row of emitted) silent.delete(row)
     hadLeader ||= happenings.some((h) => h._tag === 'Stepped' && h.step.after.role._tag === 'Leader')
     hadCommand ||= gotCommand(happenings)
     hadAnswer ||= hadCommand && answeredCommand(happenings)
     if (failures[0] === undefined) continue
-    const shrunk = shrinkPlan({ plan, failure: failures[0] }, space, (smaller, untilMs) => run(smaller, untilMs).failures[0])
+    const shrunk = yield* shrinkPlan({ plan, failure: failures[0] }, space, run)
     const { cause, at } = shrunk.failure
-    const advice = run(shrunk.plan).failures[0]?.at === at ? 'This test repeats it:' : notRepeatable
+    const advice = (yield* run(shrunk.plan)).failures[0]?.at === at ? 'This test repeats it:' : notRepeatable
+    const call = isAwaited ? 'await marblesAsync' : 'marbles'
     const message = `${printFailure(shrunk.failure)}\nFound in run ${count} of seed ${seed}, and shrunk. ${advice}`
-    throw new Error(`${message}\n\n${printCounterexample(rows, shrunk, space, options)}`, cause === undefined ? {} : { cause })
+    throw new Error(`${message}\n\n${yield* printCounterexample(rows, shrunk, space, options, call)}`, cause === undefined ? {} : { cause })
   }
   const unchecked = `in ${runs} runs of ${lengthMs} ms, so the rule was not checked. Give the runs more time, with a row such as \`column  50ms\`.`
   if (!hadLeader) throw new Error(`No server led ${unchecked}`)
@@ -85,7 +96,12 @@ const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly run
   if (!hadCommand && (options.stateMachine ?? options.snapshotMachine) !== undefined)
     throw new Error('The state machine got no command, so the rule was not checked: give the option `commands`.')
   checkReducer()
-  if (silent.size > 0) throw new Error(`The row ${[...silent][0]!} never emitted ${unchecked} A promise does not resolve in virtual time.`)
+  // An awaited run may end during any rare wait, so there only a whole row can count as hung.
+  const hang = isAwaited ? hangsAmong([...waits.values()], rowOf)[0] : checkWaitsUnderRule([...waits.values()])
+  if (hang !== undefined && !isAwaited) throw new Error(printWait(hang))
+  if (hang !== undefined)
+    throw new Error(`No promise of the row ${rowOf(hang)} settled ${unchecked} Replace work that began outside the row with a fake.`)
+  if (silent.size > 0) throw new Error(`The row ${[...silent][0]!} never emitted ${unchecked} Code with promises needs searchMarblesAsync.`)
   return { runs }
 }
 

@@ -1,5 +1,7 @@
-import { minimal } from '../../simulate/shrink.js'
+import { smallerLists } from '../../simulate/shrink.js'
+import type { Runs } from '../runs.js'
 import type { Failure } from '../userProgram.js'
+import type { UserRun } from '../userRun.js'
 import type { Choice, Plan, Space } from './plan.js'
 
 /** A plan, and the first thing that goes wrong with it. */
@@ -11,25 +13,28 @@ export interface Failing {
 const maxRuns = 400
 
 /** The fewest and earliest choices that fail in the same way, and no later. The result was run, and fails. */
-export const shrinkPlan = (failing: Failing, space: Space, failureOf: (plan: Plan, lengthMs: number) => Failure | undefined): Failing => {
+export function* shrinkPlan(failing: Failing, space: Space, run: (plan: Plan, lengthMs: number) => Runs<UserRun>): Runs<Failing> {
   let best = failing
   let runs = 0
-  const fails = (plan: Plan): boolean => {
+  function* fails(plan: Plan): Runs<boolean> {
     // A later failure would not count. One more column keeps a rule that judges the end of a run from coming earlier.
     const lengthMs = Math.min(best.failure.at + 1 + space.columnMs, space.setup.lengthMs)
-    const failure = runs++ < maxRuns && distinctTimeouts(plan) >= distinctTimeouts(best.plan) ? failureOf(plan, lengthMs) : undefined
+    if (runs++ >= maxRuns || distinctTimeouts(plan) < distinctTimeouts(best.plan)) return false
+    const [failure] = (yield* run(plan, lengthMs)).failures
     if (failure?._tag !== best.failure._tag || failure.at > best.failure.at) return false
     best = { plan, failure }
     return true
   }
+  function* simplify(at: number): Runs<boolean> {
+    for (const choice of simpler(best.plan[at]!, space)) if (yield* fails(best.plan.with(at, choice))) return true
+    return false
+  }
   for (let before: Failing | null = null; before !== best;) {
     before = best
     const timeouts = best.plan.filter(({ _tag }) => _tag === 'Timeouts')
-    minimal(
-      best.plan.filter((choice) => !timeouts.includes(choice)),
-      (rest) => fails([...timeouts, ...rest]),
-    )
-    for (const at of best.plan.keys()) while (simpler(best.plan[at]!, space).some((choice) => fails(best.plan.with(at, choice))));
+    const lists = smallerLists(best.plan.filter((choice) => !timeouts.includes(choice)))
+    for (let rest = lists.next(); rest.done !== true;) rest = lists.next(yield* fails([...timeouts, ...rest.value]))
+    for (const at of best.plan.keys()) while (yield* simplify(at));
   }
   return best
 }
