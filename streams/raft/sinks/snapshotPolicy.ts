@@ -33,6 +33,7 @@ export interface SnapshotOptions {
    * was answered, and the snapshot is of that command or of a later one that the state machine has received. If `take`
    * fails, or if the snapshot is of a command that was not received yet, the server stops. Without `take`, only
    * `snapshot()` takes snapshots. Up to 16 MiB of `data` are copied; longer data must not be changed afterwards.
+   * The server warns of a `take` that has not emitted after a minute, and goes on waiting for it.
    */
   readonly take?: (lastApplied: LogIndex) => ObservableInput<Snapshot>
   /**
@@ -82,6 +83,8 @@ export interface SnapshotPolicyOptions extends SnapshotOptions {
    * that was away for seconds gets the commands that it missed.
    */
   readonly isTrailing?: boolean
+  /** @internal Reports a `take` that does not end. */
+  readonly warn?: (message: string) => void
 }
 
 /**
@@ -125,6 +128,10 @@ const bulkyBytes = 16 << 20
 
 /** A snapshot is stored later, so it is copied. A copy of a longer one would delay heartbeats. */
 const copiedBytes = 16 << 20
+
+/** A `take` is reported after this time. It is not cancelled, because a large state may need longer. */
+const longTakeMs = 60_000
+const longTake = '`take` has not given a snapshot in 60 seconds, so the log grows. If it hangs, restart the server.'
 
 /** A follower may block while it loads a snapshot. It counts as down after this many unanswered heartbeats. */
 const maxLoadingHeartbeats = 100
@@ -334,6 +341,7 @@ class Policy {
         },
         error: (error: unknown) => this.fail('The state machine gave no snapshot; what it threw is the cause.', error),
       })
+    if (!this.taking.closed) this.taking.add(options.scheduler.schedule(() => options.warn?.(longTake), longTakeMs))
   }
 
   private fail(message: string, cause?: unknown): void {

@@ -16,6 +16,7 @@ import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
 import { halfSnapshot } from './halfSnapshot.js'
 import { heavyChanges } from './heavyChanges.js'
+import { hungMachines } from './hungMachines.js'
 import { initialFields } from './initialFields.js'
 import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
@@ -69,6 +70,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   ended,
   lateAnswers,
   successors,
+  hungMachines,
   removals,
   unknownVoter,
   lostPromotion,

@@ -1,0 +1,38 @@
+import { concatMap, map, NEVER, of, timer } from 'rxjs'
+import { present } from '../../../streams/base/rx/present.js'
+import {
+  createRaft,
+  memoryNetwork,
+  memoryStorage,
+  type RaftOptions,
+  type StateMachine,
+  utf8,
+  VirtualScheduler,
+} from '../../../streams/index.js'
+
+/** Three servers, of which n1 leads. `delayMs` is the time that a state machine takes for a command. */
+export const hangingCluster = (
+  delayMs: (id: string, command: string) => number,
+  optionsOf: (given: RaftOptions<string, null>) => Partial<RaftOptions<string, null>> = () => ({}),
+  ids = ['n1', 'n2', 'n3'],
+) => {
+  const scheduler = new VirtualScheduler()
+  const network = memoryNetwork({ scheduler, delayMs: { min: 1, max: 1 } })
+  const warnings: string[] = []
+  const leaders: string[] = []
+  const after = (ms: number) => (ms === Infinity ? NEVER : ms === 0 ? of(0) : timer(ms, scheduler))
+  const servers = ids.map((id, i) => {
+    const stateMachine: StateMachine<string, null> = (apply$) =>
+      apply$.pipe(concatMap(({ index, command }) => after(delayMs(id, command)).pipe(map(() => ({ index, result: null })))))
+    const parts = { id, network: network.join(id), storage: memoryStorage(ids), scheduler, codec: utf8, stateMachine }
+    const hooks = { logWarning: (message: string) => warnings.push(`${id}: ${message}`) }
+    const server = createRaft<string, null>({ ...parts, ...hooks, random: () => 0, electionPriority: 100 - 50 * i, ...optionsOf(parts) })
+    server.role$.subscribe((role) => role === 'Leader' && leaders.push(id))
+    server.start()
+    return server
+  })
+  const pass = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)
+  const propose = (command: string) => servers.find(({ role$ }) => present(role$) === 'Leader')!.propose(command)
+  pass(2_000)
+  return { scheduler, network, servers, warnings, leaders, pass, propose }
+}

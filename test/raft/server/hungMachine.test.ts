@@ -1,0 +1,91 @@
+import { describe, expect, it } from '@jest/globals'
+import { filter, from, map, NEVER, timer } from 'rxjs'
+import { present } from '../../../streams/base/rx/present.js'
+import { carryingAsk } from '../../../streams/raft/network/network.js'
+import { hangingCluster } from './hangingCluster.js'
+
+const hangsAt =
+  (...ids: string[]) =>
+  (id: string, command: string) =>
+    ids.includes(id) && command === 'hang' ? Infinity : 0
+
+describe('a state machine that has stopped answering', () => {
+  it.each([
+    { hung: ['n1'], led: ['n1', expect.stringMatching(/n2|n3/)] },
+    { hung: ['n1', 'n2'], led: ['n1', 'n3'] },
+    { hung: ['n1', 'n3'], led: ['n1', 'n2'] },
+    { hung: ['n1', 'n2', 'n3'], led: ['n1'] },
+    { hung: ['n2'], led: ['n1'] },
+  ])('is reported once at $hung, and only a server that has applied the entry takes over', ({ hung, led }) => {
+    const { propose, pass, warnings, leaders, servers } = hangingCluster(hangsAt(...hung))
+    propose('work')
+    pass(100)
+    propose('hang')
+    pass(29_000)
+    expect({ warnings, leaders }).toEqual({ warnings: [], leaders: ['n1'] })
+    const { commitIndex } = present(servers[0]!.state$)!
+    pass(90_000)
+    const sentence = `The state machine has not answered for index ${commitIndex} `
+    expect(warnings.toSorted()).toEqual(hung.map((id) => expect.stringContaining(`${id}: ${sentence}`)))
+    expect(leaders).toEqual(led)
+  })
+
+  it('is reported each time, also by a single server', () => {
+    const { propose, pass, warnings } = hangingCluster(() => 50_000, undefined, ['n1'])
+    propose('one')
+    propose('two')
+    pass(200_000)
+    expect(warnings).toHaveLength(2)
+  })
+
+  it.each([
+    ['n2', 'Answer', 'n3'],
+    ['n3', 'Answer', 'n2'],
+    ['n2', 'TimeoutNow', 'n3'],
+    ['n3', 'TimeoutNow', 'n2'],
+  ])('finds a successor if %s drops each %s', (deaf, tag, successor) => {
+    const { propose, pass, leaders } = hangingCluster(hangsAt('n1'), ({ id, network }) => ({
+      network: carryingAsk((message$, user) =>
+        from(network(message$, user)).pipe(filter((event) => id !== deaf || event._tag !== 'Received' || event.message._tag !== tag)),
+      ),
+    }))
+    propose('hang')
+    pass(60_000)
+    expect(leaders).toEqual(['n1', successor])
+  })
+
+  it('sends no notice over a network that does not carry it', () => {
+    const { propose, pass, leaders, warnings } = hangingCluster(hangsAt('n1'), ({ network }) => ({
+      network: (...args) => network(...args),
+    }))
+    propose('hang')
+    pass(60_000)
+    expect([leaders, warnings.length]).toEqual([['n1'], 1])
+  })
+
+  it('keeps its lead if it answers while its notice is in flight', () => {
+    const { propose, pass, leaders, warnings } = hangingCluster((id) => (id === 'n1' ? 30_001 : 0))
+    propose('slow')
+    pass(60_000)
+    expect([leaders, warnings.length]).toEqual([['n1'], 1])
+  })
+})
+
+it('a slow state machine that makes progress keeps its lead, and so does an idle one', () => {
+  const { propose, pass, warnings, leaders } = hangingCluster((id) => (id === 'n1' ? 25_000 : 0))
+  for (let i = 0; i < 5; i++) propose('slow')
+  pass(200_000)
+  expect({ warnings, leaders }).toEqual({ warnings: [], leaders: ['n1'] })
+})
+
+it('a `take` that never ends is reported once, and causes no hand-over', () => {
+  const { propose, pass, warnings, leaders } = hangingCluster(hangsAt(), ({ id, scheduler }) => ({
+    snapshots: {
+      everyEntries: 2,
+      take: (index) => (id === 'n1' ? NEVER : timer(50_000, scheduler).pipe(map(() => ({ index, data: Uint8Array.of(1) })))),
+    },
+  }))
+  for (let i = 0; i < 3; i++) propose('work')
+  pass(150_000)
+  expect({ warnings, leaders }).toEqual({ warnings: [expect.stringContaining('n1: `take` has not given a snapshot')], leaders: ['n1'] })
+})
