@@ -53,7 +53,8 @@ const program = tool('bench', 'Benchmarks.')
   .option('--clients <N...>', 'of the parts etcd, store and release; default: 1 to 256, or 64 for workloads other than row', counts)
   .option('--warm-up <N>', 'the seconds for which each system of the parts store and release warms up', amount, 15)
   .option('--large', 'the part release also compares a steady load, the peak memory and a restart')
-  .option('--against <COMMIT>', 'the former commit of the part release', 'dd28607e')
+  .addOption(new Option('--scan', 'the part release compares a scanMachine in place of a store').conflicts(['large', 'workloads']))
+  .option('--against <COMMIT>', 'the former commit of the part release', '1ff1c22b')
   .option('--largest-only', 'the part size leaves the smaller stores out')
   .addOption(
     new Option('--stores <NAME...>', 'what failover, silence, steady, kills and size measure').choices(storeNames).default(storeNames),

@@ -23,6 +23,7 @@ import {
   summaryOf,
   titleOf,
 } from './rounds.js'
+import { maxScanRows, startScan } from './scan.js'
 import { type Service, withServices } from './service.js'
 
 /* The store of a former commit beside the present one. The same service runs on both. */
@@ -32,6 +33,8 @@ export interface ReleaseBenchOptions extends RoundsOptions, LargeOptions {
   readonly against: string
   /** Also compares the costs of a large state. */
   readonly large?: true
+  /** Compares the `scanMachine` in place of the store. */
+  readonly scan?: true
 }
 
 export interface ReleaseSpeed extends Pick<ReleaseBenchOptions, 'against' | 'rows' | 'rounds' | 'seconds' | 'minutes'> {
@@ -46,17 +49,33 @@ type Costs = Readonly<Record<string, ReadonlyArray<Figures>>>
 
 export const releaseSpeed = (options: ReleaseBenchOptions): Promise<ReleaseSpeed> =>
   inDirectory(async (folder) => {
-    const { against, rows, rounds, seconds, minutes, workloads = ['row', 'skewed', 'reads'] } = options
-    const starts = { former: startReplicas(await replicaAt(against, folder)), present: startReplicas() }
-    const { contests, large } = await withServices(starts, rows, async (both) => ({
-      contests: await contestsOf(both, workloads, options),
-      large: options.large ? await costsInRounds(both, options) : null,
-    }))
+    const { against, rounds, seconds, minutes, scan = false } = options
+    const rows = Math.min(options.rows, scan ? maxScanRows : Infinity)
+    const { contests, large } = await (scan ? compareScans : compareStores)({ ...options, rows }, folder)
     const ratios = Object.fromEntries(contests.map((contest) => [titleOf(contest), ratiosIn(contest)]))
     const speed = { against, rows, rounds, seconds, minutes, figures: summaryOf(contests), ratios, large }
     report(speed)
     return speed
   }, scratch())
+
+type Compare = (
+  options: ReleaseBenchOptions,
+  folder: string,
+) => Promise<{ readonly contests: ReadonlyArray<Contest>; readonly large: Costs | null }>
+
+const compareStores: Compare = async (options, folder) => {
+  const { against, rows, workloads = ['row', 'skewed', 'reads'] } = options
+  const starts = { former: startReplicas(await replicaAt(against, folder, 'replica.ts')), present: startReplicas() }
+  return withServices(starts, rows, async (both) => ({
+    contests: await contestsOf(both, workloads, options),
+    large: options.large ? await costsInRounds(both, options) : null,
+  }))
+}
+
+const compareScans: Compare = async (options, folder) => {
+  const starts = { former: startScan(await replicaAt(options.against, folder, 'scanReplica.ts')), present: startScan() }
+  return { contests: await withServices(starts, options.rows, (both) => contestsOf(both, ['row'], options)), large: null }
+}
 
 /** A restart replays the log since the last snapshot, which may be short or long. So one round says little. */
 const costsInRounds = async (services: ReadonlyArray<Service<Replicas>>, options: ReleaseBenchOptions): Promise<Costs> => {
@@ -98,14 +117,14 @@ const scratch = (): string => {
 }
 
 /** Bundles the present service with the library of a commit. Returns the path of that program. */
-const replicaAt = async (commit: string, folder: string): Promise<string> => {
+const replicaAt = async (commit: string, folder: string, program: string): Promise<string> => {
   const archive = execFileSync('git', ['archive', '--end-of-options', commit, 'src', 'streams', 'tsconfig.json'], { maxBuffer: 1 << 30 })
   execFileSync('tar', ['-x', '-C', folder], { input: archive })
   cpSync('bench/store', join(folder, 'bench/store'), { recursive: true })
   const outfile = join(folder, 'replica.mjs')
   const tsconfig = join(folder, 'tsconfig.json')
   await build({
-    entryPoints: [join(folder, 'bench/store/replica.ts')],
+    entryPoints: [join(folder, 'bench/store', program)],
     outfile,
     tsconfig,
     bundle: true,

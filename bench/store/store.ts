@@ -43,7 +43,7 @@ type SystemName = (typeof systemNames)[number]
 
 const systems: Readonly<Record<SystemName, System>> = {
   rxraft: { start: () => startReplicas(), workloads: workloadNames },
-  scan: { start: () => startScan, workloads: ['row'] },
+  scan: { start: () => startScan(), workloads: ['row'] },
   floor: { start: () => startFloor, workloads: ['row'] },
   postgres: { start: ({ postgres }) => startPostgres(postgres, 'procedure'), workloads: workloadNames },
   transaction: { start: ({ postgres }) => startPostgres(postgres, 'transaction'), workloads: ['transfers', 'skewed'] },

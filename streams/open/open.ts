@@ -122,9 +122,9 @@ interface OpenRaftOptions extends ReplicaOptions {
  * const server = await openRaft({ id: 'n1', peers: 'local', data: './data', stateMachine: sum })
  * console.log(await server.propose(1).result())
  */
-export function openRaft<C, S, R, Input>(
-  options: OpenRaftOptions & Omit<ScanRaftOptions<C, S, R, Input>, Own>,
-): Promise<ScanRaft<C, S, R, InputOf<C, Input>> & Replica>
+export function openRaft<C, S, R, Input, E = never>(
+  options: OpenRaftOptions & Omit<ScanRaftOptions<C, S, R, Input, E>, Own>,
+): Promise<ScanRaft<C, S, R, InputOf<C, Input>, E> & Replica>
 /**
  * The same for a Raft server with a state machine of your own. It resolves without waiting for a leader, and proposals
  * wait for one. Followers forward them, unless `forwardProposals` is false.
@@ -144,8 +144,20 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
     const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver, linger }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
     warnOfIgnoredOptions(options, events.notice)
-    return { server, raft: server, contents: raftContents(server, options.scheduler), answers: raftAnswers }
+    return {
+      server,
+      raft: server,
+      contents: raftContents(server, options.scheduler),
+      answers: raftAnswers,
+      condition: () => scanHealth(server),
+    }
   })
+}
+
+/** A server that cannot decode the state of its `scanMachine` is not ready. */
+const scanHealth = ({ whyUnreadable }: Pick<ScanRaft<never, never>, 'id' | 'whyUnreadable'>): Partial<ReplicaHealth> => {
+  const reason = whyUnreadable?.() ?? null
+  return reason === null ? {} : { isReady: false, reason }
 }
 
 const leaderWaitIn = (options: OpenRaftOptions & Partial<Tuning>): number => {

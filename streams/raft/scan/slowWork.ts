@@ -1,5 +1,4 @@
 import { type SchedulerLike, Subject } from 'rxjs'
-import { messageSeq } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -7,15 +6,15 @@ import { firstGraceMs, type Grace, maxGraceMs } from '../../../src/service/grace
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
 import { type ElectionGrace, electionGrace } from '../server/electionGrace.js'
+import { isNotice, notice } from '../server/notice.js'
 
 /*
- * Two notices travel beside Raft, each as an `Answer` to no question, which a member without the `scanMachine` drops.
- * They are not in the log, because they must not shift its indexes. A lost one costs at most an election.
+ * Two notices travel beside Raft. They are not in the log, because they must not shift its indexes.
+ * A lost one costs at most an election.
  *
  *   kind (1) | serial (8) | milliseconds (4)
  */
 
-const unasked = messageSeq(0)
 const noticeBytes = 13
 /** `grace`: wait this long for the leader. `deposed`: a reducer has blocked this long, and cost its server the lead. */
 const kinds = { grace: 1, deposed: 2 } as const
@@ -67,7 +66,7 @@ export class SlowWork {
   takes(event: NetworkEvent): boolean {
     if (event._tag !== 'Received') return false
     const { message, incarnation = null } = event
-    if (message._tag !== 'Answer' || message.re !== unasked || message.data.length !== noticeBytes) return this.grace.takes(event)
+    if (!isNotice(message) || message.data.length !== noticeBytes) return this.grace.takes(event)
     const { from, term, data } = message
     const server = this.server()
     if (server === null || !isMember(server, from, incarnation)) return true
@@ -85,12 +84,11 @@ export class SlowWork {
   }
 
   private tellAll(kind: number, ms: number): void {
-    const { id: from, currentTerm: term, log } = this.server()!
+    const server = this.server()!
     const view = new DataView(new ArrayBuffer(noticeBytes))
     view.setUint8(0, kind)
     view.setFloat64(1, ++this.sent)
     view.setUint32(9, ms)
-    for (const to of members(log.configuration))
-      if (to !== from) this.send({ _tag: 'Answer', from, to, re: unasked, term, data: new Uint8Array(view.buffer) })
+    for (const to of members(server.log.configuration)) if (to !== server.id) this.send(notice(server, to, new Uint8Array(view.buffer)))
   }
 }

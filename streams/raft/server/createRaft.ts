@@ -1,4 +1,4 @@
-import { identity, type Observable } from 'rxjs'
+import { identity, type Observable, type SchedulerLike } from 'rxjs'
 import { escapeMark } from '../../../src/raft/annotated.js'
 import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
@@ -7,6 +7,7 @@ import { type Settings, settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
+import type { Sink } from '../loop/sink.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
 import { type States, throughImmer } from '../loop/throughImmer.js'
 import { isScanMachine } from '../scan/definition.js'
@@ -19,14 +20,15 @@ import { lastRuns } from '../sinks/lastRuns.js'
 import { membership } from '../sinks/membership.js'
 import { proposals, type ProposalsOptions } from '../sinks/proposals.js'
 import { reads } from '../sinks/reads.js'
-import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
+import { type SnapshotOptions, snapshotPolicy } from '../sinks/snapshotPolicy.js'
 import { transfers } from '../sinks/transfer.js'
-import { type Snapshot, withoutAnnotation } from '../stateMachine/stateMachine.js'
+import { withoutAnnotation } from '../stateMachine/stateMachine.js'
 import { bytes, type Codec, commandBytes } from '../wire/codec.js'
 import { asking } from './asking.js'
 import { Asks, type AsksOptions } from './asks.js'
 import { closing } from './closing.js'
 import { type ServerHooks, warnOf } from './hooks.js'
+import { watchHungMachine } from './hungMachine.js'
 import { Lifecycle, type LoopStorage } from './lifecycle.js'
 import { Observed } from './observed.js'
 import { byteArray, record } from '../../../src/options/checks.js'
@@ -113,7 +115,7 @@ type ServerOptions<C, R> = RaftOptions<C, R> & StoreHooks & ServerHooks
 /** `shown` makes the states that users get. */
 const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (states: States) => States): Raft<C, R> => {
   checkNames(options)
-  const { network, snapshots, step = checkedStep, random = Math.random, isPatient, leaderWaitMs, maxApplyMsPerTurn, scan } = options
+  const { network, snapshots, step = checkedStep, random = Math.random, leaderWaitMs, maxApplyMsPerTurn, scan } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
@@ -126,14 +128,8 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const { state$ } = observed
   const location = locate(options, { state$, scheduler, warn, opened: () => lifecycle.storage!.snapshots })
   const decode = (command: Uint8Array): C => codec.decode(command)
-  const machine: AppliedSink<C, R> = applied({
-    ...location,
-    decode,
-    scheduler,
-    maxAppliesPerTurn,
-    maxApplyMsPerTurn,
-    readsAnnotations: !!scan,
-  })
+  const readsAnnotations = scan !== undefined
+  const machine: AppliedSink<C, R> = applied({ ...location, decode, scheduler, maxAppliesPerTurn, maxApplyMsPerTurn, readsAnnotations })
   const handOver = options.handOver?.(state$, tuning, scheduler)
   const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: handOver?.isLeaderClosing }
   const clients = (scan?.proposals ?? proposals)<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, ...forwarding })
@@ -141,23 +137,13 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const readers = reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers })
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
   const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max, successor: handOver?.successor })
-  const policy = snapshotPolicy({ ...location.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
+  const maxEveryBytes = Math.max(1, tuning.maxLogBytes - maxCommandBytes)
+  const policy = snapshotPolicy({ ...location.policy, scheduler, warn, maxEveryBytes, readsAnnotations })
+  const hung = watchHungMachine(state$, network, scheduler, warn, operators.transfer)
   const asks = options.answer && asksOf(options, observed, { id, answer: options.answer, maxAsked: maxReads })
-  const timers = [
-    electionTimer({
-      timeoutMs: tuning.electionTimeoutMs,
-      priority: tuning.electionPriority,
-      random,
-      scheduler,
-      isPatient: scan?.isPatient ?? isPatient,
-    }),
-    heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
-  ]
+  const timers = timersOf(options, tuning, random, scheduler)
   const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
-  const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink]
-
-  const check = snapshots?.check
-  const checkSnapshot = scan || !check ? check : (snapshot: Snapshot) => check(withoutAnnotation(snapshot))
+  const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink, hung.sink]
 
   const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
     const settings = { ...settingsOf(tuning), ...(options.holdsVersion === true && { holdsVersion: true }) }
@@ -173,8 +159,8 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
       stateMachine,
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
-      beside: [scan, handOver, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
-      storage: { ...opened, maxWaitingSends, checkSnapshot, snapshotSink: snapshots?.sink },
+      beside: [scan, handOver, hung, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
+      storage: { ...opened, maxWaitingSends, checkSnapshot: checkOf(options), snapshotSink: snapshots?.sink },
       rejected: observed.onRejected,
     })
   }
@@ -184,8 +170,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const isBusy = (): boolean => handOver?.drainFollowers() === true || clients.counts().pending + readers.counts().pending > 0
   const { close, isSettling } = closing({ ...options, lifecycle, operators, state$, isBusy, scheduler, tuning })
   const calls = asking({ encode, lifecycle, isSettling, clients, readers, members, operators })
-  const states = shown(observed)
-  const sources = { observed, states, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }
+  const sources = { observed, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }
 
   return {
     id,
@@ -197,9 +182,29 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
     },
     ...calls,
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
-    ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close, warn, scan }),
+    ...views<C>({ ...sources, states: shown(observed), codec, scheduler, metricsMs: tuning.metricsMs, close, warn, scan }),
   }
 }
+
+const timersOf = <C, R>(
+  { group, isPatient, scan }: ServerOptions<C, R>,
+  tuning: Tuning,
+  random: () => number,
+  scheduler: SchedulerLike,
+): ReadonlyArray<Sink> => [
+  electionTimer({
+    timeoutMs: tuning.electionTimeoutMs,
+    priority: tuning.electionPriority,
+    random,
+    scheduler,
+    isPatient: scan?.isPatient ?? isPatient,
+  }),
+  heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: group !== undefined, isPatient }),
+]
+
+/** Only the `check` of a `scanMachine` gets the annotation of a snapshot. */
+const checkOf = <C, R>({ snapshots: { check } = {}, scan }: ServerOptions<C, R>): SnapshotOptions['check'] =>
+  scan || !check ? check : (snapshot) => check(withoutAnnotation(snapshot))
 
 const asksOf = ({ group }: Pick<RaftOptions, 'group'>, observed: Observed, own: Pick<AsksOptions, 'id' | 'answer' | 'maxAsked'>): Asks =>
   new Asks({ ...own, server: () => observed.state$.value, isOfHost: group !== undefined })

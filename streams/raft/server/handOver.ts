@@ -1,6 +1,6 @@
 import { Subject } from 'rxjs'
 import type { Answer } from '../../../src/raft/askMessages.js'
-import { type MessageSeq, messageSeq, type NodeId } from '../../../src/raft/ids.js'
+import type { MessageSeq, NodeId } from '../../../src/raft/ids.js'
 import type { AppendEntries, Message } from '../../../src/raft/messages.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
@@ -8,16 +8,15 @@ import { allows } from '../../../src/raft/state/version.js'
 import { areFollowersSettled, bestSuccessor, byFitness, fit, type Fitness } from '../../../src/raft/successors.js'
 import { isMember } from './asks.js'
 import type { HandOverOf } from './hooks.js'
+import { isNotice, notice } from './notice.js'
 
 /*
- * Two notices travel beside Raft, each as an `Answer` to no question, which older releases drop. The length of the data
- * tells them apart, also from that of a removal. If one is lost, a hand-over is less smooth, and as safe.
+ * Two notices travel beside Raft. If one is lost, a hand-over is less smooth, and as safe.
  *
  *   follower → leader   its `Fitness`, once a heartbeat, and only while it is not `fit`
  *   leader → follower   that it closes, without data
  */
 
-const unasked = messageSeq(0)
 const fitnessBytes = 24
 /** The lifetime of a report, in heartbeats. A follower without a newer one is fit, or silent. */
 const reportHeartbeats = 5
@@ -40,8 +39,8 @@ export const createHandOver =
     let closingTerm: number | null = null
     let announcedAfter: MessageSeq | null = null
 
-    const send = ({ id: from, currentTerm: term, log }: Server, to: NodeId, data: Uint8Array): void => {
-      if (allows(versionOf(log.configuration), 'notices')) message$.next({ _tag: 'Answer', from, to, re: unasked, term, data })
+    const send = (server: Server, to: NodeId, data: Uint8Array): void => {
+      if (allows(versionOf(server.log.configuration), 'notices')) message$.next(notice(server, to, data))
     }
     /** The report leaves before the reply. So a leader that hears this follower knows its fitness. */
     const report = (server: Server, { from, term, leaderCommit }: AppendEntries): void => {
@@ -72,7 +71,7 @@ export const createHandOver =
         if (event._tag !== 'Received' || server === null) return false
         const { message, incarnation = null } = event
         if (message._tag === 'AppendEntries' && message.term >= server.currentTerm) report(server, message)
-        if (message._tag !== 'Answer' || message.re !== unasked || ![0, fitnessBytes].includes(message.data.length)) return false
+        if (!isNotice(message) || ![0, fitnessBytes].includes(message.data.length)) return false
         if (isMember(server, message.from, incarnation)) hear(server, message)
         return true
       },

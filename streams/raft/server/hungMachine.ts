@@ -1,5 +1,5 @@
 import { filter, ignoreElements, interval, map, repeat, type SchedulerLike, skip, Subject, switchMap, take, takeWhile, tap } from 'rxjs'
-import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
+import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
@@ -7,12 +7,13 @@ import { allows } from '../../../src/raft/state/version.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { Network } from '../network/network.js'
+import { isNotice, notice, numberIn, withNumber } from './notice.js'
 import type { Warn } from './warnings.js'
 
 /*
  * Not in the paper: a leader whose state machine hangs still sends heartbeats, so no election replaces it. It must not
  * simply step down, because the same entry may hang every server. So it sends its lastApplied to a follower, which
- * returns that notice only if it has applied more. The notice is an `Answer` to no question, which older releases drop.
+ * returns that notice only if it has applied more.
  *
  *   checks    -c-c-c-c-c-c-c---     lastApplied has not moved
  *   warning   -----------w-----
@@ -23,9 +24,7 @@ import type { Warn } from './warnings.js'
 const checkEveryMs = 5_000
 /** Checks are counted in place of the time, so that a pause of the whole process is no hang. */
 const toleratedChecks = 5
-/** The length tells this notice from those of a hand-over and of a removal. */
 const noticeBytes = 9
-const unasked = messageSeq(0)
 
 /** Reports a state machine that has stopped answering, and lets its leader hand over to a voter that got further. */
 export const watchHungMachine = (
@@ -37,18 +36,15 @@ export const watchHungMachine = (
 ): Beside & { readonly sink: Sink } => {
   const message$ = new Subject<Message>()
 
-  const send = ({ id: from, currentTerm: term, log }: Server, to: NodeId, data: Uint8Array): void => {
-    if (network.carriesAsk === true && allows(versionOf(log.configuration), 'notices'))
-      message$.next({ _tag: 'Answer', from, to, re: unasked, term, data })
+  const send = (server: Server, to: NodeId, data: Uint8Array): void => {
+    if (network.carriesAsk === true && allows(versionOf(server.log.configuration), 'notices')) message$.next(notice(server, to, data))
   }
   const report = (check: number): void => {
     const server = latest.value!
     if (check === toleratedChecks)
       warn(`The state machine has not answered for index ${server.lastApplied + 1} in 30 seconds. If it hangs, restart the server.`)
     if (!leads(server) || server.role.followers.length === 0) return
-    const data = new Uint8Array(noticeBytes)
-    new DataView(data.buffer).setFloat64(0, server.lastApplied)
-    send(server, server.role.followers[check % server.role.followers.length]!.id, data)
+    send(server, server.role.followers[check % server.role.followers.length]!.id, withNumber(server.lastApplied, noticeBytes))
   }
 
   return {
@@ -70,10 +66,10 @@ export const watchHungMachine = (
     takes: (event) => {
       if (event._tag !== 'Received') return false
       const { message } = event
-      if (message._tag !== 'Answer' || message.re !== unasked || message.data.length !== noticeBytes) return false
+      if (!isNotice(message) || message.data.length !== noticeBytes) return false
       const { from, term, data } = message
       const server = latest.value!
-      const hangsAfter = new DataView(data.buffer, data.byteOffset).getFloat64(0)
+      const hangsAfter = numberIn(data)
       if (term !== server.currentTerm) return true
       if (from === leaderOf(server) && server.lastApplied > hangsAfter) send(server, from, data)
       if (leads(server) && server.lastApplied === hangsAfter) transfer(from)

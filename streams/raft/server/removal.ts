@@ -1,19 +1,17 @@
 import type { Answer } from '../../../src/raft/askMessages.js'
-import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
+import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, isNamed, members } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent, Rejected } from '../network/network.js'
+import { isNotice, notice, numberIn, withNumber } from './notice.js'
 
 /*
  * A leader sends nothing to a server that it has removed (§6), so that server's log names it for ever. It is told
- * beside Raft, by an `Answer` to no question, which older releases drop. Its data is the sender's commitIndex.
+ * by a notice, whose data is the sender's commitIndex.
  */
-
-/** No question has this number. */
-const unasked = messageSeq(0)
 
 /** Tells other servers that they are no members, and reports if this one is told so. */
 export class Removal implements Beside {
@@ -42,7 +40,7 @@ export class Removal implements Beside {
     if (event._tag !== 'Received') return false
     const { message } = event
     if (message._tag === 'PreVote' || message._tag === 'RequestVote') this.tell(message.from)
-    if (message._tag !== 'Answer' || message.re !== unasked) return false
+    if (!isNotice(message)) return false
     this.hear(message)
     return true
   }
@@ -50,12 +48,10 @@ export class Removal implements Beside {
   /** Only a committed configuration is certain. A server that joins may know none yet. */
   private tell(to: NodeId): void {
     if (this.server === null) return
-    const { id: from, currentTerm: term, log, commitIndex } = this.server
+    const { id: from, log, commitIndex } = this.server
     const all = members(log.configuration)
     if (log.configurationIndex > commitIndex || commitIndex === 0 || all.length === 0 || all.includes(to) || to === from) return
-    const data = new Uint8Array(8)
-    new DataView(data.buffer).setFloat64(0, commitIndex)
-    this.message$.next({ _tag: 'Answer', from, to, re: unasked, term, data })
+    this.message$.next(notice(this.server, to, withNumber(commitIndex, 8)))
   }
 
   /**
@@ -65,7 +61,7 @@ export class Removal implements Beside {
   private hear({ from, to, data }: Answer): void {
     if (this.server?.id !== to || data.length !== 8) return
     const { id, incarnation, log } = this.server
-    const isNewer = new DataView(data.buffer, data.byteOffset).getFloat64(0) >= log.configurationIndex
+    const isNewer = numberIn(data) >= log.configurationIndex
     const isMember = log.lastIndex > 0 && members(log.configuration).includes(id) && isNamed(log.configuration, id, incarnation)
     if (!isNewer || !isMember || this.reported === log.configuration) return
     this.reported = log.configuration

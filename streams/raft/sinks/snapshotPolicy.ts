@@ -1,4 +1,5 @@
 import { defer, EMPTY, Observable, type ObservableInput, type SchedulerLike, type Subscriber, type Subscription, take } from 'rxjs'
+import { escapeMark } from '../../../src/raft/annotated.js'
 import { after, type LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef, type NodeId } from '../../../src/raft/ids.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
@@ -83,6 +84,8 @@ export interface SnapshotPolicyOptions extends SnapshotOptions {
    * that was away for seconds gets the commands that it missed.
    */
   readonly isTrailing?: boolean
+  /** @internal True for a `scanMachine`, whose snapshots may be annotated. */
+  readonly readsAnnotations?: boolean
   /** @internal Reports a `take` that does not end. */
   readonly warn?: (message: string) => void
 }
@@ -197,7 +200,8 @@ class Policy {
     if (server.snapshots.restoring !== null) return { _tag: 'NotGiven' }
     if (server.snapshots.taking !== null) return { _tag: 'Busy' }
     const isCopied = data.length <= copiedBytes && streamBehind(data) === undefined
-    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: isCopied ? new Uint8Array(data) : data })
+    const stored = this.options.readsAnnotations === true ? data : escapeMark(data)
+    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: isCopied ? new Uint8Array(stored) : stored })
     return { _tag: 'Taking' }
   }
 

@@ -36,7 +36,7 @@ export type MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unkno
   /** A rule, as a stream of its violations: the test fails at its first value or error. */
   readonly never?: (rows: MergedRows<Rows>) => Observable<unknown>
   /** As for `createRaft`. Default, unless there is a `codec`: a `scanMachine` that keeps the last command. */
-  readonly stateMachine?: ScanMachine<C, S, R> | StateMachine<C, R>
+  readonly stateMachine?: ScanMachine<C, S, R, unknown> | StateMachine<C, R>
   /** In place of `stateMachine`: makes one with its own snapshots, for each start of each server. */
   readonly snapshotMachine?: () => SnapshotMachine<C, R>
   /** Default: `json()`. */

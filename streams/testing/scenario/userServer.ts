@@ -32,7 +32,12 @@ export const createUserServer = (options: MarbleCluster, parts: ServerParts, eve
   const made = options.snapshotMachine?.()
   const lastCommand = options.codec === undefined ? scanMachine<unknown, unknown>((_, command) => command, 0) : undefined
   const stateMachine = made?.stateMachine ?? options.stateMachine ?? lastCommand
-  const common = { ...parts, codec: options.codec ?? json(), logWarning: (message: string) => warnOnce(options, message) }
+  const common = {
+    ...parts,
+    keepsIndexes: true,
+    codec: options.codec ?? json(),
+    logWarning: (message: string) => warnOnce(options, message),
+  }
   if (isScanMachine(stateMachine))
     return createRaft({ ...common, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries } }) })
   if (everyEntries !== null && made === undefined)

@@ -28,7 +28,7 @@ import { olderCopy } from './olderCopy.js'
 import { realDisk } from './realDisk.js'
 import { reducers } from './reducers.js'
 import { removals } from './removals.js'
-import { replicatedScan } from './replicatedScan.js'
+import { deployedScan, replicatedScan } from './replicatedScan.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, service } from './service.js'
 import { shardMoves } from './shardMoves.js'
@@ -87,6 +87,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   stranger,
   streams,
   replicatedScan,
+  deployedScan,
   differingReplica,
   killedLeaders,
   initialFields,

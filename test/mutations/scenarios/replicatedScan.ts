@@ -10,7 +10,10 @@ import {
   VirtualScheduler,
 } from '../../../streams/index.js'
 import { seeded } from '../../../streams/testing/random.js'
+import { checks, runModel } from '../../raft/scan/model.js'
 import { findings, type Scenario, spread } from './scenario.js'
+
+export const deployedScan: Scenario = { name: 'deployed scan', checks, run: (seed) => runModel(seed) }
 
 const ids = ['n1', 'n2', 'n3']
 
@@ -37,7 +40,7 @@ export const replicatedScan: Scenario = {
       const saved: { state: number[]; rows: number[]; position?: string } = { state: [], rows: [] }
       const save = (change: Change<number>): void => {
         if (change._tag === 'State') saved.rows = [...list.codec.decode(change.data)]
-        else if (!fails(change.command)) saved.rows.push(change.command)
+        else saved.rows.push(change.command)
         saved.position = change.position
       }
       const start = (): ScanRaft<number, number[]> => {

@@ -111,9 +111,9 @@ const watchReducer = (options: MarbleSearch): { readonly watched: MarbleSearch; 
   if (!isScanMachine(stateMachine)) return { watched: options, checkReducer: () => undefined }
   let hasReduced = false
   let cause: unknown
-  const reduce: typeof stateMachine.reduce = (state, command) => {
+  const reduce: typeof stateMachine.reduce = (...args) => {
     try {
-      const reduced = stateMachine.reduce(state, command)
+      const reduced = stateMachine.reduce(...args)
       hasReduced = true
       return reduced
     } catch (error) {
