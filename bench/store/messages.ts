@@ -13,7 +13,7 @@ import { workloads } from './workloads.js'
 type Counts = Readonly<Record<string, Traffic>>
 
 export const countMessages = ({ seconds }: Pick<RoundsOptions, 'seconds'>): Promise<Counts> =>
-  withServices<Started, Counts>({ rxraft: startReplicas(), scan: startScan, floor: startFloor }, 1_000, async (services) => {
+  withServices<Started, Counts>({ rxraft: startReplicas(), scan: startScan(), floor: startFloor }, 1_000, async (services) => {
     const counts: Record<string, Traffic> = {}
     for (const service of services) {
       const traffic = await countPerRequest(service, seconds)

@@ -26,5 +26,5 @@ export interface ScanInternals<C, S, R> {
 }
 
 /** True for the definition of a replicated `scan`. */
-export const isScanMachine = (value: unknown): value is ScanMachine<unknown, unknown, unknown> =>
+export const isScanMachine = (value: unknown): value is ScanMachine<unknown, unknown, unknown, unknown> =>
   typeof value === 'object' && value !== null && '_tag' in value && value._tag === 'ScanMachine'

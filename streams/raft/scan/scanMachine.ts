@@ -66,6 +66,12 @@ export function scanMachine<S, C, R = S, Seed = S>(
   seed: Seed & NoInfer<SeedOf<S, Seed>>,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, R>
+/** The same for a reducer that replies, where the seed gives the type of the state. */
+export function scanMachine<S, C, T extends Returned<S>, R = S>(
+  reducer: ((state: S, command: C) => T) & NoInfer<IfReplies<T>>,
+  seed: S,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
 /** The same, where the seed gives the type of the state. */
 export function scanMachine<S, C, R = S>(
   reducer: (state: S, command: C) => NoInfer<S> | void,
@@ -79,7 +85,7 @@ export function scanMachine<S, C, R = S>(
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, R>
-/** The same for a reducer that answers or declines, where the seed gives the type of the state. */
+/** The same for a reducer that takes a `Draft`, and replies. */
 export function scanMachine<S, C, T extends Returned<S>, R = S>(
   reducer: (draft: Draft<NoInfer<S>>, command: C) => T,
   seed: S,

@@ -39,7 +39,7 @@ export const createUserServer = (options: MarbleCluster, parts: ServerParts, eve
     logWarning: (message: string) => warnOnce(options, message),
   }
   if (isScanMachine(stateMachine))
-    return createRaft({ ...common, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries } }) })
+    return createRaft({ ...common, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries } }) }) as UserServer
   if (everyEntries !== null && made === undefined)
     throw new Error('snapshot every: this row needs a scanMachine, or the option snapshotMachine')
   const snapshots = everyEntries !== null && made && { snapshots: { everyEntries, take: made.take } }

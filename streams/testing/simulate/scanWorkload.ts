@@ -44,7 +44,7 @@ export const softwareOf = (workload: Workload<unknown, unknown> | ScanWorkload<u
 
 /** The real server of a `scanMachine`. The clients and the checks get its outcomes as plain values. */
 const serveScan = (
-  stateMachine: ScanMachine<unknown, unknown>,
+  stateMachine: ScanMachine<unknown, unknown, unknown, unknown>,
   codec: Codec<unknown>,
   { options, snapshotEvery, applier }: Host,
 ): Process => {
