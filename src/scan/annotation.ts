@@ -1,5 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from '../platform.js'
-import { annotate, annotationIn, contentIn, headerBytes, Kind, kindIn, noBytes } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, headerBytes, kindIn, noBytes } from '../raft/annotated.js'
+import * as Kind from '../raft/annotatedKinds.js'
 import type { Delta } from '../store/values/delta.js'
 import { fromJson, stateToJson } from '../store/values/json.js'
 import type { Failure } from './code.js'

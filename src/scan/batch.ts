@@ -1,4 +1,5 @@
-import { Kind, kindIn } from '../raft/annotated.js'
+import { kindIn } from '../raft/annotated.js'
+import * as Kind from '../raft/annotatedKinds.js'
 import type { RaftEvent } from '../raft/event.js'
 import type { Propose } from '../raft/messages.js'
 

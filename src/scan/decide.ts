@@ -1,5 +1,6 @@
 import { isLeft, right } from '../either.js'
-import { annotate, Kind, noBytes } from '../raft/annotated.js'
+import { annotate, noBytes } from '../raft/annotated.js'
+import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
 import { type Annotation, writeJson } from './annotation.js'
 import type { Code, Reduced } from './code.js'

@@ -1,5 +1,6 @@
 import { isLeft, isRight, right } from '../either.js'
-import { annotationIn, contentIn, Kind, kindIn } from '../raft/annotated.js'
+import { annotationIn, contentIn, kindIn } from '../raft/annotated.js'
+import * as Kind from '../raft/annotatedKinds.js'
 import { concatBytes } from '../store/rows/byteLines.js'
 import { applyDelta } from '../store/values/delta.js'
 import { type Annotation, readJson, type Verdict } from './annotation.js'

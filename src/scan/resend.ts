@@ -1,5 +1,6 @@
 import { absurd } from '../absurd.js'
-import { annotate, contentIn, Kind } from '../raft/annotated.js'
+import { annotate, contentIn } from '../raft/annotated.js'
+import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
 import type { ProposeReply } from '../raft/messages.js'

@@ -1,6 +1,7 @@
 import { isLeft } from '../either.js'
 import { decodeUtf8 } from '../platform.js'
-import { annotate, annotationIn, contentIn, escapeMark, Kind, kindIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, escapeMark, kindIn } from '../raft/annotated.js'
+import * as Kind from '../raft/annotatedKinds.js'
 import { isBytes } from '../store/values/plain.js'
 import { readJson, writeJson } from './annotation.js'
 import type { Code } from './code.js'

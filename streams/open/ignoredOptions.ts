@@ -26,6 +26,7 @@ const ofSnapshots: Record<keyof SnapshotOptions, true> = {
   everyBytes: true,
   sink: true,
   isReplayLong: true,
+  isAnnotated: true,
 }
 
 const unknownIn = (options: object, known: object): ReadonlyArray<string> =>

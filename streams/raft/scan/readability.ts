@@ -1,4 +1,4 @@
-import { debounceTime, distinctUntilChanged, type SchedulerLike, skip, startWith, type Subscription } from 'rxjs'
+import { auditTime, distinctUntilChanged, type SchedulerLike, skip, startWith, type Subscription } from 'rxjs'
 import { isRight } from '../../../src/either.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
@@ -24,5 +24,5 @@ export const readableState = (scan: RunningScan): unknown => {
 /** A replay may pass states of a former shape, so only a condition that lasts for `afterMs` is logged. */
 export const logReadability = (scan: RunningScan, warn: Warn, afterMs: number, scheduler: SchedulerLike): Subscription =>
   scan.isReadable$
-    .pipe(skip(1), debounceTime(afterMs, scheduler), startWith(true), distinctUntilChanged(), skip(1))
+    .pipe(skip(1), auditTime(afterMs, scheduler), startWith(true), distinctUntilChanged(), skip(1))
     .subscribe(() => warn(whyUnreadable(scan) ?? 'This server can decode the state again.'))

@@ -1,18 +1,21 @@
 import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject } from 'rxjs'
 import { isLeft, isRight } from '../../../src/either.js'
-import { contentIn, hasCommand, Kind, kindIn } from '../../../src/raft/annotated.js'
+import { hasCommand, kindIn } from '../../../src/raft/annotated.js'
+import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Failure } from '../../../src/scan/code.js'
 import { follow, type Followed, lacksOutcome } from '../../../src/scan/follow.js'
 import { areEqual, dataOf, firstReplica, type Replica } from '../../../src/scan/replica.js'
 import { restoreReplica, snapshotOf } from '../../../src/scan/snapshot.js'
+import type { ScanChanges } from '../server/changes.js'
+import { statePosition } from '../server/position.js'
 import { type Applied, type ApplyMsg, type Snapshot, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
 import { type Outcome, outcomeOf } from './outcome.js'
 import type { UserCode } from './userCode.js'
 
 const maxLoggedErrors = 16
 
-/** A `scanMachine` at one server: its state, and the options `stateMachine`, `take` and `check` that it stands for. */
+/** A `scanMachine` at one server: its state, and the options `stateMachine` and `take` that it stands for. */
 export class RunningScan<S = unknown> {
   /** Each new state that this server can decode. Replays the last. */
   readonly value$ = new ReplaySubject<S>(1)
@@ -25,8 +28,8 @@ export class RunningScan<S = unknown> {
   /** What the reducer has thrown while this server led, until the entry is applied. */
   readonly thrown = new WeakMap<Uint8Array, unknown>()
   /** What `changes()` cannot see in an entry itself. Each start applies the whole log, and so fills these again. */
-  readonly failedEntries = new WeakSet<Uint8Array>()
-  readonly wholeStates = new WeakMap<Uint8Array, Uint8Array>()
+  private readonly failedEntries = new WeakSet<Uint8Array>()
+  private readonly wholeStates = new WeakMap<Uint8Array, Uint8Array>()
   private readonly loggedPlaces = new Set<string | undefined>()
 
   constructor(
@@ -54,9 +57,11 @@ export class RunningScan<S = unknown> {
       return data === null ? EMPTY : of({ index: this.index, data })
     })
 
-  /** A snapshot with an annotation needs no decoding, because the next deltas apply to its bytes. */
-  readonly check = ({ data }: Snapshot): Observable<unknown> =>
-    defer(() => (kindIn(data) === Kind.Snapshot ? EMPTY : of(this.code.decode(contentIn(data)))))
+  readonly changeOf: ScanChanges['changeOf'] = (index, { term, command }) => {
+    const data = this.wholeStates.get(command)?.slice()
+    if (data !== undefined) return { value: { _tag: 'State', position: statePosition(index, term), index, data } }
+    return this.failedEntries.has(command) ? 'skipped' : undefined
+  }
 
   /** Applies an entry to any replica. What it throws stops the server. */
   follow(before: Replica<S>, index: LogIndex, entry: Uint8Array): Followed<S> {

@@ -6,7 +6,8 @@ import type { Outcome } from './outcome.js'
 
 /** The clients of a `scanMachine`, behind its gate. Commands that have changed nothing are counted apart. */
 export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate): ProposalsSink<R> & { readonly isAwaited: () => boolean } => {
-  const clients = proposals({ ...options, isPaced: true })
+  // With `forwards`, one batch is in flight at a time. The gate needs that also if Raft forwards nothing.
+  const clients = proposals({ ...options, forwards: options.forwards ?? { maxCommands: Infinity, maxBytes: Infinity } })
   const ended = { declined: 0, threw: 0, overloaded: 0 }
   let pendingBytes = 0
 

@@ -100,14 +100,12 @@ export const createScanServer = <C, S, R>(
   const hooks: ScanHooks = {
     message$: gate.message$,
     takes: gate.takes,
-    isPatient: gate.isPatient,
     proposals: (how) => {
       const clients = scanClients(how, gate)
       isAwaited = clients.isAwaited
       return clients
     },
-    hasFailed: (entry) => scan.failedEntries.has(entry),
-    stateAfter: (entry) => scan.wholeStates.get(entry)?.slice(),
+    changeOf: scan.changeOf,
   }
   const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > maxLogBytes
   const server = createServer({
@@ -116,7 +114,8 @@ export const createScanServer = <C, S, R>(
     // With these hooks the state machine gets bytes. It has an outcome for each command that a client waits for.
     stateMachine: scan.stateMachine as unknown as StateMachine<C, Outcome>,
     scan: hooks,
-    snapshots: { ...options.snapshots, take: scan.take, check: scan.check, isReplayLong },
+    isPatient: gate.isPatient,
+    snapshots: { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true },
     maxApplyMsPerTurn,
   })
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)

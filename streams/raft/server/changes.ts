@@ -1,7 +1,9 @@
-import { concat, exhaustMap, filter, first, identity, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
+import { concat, exhaustMap, filter, first, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
 import { crc32 } from '../../../src/crc32.js'
-import { contentIn, Kind, kindIn } from '../../../src/raft/annotated.js'
+import { contentIn, kindIn } from '../../../src/raft/annotated.js'
+import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex, minIndex } from '../../../src/raft/ids.js'
+import type { Entry } from '../../../src/raft/state/entry.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Aborted, type Signal, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
@@ -11,7 +13,6 @@ import type { Latest } from '../../base/rx/hotInternals.js'
 import type { ReadEvent } from '../sinks/reading.js'
 import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
 import { FormerLogs } from './formerLogs.js'
-import type { ScanHooks } from './hooks.js'
 import type { Lifecycle } from './lifecycle.js'
 import { isContradicted, type Position, positionIn, positionText, statePosition } from './position.js'
 import type { StopReason } from './stopReason.js'
@@ -66,6 +67,12 @@ const sentences = {
     'This cluster has no change at that position. It belongs to another cluster, or to the time before a restore or a recovery: clear what you have kept, and begin without `after`.',
 }
 
+/** What only a server with a `scanMachine` knows of an applied entry. */
+export interface ScanChanges {
+  /** A `State` if the entry holds the whole state, or `skipped` if its command has failed in this server's reducer. */
+  readonly changeOf: (index: LogIndex, entry: Entry) => Step<Change<never>> | undefined
+}
+
 export interface ChangesSources<C> {
   readonly state$: Latest<Server>
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
@@ -76,7 +83,7 @@ export interface ChangesSources<C> {
   readonly readIndex: () => Observable<ReadEvent<LogIndex>>
   readonly decode: (command: Uint8Array) => C
   readonly scheduler: SchedulerLike
-  readonly scan?: Pick<ScanHooks, 'hasFailed' | 'stateAfter'> | undefined
+  readonly scan?: ScanChanges | undefined
 }
 
 /** The options with a position that was read. Throws `InvalidOption`. */
@@ -96,8 +103,10 @@ export const changesOptions = (options: ChangesOptions = {}): { readonly after: 
 export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions): CursorObservable<Change<C>> => {
   const { after, signal } = changesOptions(options)
   const first = after === null || options?.isReplay === true ? 1 : after.index + (after.part === Infinity ? 1 : 0)
-  const dataOf = options?.isForBackup === true ? identity : contentIn
-  return new CursorObservable((reader) => new LogCursor({ ...sources, dataOf }, reader, first, after, signal).step, sources.scheduler)
+  return new CursorObservable(
+    (reader) => new LogCursor(sources, reader, first, after, signal, options?.isForBackup).step,
+    sources.scheduler,
+  )
 }
 
 /** The time between two attempts to ask the leader. */
@@ -112,13 +121,14 @@ class LogCursor<C> {
   private state: Snapshot | 'reading' | null = null
 
   constructor(
-    private readonly sources: ChangesSources<C> & { readonly dataOf: (snapshot: Uint8Array) => Uint8Array },
+    private readonly sources: ChangesSources<C>,
     private readonly reader: Reader,
     /** The index of the next entry. */
     private next: number,
     /** The reader's position, until it was compared with the log. */
     private unchecked: Position | null,
     signal: Signal | undefined,
+    private readonly isForBackup = false,
   ) {
     const { lifetime, wake } = reader
     this.server = sources.state$.value
@@ -174,10 +184,9 @@ class LogCursor<C> {
     const entry = log.at(index)!
     if (entry.kind !== 'command') return 'skipped'
     const { term, command } = entry
-    const { scan } = this.sources
-    const data = scan?.stateAfter(command)
-    if (data !== undefined) return { value: { _tag: 'State', position: statePosition(index, term), index, data } }
-    if (kindIn(command) > Kind.Applied || scan?.hasFailed(command) === true) return 'skipped'
+    const ofScan = this.sources.scan?.changeOf(index, entry)
+    if (ofScan !== undefined) return ofScan
+    if (kindIn(command) > Kind.Applied) return 'skipped'
     const position = positionText({ index, part: Infinity, term, checksum: crc32(command) })
     return { value: { _tag: 'Command', position, index, term, command: this.sources.decode(command) } }
   }
@@ -199,7 +208,9 @@ class LogCursor<C> {
   private takeState({ index, data }: Snapshot, { log }: Server): Step<Change<C>> {
     this.state = null
     this.next = index + 1
-    return { value: { _tag: 'State', position: statePosition(index, log.termAt(index)), index, data: this.sources.dataOf(data) } }
+    return {
+      value: { _tag: 'State', position: statePosition(index, log.termAt(index)), index, data: this.isForBackup ? data : contentIn(data) },
+    }
   }
 
   private fail(error: ChangesError): void {

@@ -1,4 +1,4 @@
-import { identity, type Observable, type SchedulerLike } from 'rxjs'
+import { identity, type Observable } from 'rxjs'
 import { escapeMark } from '../../../src/raft/annotated.js'
 import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
@@ -7,7 +7,6 @@ import { type Settings, settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
-import type { Sink } from '../loop/sink.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
 import { type States, throughImmer } from '../loop/throughImmer.js'
 import { isScanMachine } from '../scan/definition.js'
@@ -20,9 +19,8 @@ import { lastRuns } from '../sinks/lastRuns.js'
 import { membership } from '../sinks/membership.js'
 import { proposals, type ProposalsOptions } from '../sinks/proposals.js'
 import { reads } from '../sinks/reads.js'
-import { type SnapshotOptions, snapshotPolicy } from '../sinks/snapshotPolicy.js'
+import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
 import { transfers } from '../sinks/transfer.js'
-import { withoutAnnotation } from '../stateMachine/stateMachine.js'
 import { bytes, type Codec, commandBytes } from '../wire/codec.js'
 import { asking } from './asking.js'
 import { Asks, type AsksOptions } from './asks.js'
@@ -46,11 +44,9 @@ export type { Raft } from './raftServer.js'
 export type { StopReason } from './stopReason.js'
 
 /** @internal What a store adds to its server. Its leader runs reducers before it proposes. */
-export interface StoreHooks extends Pick<Settings, 'holdsVersion'> {
+export interface StoreHooks extends Pick<Settings, 'holdsVersion'>, Pick<ServerHooks, 'isPatient'> {
   readonly beside?: Beside
   readonly isStore?: boolean
-  /** True while the leader may block for longer than an election timeout. */
-  readonly isPatient?: () => boolean
 }
 
 /** What `createRaft` is to the compiler if its commands are no bytes, and it has no codec. */
@@ -115,7 +111,7 @@ type ServerOptions<C, R> = RaftOptions<C, R> & StoreHooks & ServerHooks
 /** `shown` makes the states that users get. */
 const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (states: States) => States): Raft<C, R> => {
   checkNames(options)
-  const { network, snapshots, step = checkedStep, random = Math.random, leaderWaitMs, maxApplyMsPerTurn, scan } = options
+  const { network, snapshots, step = checkedStep, random = Math.random, isPatient, leaderWaitMs, maxApplyMsPerTurn, scan } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
@@ -128,8 +124,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const { state$ } = observed
   const location = locate(options, { state$, scheduler, warn, opened: () => lifecycle.storage!.snapshots })
   const decode = (command: Uint8Array): C => codec.decode(command)
-  const readsAnnotations = scan !== undefined
-  const machine: AppliedSink<C, R> = applied({ ...location, decode, scheduler, maxAppliesPerTurn, maxApplyMsPerTurn, readsAnnotations })
+  const machine: AppliedSink<C, R> = applied({ ...location, decode, scheduler, maxAppliesPerTurn, maxApplyMsPerTurn, isAnnotated: !!scan })
   const handOver = options.handOver?.(state$, tuning, scheduler)
   const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: handOver?.isLeaderClosing }
   const clients = (scan?.proposals ?? proposals)<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, ...forwarding })
@@ -137,11 +132,13 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const readers = reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers })
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
   const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max, successor: handOver?.successor })
-  const maxEveryBytes = Math.max(1, tuning.maxLogBytes - maxCommandBytes)
-  const policy = snapshotPolicy({ ...location.policy, scheduler, warn, maxEveryBytes, readsAnnotations })
+  const policy = snapshotPolicy({ ...location.policy, scheduler, warn, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
   const hung = watchHungMachine(state$, network, scheduler, warn, operators.transfer)
   const asks = options.answer && asksOf(options, observed, { id, answer: options.answer, maxAsked: maxReads })
-  const timers = timersOf(options, tuning, random, scheduler)
+  const timers = [
+    electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
+    heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
+  ]
   const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
   const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink, hung.sink]
 
@@ -160,7 +157,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
       beside: [scan, handOver, hung, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
-      storage: { ...opened, maxWaitingSends, checkSnapshot: checkOf(options), snapshotSink: snapshots?.sink },
+      storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       rejected: observed.onRejected,
     })
   }
@@ -185,26 +182,6 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
     ...views<C>({ ...sources, states: shown(observed), codec, scheduler, metricsMs: tuning.metricsMs, close, warn, scan }),
   }
 }
-
-const timersOf = <C, R>(
-  { group, isPatient, scan }: ServerOptions<C, R>,
-  tuning: Tuning,
-  random: () => number,
-  scheduler: SchedulerLike,
-): ReadonlyArray<Sink> => [
-  electionTimer({
-    timeoutMs: tuning.electionTimeoutMs,
-    priority: tuning.electionPriority,
-    random,
-    scheduler,
-    isPatient: scan?.isPatient ?? isPatient,
-  }),
-  heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: group !== undefined, isPatient }),
-]
-
-/** Only the `check` of a `scanMachine` gets the annotation of a snapshot. */
-const checkOf = <C, R>({ snapshots: { check } = {}, scan }: ServerOptions<C, R>): SnapshotOptions['check'] =>
-  scan || !check ? check : (snapshot) => check(withoutAnnotation(snapshot))
 
 const asksOf = ({ group }: Pick<RaftOptions, 'group'>, observed: Observed, own: Pick<AsksOptions, 'id' | 'answer' | 'maxAsked'>): Asks =>
   new Asks({ ...own, server: () => observed.state$.value, isOfHost: group !== undefined })

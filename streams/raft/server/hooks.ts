@@ -4,6 +4,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { warn } from '../../base/warn.js'
 import type { Beside } from '../loop/sources.js'
 import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
+import type { ScanChanges } from './changes.js'
 import type { Warn } from './warnings.js'
 
 /** What members tell each other, so that a hand-over goes well. Pages do without it: see `createHandOver`. */
@@ -27,15 +28,9 @@ export type HandOverOf = (
 export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>
 
 /** How a `scanMachine` stands between its server's clients and the loop. It takes forwarded commands as a `Beside`. */
-export interface ScanHooks extends Beside {
+export interface ScanHooks extends Beside, ScanChanges {
   /** Replaces the sink `proposals`. */
   readonly proposals: <R>(options: ProposalsOptions<R>) => ProposalsSink<R>
-  /** True while this follower waits longer for its leader. */
-  readonly isPatient: () => boolean
-  /** True if the entry has no outcome, and this server's own reducer has thrown or declined. */
-  readonly hasFailed: (entry: Uint8Array) => boolean
-  /** The state that the entry holds, if it holds the whole state and no command. */
-  readonly stateAfter: (entry: Uint8Array) => Uint8Array | undefined
 }
 
 /** What a `scanMachine` or `openRaft` adds to the options of its server. */
@@ -48,6 +43,8 @@ export interface ServerHooks {
   readonly handOver?: HandOverOf
   /** Default: a server that closes leaves at once. */
   readonly linger?: Linger | undefined
+  /** True while the leader may block for longer than an election timeout. */
+  readonly isPatient?: () => boolean
   readonly scan?: ScanHooks
   /** Default: the console. */
   readonly logWarning?: Warn

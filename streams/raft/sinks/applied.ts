@@ -27,7 +27,6 @@ import {
   type Snapshot,
   type StateMachine,
   stateMachineFailed,
-  withoutAnnotation,
 } from '../stateMachine/stateMachine.js'
 
 /**
@@ -53,7 +52,7 @@ export interface AppliedOptions<C, R> {
   /** The same limit as a time. Default: none. */
   readonly maxApplyMsPerTurn?: number | undefined
   /** @internal True for a `scanMachine`: it gets each entry and snapshot as bytes, with its annotation. */
-  readonly readsAnnotations?: boolean | undefined
+  readonly isAnnotated?: boolean | undefined
   /**
    * Reads the first `size` bytes of a snapshot, as one value. You may leave it out if the server never has snapshots; a
    * snapshot from a leader then stops the server.
@@ -184,16 +183,16 @@ class Applying<C, R> {
   }
 
   private readonly give = (index: LogIndex, term: Term, bytes: Uint8Array): void => {
-    const { stateMachine, decode, readsAnnotations = false } = this.options
+    const { stateMachine, decode, isAnnotated = false } = this.options
     const isCommand = hasCommand(bytes)
-    if (!isCommand && !readsAnnotations) {
+    if (!isCommand && !isAnnotated) {
       this.skipped.add(index)
       return this.answerSkipped()
     }
     let command: C
     let copy: ApplyMsg<C> | undefined
     try {
-      command = readsAnnotations ? (bytes as C) : decode(contentIn(bytes))
+      command = isAnnotated ? (bytes as C) : decode(contentIn(bytes))
       // Without a listener, make no message: these messages were a third of the allocations of a commit.
       if (this.seen.apply$.observed && isCommand) copy = { index, term, command: decode(new Uint8Array(contentIn(bytes))) }
     } catch (cause) {
@@ -262,10 +261,10 @@ class Applying<C, R> {
 
   private begin(snapshot: Snapshot | null): void {
     this.machine?.unsubscribe()
-    const plain = snapshot && withoutAnnotation(snapshot)
+    const plain = snapshot && { ...snapshot, data: contentIn(snapshot.data) }
     if (plain !== null) this.reportRestored(plain)
     this.apply$ = new MachineInput<C>(() => this.schedule())
-    this.machine = this.answersAfter(this.options.readsAnnotations === true ? snapshot : plain).subscribe({
+    this.machine = this.answersAfter(this.options.isAnnotated === true ? snapshot : plain).subscribe({
       next: (answer: Applied<R> | undefined) => {
         if (typeof answer?.index === 'number') this.answer(answer.index, answer.result)
         else this.fail(`The state machine emitted ${kindOf(answer)} without an index: emit { index, result } for each command.`)

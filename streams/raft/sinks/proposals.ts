@@ -39,8 +39,6 @@ export interface ProposalsOptions<R = unknown> {
   readonly leaderWaitMs?: number | undefined
   /** @internal True if proposals should wait for the leader after that of this term. */
   readonly isLeaderClosing?: ((term: number) => boolean) | undefined
-  /** @internal True if a leader may answer in a later turn. It then gets one batch at a time, as from a follower. */
-  readonly isPaced?: boolean
 }
 
 /**
@@ -150,12 +148,9 @@ class Clients<R> {
   }
 
   private offerInTurn(): void {
-    const isWaiting = this.takesTurns && this.asked.size > 0
-    if (this.gathered.length > 0 && !isWaiting) this.turn ??= this.options.scheduler.schedule(this.offerGathered)
-  }
-
-  private get takesTurns(): boolean {
-    return this.options.forwards !== undefined || this.options.isPaced === true
+    const { forwards, scheduler } = this.options
+    const isWaiting = forwards !== undefined && this.asked.size > 0
+    if (this.gathered.length > 0 && !isWaiting) this.turn ??= scheduler.schedule(this.offerGathered)
   }
 
   private readonly offerGathered = (): void => {
@@ -188,7 +183,7 @@ class Clients<R> {
     if (before === null) return
     if (now.commitIndex !== before.commitIndex) this.appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
-    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.takesTurns) this.refuseGathered(now)
+    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.refuseGathered(now)
     if (this.leaderless.isEmpty || this.lacksLeader(now)) return
     this.gathered = [...this.leaderless.release(), ...this.gathered]
     this.offerInTurn()

@@ -62,6 +62,8 @@ export interface SnapshotOptions {
   readonly sink?: typeof snapshotStore
   /** @internal True if a restart would take long to apply the log. By default a snapshot is due then. */
   readonly isReplayLong?: () => boolean
+  /** @internal True for a `scanMachine`, whose snapshots may be annotated. */
+  readonly isAnnotated?: boolean
 }
 
 /** The answer to an offered snapshot. Only `Taking` stores it. */
@@ -84,8 +86,6 @@ export interface SnapshotPolicyOptions extends SnapshotOptions {
    * that was away for seconds gets the commands that it missed.
    */
   readonly isTrailing?: boolean
-  /** @internal True for a `scanMachine`, whose snapshots may be annotated. */
-  readonly readsAnnotations?: boolean
   /** @internal Reports a `take` that does not end. */
   readonly warn?: (message: string) => void
 }
@@ -200,7 +200,7 @@ class Policy {
     if (server.snapshots.restoring !== null) return { _tag: 'NotGiven' }
     if (server.snapshots.taking !== null) return { _tag: 'Busy' }
     const isCopied = data.length <= copiedBytes && streamBehind(data) === undefined
-    const stored = this.options.readsAnnotations === true ? data : escapeMark(data)
+    const stored = this.options.isAnnotated === true ? data : escapeMark(data)
     out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: isCopied ? new Uint8Array(stored) : stored })
     return { _tag: 'Taking' }
   }

@@ -1,5 +1,4 @@
 import type { Observable, ObservableInput } from 'rxjs'
-import { contentIn } from '../../../src/raft/annotated.js'
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
 
 /** A committed command, for the state machine: in log order, each index once per run (§5.3). */
@@ -23,9 +22,6 @@ export interface Snapshot {
   readonly index: LogIndex
   readonly data: Uint8Array
 }
-
-/** A snapshot as users get it, also if a `scanMachine` has taken it. */
-export const withoutAnnotation = ({ index, data }: Snapshot): Snapshot => ({ index, data: contentIn(data) })
 
 /**
  * The replicated service: a stream of committed commands in, a stream of their results out. It may answer later, but in

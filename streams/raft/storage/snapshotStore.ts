@@ -13,6 +13,7 @@ import {
   type OperatorFunction,
   throwError,
 } from 'rxjs'
+import { contentIn } from '../../../src/raft/annotated.js'
 import { absurd } from '../../../src/absurd.js'
 import type { DiscardSnapshots, ReadChunk, StoreSnapshot } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
@@ -162,7 +163,7 @@ const stored = (
   if (leader === null || check === null) return of(isWhole)
   return from(storage.read(ref, 0, end)).pipe(
     mergeMap((whole) =>
-      concat(defer(() => check({ index: base.index, data: whole })).pipe(ignoreElements()), of(isWhole)).pipe(
+      concat(defer(() => check({ index: base.index, data: contentIn(whole) })).pipe(ignoreElements()), of(isWhole)).pipe(
         catchError(() => of<RaftEvent>({ _tag: 'SnapshotRefused', ref })),
       ),
     ),
