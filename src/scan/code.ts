@@ -31,6 +31,8 @@ export interface Code<S = unknown> {
   readonly decodeCommand: (command: Uint8Array) => unknown
   /** `complete` gets a state that the reducer has returned in place of its draft. Throws if the command fails. */
   readonly reduce: (state: S, command: unknown, complete?: (returned: S) => S) => Reduced<S>
+  /** True if a result goes into the log although it is no answer. The proposer's server computes any other again. */
+  readonly isLogged: (result: unknown) => boolean
   readonly describe: (thrown: unknown) => Failure
   /** Logs a message, unless one with the same `key` was logged. */
   readonly warnOnce: (message: string, key?: string) => void

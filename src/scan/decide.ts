@@ -2,9 +2,11 @@ import { isLeft, right } from '../either.js'
 import { annotate, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
+import { isRecord } from '../store/values/state.js'
 import { type Annotation, writeJson } from './annotation.js'
 import type { Code, Reduced } from './code.js'
-import { compareSeed, fieldsOf, historyWith, lacks, withEncodedFields, withFields } from './fields.js'
+import { compareSeed, fieldsOf, hasOnlyFields, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
+import type { Followed } from './follow.js'
 import { areEqual, dataOf, noPieces, type Replica, storedOf, verdictOf } from './replica.js'
 
 /*
@@ -12,12 +14,9 @@ import { areEqual, dataOf, noPieces, type Replica, storedOf, verdictOf } from '.
  * (§5.3). So an outcome is never stale, and no later code can change it.
  */
 
-/** An entry for the log, and the replica after it. */
-export interface Decided<S> {
+/** An entry for the log, and what applying it gives. */
+export interface Decided<S> extends Followed<S> {
   readonly entry: Uint8Array
-  readonly replica: Replica<S>
-  /** What the reducer has thrown. */
-  readonly thrown?: unknown
 }
 
 /** The deltas are those of this format of a store's log, also when the store gets another one. */
@@ -29,10 +28,15 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, command: Uint8Array): 
     const previous = knownState(code, tip)
     const reduced = code.reduce(previous, code.decodeCommand(command), (returned) => keepLaterFields(code, tip, previous, returned))
     const [annotation, replica] = record(code, tip, previous, reduced, tip.origin !== 'Log')
-    return { entry: annotate(Kind.Applied, command, writeJson(annotation)), replica }
+    return { entry: annotate(Kind.Applied, command, writeJson(annotation)), replica, verdict: { answer: { value: reduced.result } } }
   } catch (thrown) {
     const verdict = verdictOf(code, thrown)
-    return { entry: annotate(Kind.Failed, command, writeJson(verdict)), replica: tip, ...(verdict.threw && { thrown }) }
+    return {
+      entry: annotate(Kind.Failed, command, writeJson(verdict)),
+      replica: { ...tip, pieces: noPieces, isAnnotated: true },
+      verdict,
+      thrown,
+    }
   }
 }
 
@@ -43,7 +47,7 @@ export const needsWholeState = ({ origin, fields }: Replica): boolean => origin 
 export const decideWholeState = <S>(code: Code<S>, tip: Replica<S>): Decided<S> => {
   const state = knownState(code, tip)
   const [annotation, replica] = record(code, tip, state, { state, result: undefined }, true)
-  return { entry: annotate(Kind.State, noBytes, writeJson(annotation)), replica }
+  return { entry: annotate(Kind.State, noBytes, writeJson(annotation)), replica, verdict: {} }
 }
 
 const record = <S>(
@@ -62,7 +66,7 @@ const record = <S>(
     ...(isWhole ? { state: stored } : deltaOf(tip.stored, stored, deltaRules)[0]),
     ...((isWhole || hasNewSeed) && { seeds }),
     ...(Object.is(state, previous) && { isSame: true }),
-    ...(isAnswer && { answer: { value: result } }),
+    ...((isAnswer ?? code.isLogged(result)) && { answer: { value: result } }),
   }
   const fields = hasNewSeed ? compareSeed(code.seed, seeds) : tip.fields
   return [annotation, { origin: 'Log', stored, value: right(state), fields, pieces: noPieces, isAnnotated: true }]
@@ -74,7 +78,7 @@ const knownState = <S>(code: Code<S>, { value, fields }: Replica<S>): S => {
   return code.isJson || fields.later.length === 0 ? value.right : code.decode(code.encode(value.right))
 }
 
-/** An older reducer such as `({ n }) => ({ n: n + 1 })` would drop them. A `delete` on the draft is meant, and counts. */
+/** An older reducer such as `({ n }) => ({ n: n + 1 })` would drop them. A `delete` on the draft counts. */
 const keepLaterFields = <S>(code: Code<S>, { fields }: Replica<S>, previous: S, returned: S): S => {
   const state = withFields(returned, previous, fields.later)
   if (!Object.is(state, returned))
@@ -90,9 +94,12 @@ const keepHiddenFields = <S>(code: Code<S>, tip: Replica<S>, previous: S, stored
   const hidden = code.isJson ? [] : tip.fields.later.filter((field) => lacks(previous, field))
   if (hidden.length === 0) return stored
   const before = dataOf(code, tip)
-  const completed = withEncodedFields(stored as Uint8Array, before, hidden)
+  const isFlat = hasOnlyFields(before, new Set([...fieldsOf(previous), ...tip.fields.history!.flat()]))
+  const completed = isFlat ? withEncodedFields(stored as Uint8Array, before, hidden) : null
   if (completed !== null || areEqual(before, code.encode(previous))) return completed ?? stored
-  throw new Error(`The leader's codec would drop a field that a later seed has added (${hidden.join(', ')}): deploy the later code.`)
+  throw new Error(
+    `The leader's codec would drop a field that a later seed has added (${hidden.join(', ')}): deploy code whose seed has it.`,
+  )
 }
 
 /** A state of 0.5.0 does not say whether a command has deleted the field, or whether the field is new. */
@@ -100,4 +107,12 @@ const warnOfMissingField = <S>({ seed, warnOnce }: Code<S>, state: S): void => {
   const field = fieldsOf(seed).find((name) => lacks(state, name))
   if (field !== undefined)
     warnOnce(`The state of rxraft 0.5 lacks the field ${field} of the seed, so it counts as deleted. If it is new, add it with a command.`)
+}
+
+/** Only its codec can make an instance of a class, so the leader cannot add a field to one. */
+export const warnOfFieldOfClass = ({ seed, warnOnce }: Code, state: unknown): void => {
+  if (!isRecord(seed) || isPlainRecord(seed) || !isRecord(state)) return
+  const field = Object.keys(seed).find((name) => seed[name] !== undefined && state[name] === undefined)
+  if (field !== undefined)
+    warnOnce(`The state is an instance of a class, and lacks the field ${field} of the seed: let its codec add that.`)
 }

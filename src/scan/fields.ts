@@ -31,14 +31,9 @@ export const compareSeed = (seed: unknown, history: SeedHistory | null): Fields 
   const known = new Set(history.flat())
   const own = new Set(fieldsOf(seed))
   const newest = history.map((fields) => fields.some((field) => own.has(field))).lastIndexOf(true)
-  return {
-    history,
-    added: [...own].filter((field) => !known.has(field)),
-    later: history
-      .slice(Math.max(newest, 0))
-      .flat()
-      .filter((field) => !own.has(field)),
-  }
+  const added = [...own].filter((field) => !known.has(field))
+  const since = added.length > 0 ? [] : history.slice(Math.max(newest, 0)).flat()
+  return { history, added, later: since.filter((field) => !own.has(field)) }
 }
 
 /** The history with the fields of this seed. It stays identical if it has them all. */
@@ -60,6 +55,12 @@ export const withEncodedFields = (data: Uint8Array, source: Uint8Array, fields: 
   if (value === null || from === null) return null
   const completed = withFields(value, from, fields)
   return completed === value ? data : encodeUtf8(JSON.stringify(completed))
+}
+
+/** True if the bytes are the JSON of a record with only these fields. A codec may also wrap or rename them. */
+export const hasOnlyFields = (data: Uint8Array, fields: ReadonlySet<string>): boolean => {
+  const record = recordIn(data)
+  return record !== null && Object.keys(record).every((key) => fields.has(key))
 }
 
 const recordIn = (data: Uint8Array): State | null => {

@@ -8,7 +8,7 @@ import { type LeaderDraft, leads, type Server } from '../raft/state/server.js'
 import { allows } from '../raft/state/version.js'
 import type { Transition } from '../transition.js'
 import { type Batch, type Proposed, upkeep, withCommands } from './batch.js'
-import { roomOf, whenFits } from './pacing.js'
+import { emptyPiece, roomOf, whenFits } from './pacing.js'
 
 /*
  * The leader of a `scanMachine` takes one batch at a time, reduces as much of it as fits into a turn, and gives Raft
@@ -175,6 +175,7 @@ const append = (lead: Lead, batch: Batch, { pieces, entries }: Run, leader: Lead
   if (next === undefined) return finish(lead, batch)
   const fits = whenFits(leader, next, pieces.length > 0 || batch === upkeep, maxEntryBytes)
   if (fits === 'Later') return [lead, []]
+  if (fits === 'AfterNoop') return [lead, [{ _tag: 'Submit', batch: withCommands(upkeep, [emptyPiece]) }]]
   // Raft refuses an entry that does not fit, and so tells the proposer which limit is reached.
   if (fits === 'Never') return finish(lead, withCommands(batch, [next]))
   if (pieces.length === 0) return finish(lead, withCommands(batch, entries))

@@ -1,3 +1,5 @@
+import { annotate, noBytes } from '../raft/annotated.js'
+import * as Kind from '../raft/annotatedKinds.js'
 import { after, maxIndex } from '../raft/ids.js'
 import { admissible } from '../raft/rules/leaders.js'
 import type { LeaderDraft } from '../raft/state/server.js'
@@ -20,13 +22,26 @@ export const roomOf = (leader: LeaderDraft): number => {
   return Math.min(Math.min(maxWindowBytes, settings.maxUncommittedBytes / 2) - uncommitted, settings.maxLogBytes - log.bytes)
 }
 
-/** Whether an entry can be appended `Now`, `Later` after a commit or a snapshot, or `Never`. */
-export const whenFits = (leader: LeaderDraft, entry: Uint8Array, isPiece: boolean, maxEntryBytes: number): 'Now' | 'Later' | 'Never' => {
+/** An entry that changes nothing. */
+export const emptyPiece = annotate(Kind.FirstPiece, noBytes)
+
+/**
+ * When an entry can be appended. `Later` is after a commit or a snapshot. `AfterNoop` is after an `emptyPiece`, which
+ * commits the entries of older terms that are in its way.
+ */
+export const whenFits = (
+  leader: LeaderDraft,
+  entry: Uint8Array,
+  isPiece: boolean,
+  maxEntryBytes: number,
+): 'Now' | 'Later' | 'AfterNoop' | 'Never' => {
   const { log, commitIndex, currentTerm } = leader
   if (entry.length > roomOf(leader) && bytesInFlight(leader) > 0) return 'Later'
   const { limit } = admissible(leader, [entry])
   if (limit === null) return 'Now'
   const willCommit = commitIndex === log.lastIndex || log.lastTerm === currentTerm
   const isOurs = isPiece || limit === 'maxUncommittedBytes' || limit === 'maxLogBytes'
-  return willCommit && isOurs && entry.length <= maxEntryBytes ? 'Later' : 'Never'
+  if (!isOurs || entry.length > maxEntryBytes) return 'Never'
+  if (willCommit) return 'Later'
+  return admissible(leader, [emptyPiece]).count === 1 ? 'AfterNoop' : 'Never'
 }

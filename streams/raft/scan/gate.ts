@@ -113,6 +113,7 @@ export class Gate implements Beside {
   /** The loop would put off an event that a new state causes. So the gate acts in a turn of its own. */
   private moved(server: Server): void {
     this.server = server
+    this.slowWork.moved(server)
     this.leading.moved(server)
     if (this.leading.isBusy || this.isResending) this.wake()
   }

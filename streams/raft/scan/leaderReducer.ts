@@ -4,7 +4,7 @@ import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
 import { type Batch, commandsOf, upkeep } from '../../../src/scan/batch.js'
-import { decide, type Decided, decideWholeState, needsWholeState } from '../../../src/scan/decide.js'
+import { decide, type Decided, decideWholeState, needsWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
 import { lacksOutcome } from '../../../src/scan/follow.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
 import { nextVoter } from '../../../src/scan/newLeader.js'
@@ -57,6 +57,7 @@ export class LeaderReducer {
   /** Looks at the state at the end of the log. True, once, if the log needs the whole state. */
   look(replica: Replica): boolean {
     this.isUnreadable = isLeft(replica.value)
+    if (isRight(replica.value)) warnOfFieldOfClass(this.scan.code, replica.value.right)
     const isDue = this.options.hasUpkeep && !this.hasHadUpkeep && isRight(replica.value) && needsWholeState(replica)
     this.hasHadUpkeep ||= isDue
     return isDue
@@ -71,7 +72,10 @@ export class LeaderReducer {
 
   private followLog({ log }: Server, deadline: number): Replica | 'Busy' | 'Waiting' {
     const { scan, options } = this
-    if (this.tip === null || this.tip.index <= scan.index) this.tip = { index: scan.index, replica: scan.replica }
+    if (this.tip === null || this.tip.index <= scan.index) {
+      this.tip = { index: scan.index, replica: scan.replica }
+      scan.decisions.reset()
+    }
     if (this.tip.index < log.base.index) return 'Waiting' // The snapshot is being read.
     for (let index = after(this.tip.index); index <= log.lastIndex; index = after(index)) {
       const { kind, command } = log.at(index)!
@@ -102,7 +106,7 @@ export class LeaderReducer {
     deadline: number,
   ): ReadonlyArray<Uint8Array> {
     const { now, heartbeatMs, maxEntryBytes } = this.options
-    const { code, thrown } = this.scan
+    const { code, decisions } = this.scan
     const entries: Uint8Array[] = []
     let replica = first
     let room = roomBytes
@@ -115,7 +119,9 @@ export class LeaderReducer {
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs), 'slow')
       // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
       if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
-      if (decided.thrown !== undefined) thrown.set(entry, decided.thrown)
+      // With the fields of a later seed, a codec gives the reducer a copy of the state.
+      if (code.isJson || replica.fields.later.length === 0)
+        decisions.keep(entry, { before: replica, followed: decided, tookMs: Math.max(0, time - begunAt) })
       entries.push(entry)
       this.last = decided
       replica = decided.replica
@@ -129,7 +135,7 @@ export class LeaderReducer {
     const [first] = entries
     if (first === undefined || first.length <= this.options.maxEntryBytes) return { pieces: [], entries }
     const [pieces, entry] = cutIntoPieces(first, this.options.maxEntryBytes)
-    this.last = { entry, replica: this.last!.replica }
+    this.last = { ...this.last!, entry }
     return { pieces, entries: [entry] }
   }
 }

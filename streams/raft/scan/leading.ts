@@ -7,7 +7,6 @@ import { leads, type Server } from '../../../src/raft/state/server.js'
 import { type Batch, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../../src/scan/lead.js'
 import { endOfPast, nextVoter } from '../../../src/scan/newLeader.js'
-import { maxGraceMs } from '../../../src/service/grace.js'
 import { LeaderReducer, type LeaderReducerOptions } from './leaderReducer.js'
 import type { RunningScan } from './runningScan.js'
 import type { SlowWork } from './slowWork.js'
@@ -29,6 +28,9 @@ export interface LeadingPorts {
   /** Gives back the batch of this server's clients, which is in no log. */
   readonly giveBack: (batch: Proposed, mayResend: boolean) => void
 }
+
+/** The first leader may still be blocked, so no server knows how long a resent command takes. It has no third chance. */
+const resentGraceMs = 30_000
 
 /** One term in which this server leads. */
 interface Office {
@@ -121,7 +123,7 @@ export class Leading {
   }
 
   private readonly graceFor = (batch: Batch): number => {
-    if (isResent(batch)) return maxGraceMs
+    if (isResent(batch)) return Math.max(resentGraceMs, this.slowWork.graceMs)
     const canBeResent = batch._tag === 'Received' || !this.options.hasWorked(this.office!.term)
     return batch === upkeep || this.slowWork.isExpected(canBeResent) ? this.slowWork.graceMs : 0
   }

@@ -11,6 +11,7 @@ import type { ScanChanges } from '../server/changes.js'
 import { statePosition } from '../server/position.js'
 import { type Applied, type ApplyMsg, type Snapshot, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
 import { type Outcome, outcomeOf } from './outcome.js'
+import { OwnDecisions } from './ownDecisions.js'
 import type { UserCode } from './userCode.js'
 
 const maxLoggedErrors = 16
@@ -23,10 +24,9 @@ export class RunningScan<S = unknown> {
   /** The last entry that `replica` has. */
   index = logIndex(0)
   replica: Replica<S>
-  /** The time that a restart would spend on the entries since the last snapshot. */
+  /** The time that a restart would spend on the entries since the last snapshot. A leader counts its reducer's. */
   replayMs = 0
-  /** What the reducer has thrown while this server led, until the entry is applied. */
-  readonly thrown = new WeakMap<Uint8Array, unknown>()
+  readonly decisions = new OwnDecisions<S>()
   /** What `changes()` cannot see in an entry itself. Each start applies the whole log, and so fills these again. */
   private readonly failedEntries = new WeakSet<Uint8Array>()
   private readonly wholeStates = new WeakMap<Uint8Array, Uint8Array>()
@@ -80,19 +80,16 @@ export class RunningScan<S = unknown> {
   private readonly apply = ({ index, command: entry }: ApplyMsg): Applied<Outcome | undefined> => {
     const before = this.replica
     const begunAt = this.now()
-    let followed = this.follow(before, index, entry)
+    const own = this.decisions.take(entry, before)
+    const followed = own?.followed ?? this.follow(before, index, entry)
     const { replica, verdict } = followed
-    this.replayMs += Math.max(0, this.now() - begunAt)
+    this.replayMs += own?.tookMs ?? Math.max(0, this.now() - begunAt)
     this.index = index
     this.replica = replica
     if ('thrown' in followed) this.failedEntries.add(entry)
     if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)
     if (before.origin === 'Log' && replica.origin === 'Reducer') this.code.warnOnce(leaderWithoutScan)
-    if (verdict.threw !== undefined) {
-      this.logError(verdict.threw)
-      followed = { thrown: this.thrown.get(entry), ...followed }
-      this.thrown.delete(entry)
-    }
+    if (verdict.threw !== undefined) this.logError(verdict.threw)
     if (isLeft(before.value) || isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
     return { index, result: this.isAwaited() && hasCommand(entry) ? outcomeOf(this.code, index, entry, before, followed) : undefined }
   }

@@ -156,7 +156,7 @@ const whenCaughtUp = ({ inspect$ }: Pick<Raft, 'inspect$'>, gate: Gate, scan: Ru
     )
   })
 
-/** A longer entry is cut into pieces, which shift the indexes. So a small `maxCommandBytes` alone does not cause that. */
+/** A longer entry is cut into pieces, which shift indexes. A small `maxCommandBytes` alone must not cause that. */
 const maxEntryBytesOf = (tuning: Tuning, { everyBytes = defaultSnapshots.everyBytes }: SnapshotOptions = {}): number =>
   Math.max(
     tuning.maxCommandBytes,

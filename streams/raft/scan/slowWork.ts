@@ -12,10 +12,10 @@ import { isNotice, notice } from '../server/notice.js'
  * Two notices travel beside Raft. They are not in the log, because they must not shift its indexes.
  * A lost one costs at most an election.
  *
- *   kind (1) | serial (8) | milliseconds (4)
+ *   kind (1) | serial (8) | milliseconds (4) | the sender's last index (8)
  */
 
-const noticeBytes = 13
+const noticeBytes = 21
 /** `grace`: wait this long for the leader. `deposed`: a reducer has blocked this long, and cost its server the lead. */
 const kinds = { grace: 1, deposed: 2 } as const
 
@@ -29,7 +29,7 @@ export class SlowWork {
   private lastBlock = { forMs: 0, at: -Infinity }
   private hasCostALead = false
   private sent = 0
-  private heard = { term: 0, serial: 0 }
+  private heard = { term: 0, serial: 0, lastIndex: Infinity }
 
   constructor(
     private readonly server: () => Server | null,
@@ -47,6 +47,13 @@ export class SlowWork {
   /** True if a batch should be announced. One that cannot be resent has no second chance, so it always is, then. */
   isExpected(canBeResent: boolean): boolean {
     return this.scheduler.now() < this.lastBlock.at + cautiousMs || (this.hasCostALead && !canBeResent)
+  }
+
+  /** The next entry shows that the work is done, also if the notice of that is lost. */
+  moved({ log }: Server): void {
+    if (log.lastIndex <= this.heard.lastIndex || log.lastTerm < this.heard.term) return
+    this.heard = { ...this.heard, lastIndex: Infinity }
+    this.graces$.next([])
   }
 
   blocked(forMs: number): void {
@@ -77,7 +84,7 @@ export class SlowWork {
       this.hasCostALead = true
       this.blocked(ms)
     } else if (term > this.heard.term || (term === this.heard.term && serial > this.heard.serial)) {
-      this.heard = { term, serial }
+      this.heard = { term, serial, lastIndex: view.getFloat64(13) }
       this.graces$.next([{ marker: message, term, ms }])
     }
     return true
@@ -89,6 +96,7 @@ export class SlowWork {
     view.setUint8(0, kind)
     view.setFloat64(1, ++this.sent)
     view.setUint32(9, ms)
+    view.setFloat64(13, server.log.lastIndex)
     for (const to of members(server.log.configuration)) if (to !== server.id) this.send(notice(server, to, new Uint8Array(view.buffer)))
   }
 }

@@ -1,4 +1,5 @@
 import type { Code } from '../../../src/scan/code.js'
+import { isShortJson } from '../../../src/scan/shortJson.js'
 import { printable } from '../../base/text/printable.js'
 import { describeThrown, placeOf } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
@@ -21,6 +22,7 @@ export const userCodeOf = <S>(
     isJson,
     reduce,
     result,
+    isLogged: (value) => result !== undefined && isShortJson(value),
     decodeCommand: (command) => commands.decode(command),
     describe: (thrown) => {
       const place = placeOf(thrown)

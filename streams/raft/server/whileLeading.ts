@@ -2,7 +2,7 @@ import { distinctUntilChanged, EMPTY, endWith, isObservable, map, type Observabl
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { Role } from '../../../src/raft/state/role.js'
 
-/** The `role$` of a server with a `scanMachine` has this stream. It emits the term when the leader's state is current. */
+/** With a `scanMachine`, `role$` has this stream. It emits the term when the leader's state is current. */
 export const caughtUp = /* @__PURE__ */ Symbol.for('rxraft.caughtUp')
 
 /** RxJS keeps the stream before an operator as `source`, so a piped `role$` counts too. */

@@ -66,6 +66,8 @@ export class Gate implements SchedulerLike {
 
   /** If a stop ends sooner than planned, the waiting actions run sooner too. */
   stopUntil(timeMs: number): void {
+    // The actions that have waited for an earlier stop may have run.
+    if (!this.isStopped && timeMs > this.now()) this.waiting.clear()
     this.stoppedUntil = timeMs
     for (const again of this.waiting) again()
     if (!this.isStopped) this.waiting.clear()

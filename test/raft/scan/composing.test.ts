@@ -51,6 +51,16 @@ describe.each([5, 6])('the outcomes of a reducer in cluster version %d', (versio
   })
 })
 
+it('a result sees the command as the reducer has left it, and the leader keeps objects that move', () => {
+  const { deploy, send, servers } = scanCluster()
+  type Job = { id?: number }
+  const add = (jobs: Job[], job: Job) => [...jobs, Object.assign(job, { id: jobs.length })].reverse()
+  deploy({ stateMachine: scanMachine(add, [], { result: (jobs, job) => [job.id, jobs.indexOf(job)] }) })
+  const states = seen(servers[0]!.value$)
+  expect([0, 1, 2, 1].flatMap((at) => send(at, [{}]))).toMatchObject([0, 1, 2, 3].map((id) => ({ result: [id, 0] })))
+  expect(new Set(states.flat()).size).toBe(4)
+})
+
 it('an answer that JSON would lose fails its command', () => {
   expect(() => scanMachine((n: number) => answer({ at: new Date(n) }), 0).reduce(0, null)).toThrow(/plain JSON.*value\.at/)
 })
@@ -60,7 +70,7 @@ describe('whileLeading with a scanMachine', () => {
 
   it.each([
     [true, 10],
-    [false, 0],
+    [false, 6],
   ])('begins with the term and the committed past (leaderNoop: %p)', (leaderNoop, sum) => {
     const { deploy, send, start, run, network, servers } = scanCluster()
     deploy({ stateMachine, leaderNoop })

@@ -86,6 +86,31 @@ describe('a field of a later seed', () => {
     expect(send(0, [1])).toMatchObject([{ _tag: 'Threw', error: { message: expect.stringContaining('would drop') } }])
   })
 
+  it('fails the commands of a codec that would drop it within an envelope', () => {
+    const { deploy, send } = scanCluster()
+    const { encode, decode } = json<{ data: { n: number } }>()
+    const wrapping = (pick: typeof count) => ({
+      codec: { encode: (data: { n: number }) => encode({ data }), decode: (text: Uint8Array) => pick(decode(text).data) },
+    })
+    const seed = { n: 0, tags: ['paid'] }
+    deploy({
+      stateMachine: scanMachine<{ n: number }, unknown>(
+        () => undefined,
+        seed,
+        wrapping((all) => all),
+      ),
+    })
+    send(0, [1])
+    deploy({
+      stateMachine: scanMachine(
+        count,
+        { n: 0 },
+        wrapping(({ n }) => ({ n })),
+      ),
+    })
+    expect(send(0, [1])).toMatchObject([{ _tag: 'Threw', error: { message: expect.stringContaining('would drop') } }])
+  })
+
   it.each([2, 1_000])('does not return once a command has deleted it, with a snapshot every %d entries', (everyEntries) => {
     const { deploy, send, values } = scanCluster()
     deploy({ stateMachine: later, snapshots: { everyEntries } })

@@ -94,6 +94,23 @@ describe('changes beyond the limits on bytes', () => {
     expect(Math.max(...sizes.map(Number))).toBeLessThanOrEqual(limits.maxLogBytes)
   })
 
+  it('do not fill the log for good without leaderNoop', () => {
+    const { deploy, send, network, start, run, servers } = scanCluster()
+    const options = { ...limits, leaderNoop: false, stateMachine: scanMachine((_: string, letter: string) => letter.repeat(1_500), '') }
+    deploy(options)
+    servers[2]!.kill()
+    for (const letter of 'ab') {
+      network.isolate('n1')
+      send(0, [letter], 20)
+      start(0, options)
+      network.heal()
+      run(3_000)
+      if (now(servers[0]!.role$) !== 'Leader') servers[1]!.transferLeadership('n1')
+      run(200)
+    }
+    expect(send(0, ['c'])).toMatchObject([{ _tag: 'Applied' }])
+  })
+
   it('include the whole state at an upgrade', () => {
     const { deploy, send } = scanCluster({ version: 5 })
     deploy({ ...limits, stateMachine: lists(20_000) }, asVersion5)
