@@ -17,7 +17,7 @@ it('accepts a reducer that is not deterministic, and finds a long `result` that 
   let calls = 0
   const random = scanMachine((sum: number, n: number) => sum + n + calls++, 0)
   expect(simulate(7, { servers: 3, forMs: 5_000, workload: () => ({ stateMachine: random, command: () => 1 }) }).violation).toBeNull()
-  const stateMachine = scanMachine((sum: number, n: number) => sum + n, 0, { result: () => Array(1_000).fill(calls++) })
+  const stateMachine = scanMachine((sum: number, n: number) => sum + n, 0, { result: () => Array<number>(1_000).fill(calls++) })
   expect(simulate(7, { servers: 3, workload: () => ({ stateMachine, command: () => 1 }) }).violation?.name).toMatch(/same/)
 })
 

@@ -47,7 +47,7 @@ export class RunningScan<S = unknown> {
       this.replica = restoreReplica(this.code, snapshot.data)
     }
     this.show()
-    return apply$.pipe(map(this.apply))
+    return apply$.pipe(map((msg) => this.apply(msg)))
   }
 
   readonly take = (): Observable<Snapshot> =>
@@ -68,6 +68,7 @@ export class RunningScan<S = unknown> {
     try {
       return follow(this.code, before, entry)
     } catch (cause) {
+      // oxlint-disable-next-line typescript/only-throw-error -- this value becomes the reason in `stopped$`
       throw stateMachineFailed(
         lacksOutcome(entry)
           ? `The command at index ${index} cannot be decoded: every server of a cluster must use the same codec. What \`decode\` threw is the cause.`
@@ -77,7 +78,7 @@ export class RunningScan<S = unknown> {
     }
   }
 
-  private readonly apply = ({ index, command: entry }: ApplyMsg): Applied<Outcome | undefined> => {
+  private apply({ index, command: entry }: ApplyMsg): Applied<Outcome | undefined> {
     const before = this.replica
     const begunAt = this.now()
     const own = this.decisions.take(entry, before)

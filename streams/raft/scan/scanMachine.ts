@@ -26,6 +26,7 @@ export interface ScanOptions<C, S, R> {
 }
 
 /* eslint-disable @typescript-eslint/no-invalid-void-type -- a reducer that writes to its draft returns nothing */
+/* eslint-disable @typescript-eslint/unified-signatures -- a union of reducers would infer nothing */
 
 /** What a reducer may return: the next state, nothing after it has written to its draft, or a reply. */
 type Returned<S> = S | void | Answer<unknown, S> | Decline<unknown>
@@ -80,7 +81,6 @@ export function scanMachine<S, C, R = S>(
 ): ScanMachine<C, S, R>
 /** The same for a state with `readonly` fields, whose reducer takes a `Draft`. */
 export function scanMachine<S, C, R = S>(
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- a union would infer nothing
   reducer: (draft: Draft<NoInfer<S>>, command: C) => NoInfer<S> | void,
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,

@@ -12,7 +12,7 @@ export type Server = ScanRaft<unknown, unknown, unknown, unknown, unknown>
 export const ids = ['n1', 'n2', 'n3']
 
 export type Create = (options: { readonly network: Network }) => Server
-const thisRelease = createRaft as unknown as Create
+export const thisRelease = createRaft as unknown as Create
 
 /** Stands in for 0.5.0: while a follower reports cluster version 5, the leader appends commands without outcomes. */
 export const asVersion5: Create = ({ network, ...options }) =>

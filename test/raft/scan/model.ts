@@ -93,7 +93,7 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
             .bookings.map(([id]) => id)
         projection.position = change.position
       },
-      error: (error) => say('projection', String(error)),
+      error: (error: unknown) => say('projection', String(error)),
     })
     let index = 0
     server.apply$.subscribe((msg) => (index = msg.index))
@@ -115,7 +115,10 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
     return id
   }
   const load = (isPlain = false) => {
-    for (let turn = 0; turn < 5; turn++, run(below(120))) for (let n = below(5); n > 0; n--) propose(undefined, isPlain)
+    for (let turn = 0; turn < 5; turn++) {
+      for (let n = below(5); n > 0; n--) propose(undefined, isPlain)
+      run(below(120))
+    }
   }
   const replaceDisk = (i: number) => {
     network.heal()

@@ -1,8 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { NEVER } from 'rxjs'
-import { scanMachine, whileLeading } from 'rxraft'
+import { type Inspection, scanMachine, whileLeading } from 'rxraft'
+import { plainSteps } from '../../../streams/raft/loop/throughImmer.js'
+import { acceptsTrace } from '../../../streams/testing/trace/figure2/accepts.js'
+import { lineOf } from '../../../streams/testing/trace/lineOf.js'
 import { now, seen } from '../server/cluster.js'
-import { asVersion5, scanCluster } from './cluster.js'
+import { asVersion5, scanCluster, thisRelease } from './cluster.js'
 
 const counted = (length: number, first = 1) => Array.from({ length }, (_, i) => ({ _tag: 'Applied', result: first + i }))
 
@@ -14,8 +17,16 @@ describe('a command that blocks the leader', () => {
       else cluster.block(i, ms)
       return count + 1
     }
-    cluster.deploy((i) => ({ ...options, electionPriority: 100, stateMachine: scanMachine(reducerOf(i), 0) }))
-    return cluster
+    const steps: Inspection[] = []
+    cluster.deploy(
+      (i) => ({ ...options, electionPriority: 100, stateMachine: scanMachine(reducerOf(i), 0) }),
+      (all) => {
+        const server = thisRelease(all)
+        plainSteps(server.inspect$).subscribe((step) => steps.push(step))
+        return server
+      },
+    )
+    return { ...cluster, steps }
   }
 
   describe.each([
@@ -39,6 +50,12 @@ describe('a command that blocks the leader', () => {
     expect([0, 1, 2].flatMap((at) => send(at, [1_000], 2_000))).toMatchObject(counted(3, 2))
     expect(now(servers[0]!.state$)!.currentTerm).toBe(currentTerm)
     expect(warnings).toEqual(Array(2).fill(expect.stringContaining('for 1000 ms, which is longer than a heartbeat')))
+  })
+
+  it.each([0, 1])('leaves a trace that Figure 2 allows, from server %d', (at) => {
+    const { send, steps } = slowCluster()
+    send(at, [0, 1_000, 0], 5_000)
+    expect(acceptsTrace(steps.map(lineOf))).toMatchObject({ _tag: 'Accepted' })
   })
 
   it('delays no failover after it', () => {

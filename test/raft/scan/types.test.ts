@@ -60,6 +60,7 @@ it('answers and reasons have their types', () => {
   const sum = scanMachine((total, n: number) => (n < 0 ? decline('negative') : total + n), 0)
   typesOf(sum).is<number, number, 'negative'>(true)
   const tickets = scanMachine((last: number) => answer(`#${last}`, last + 1), 0)
+  expect(tickets.reduce(0, null)).toMatchObject({ state: 1, result: '#0' })
   typesOf(tickets).is<number, string>(true)
   const slots = scanMachine((all: string[], slot: string) => (all.includes(slot) ? decline('taken') : void all.push(slot)), [])
   typesOf(slots).is<string[], string[], 'taken'>(true)

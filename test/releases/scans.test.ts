@@ -1,0 +1,51 @@
+import { afterEach, beforeEach, expect, it } from '@jest/globals'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { filter, firstValueFrom, skip } from 'rxjs'
+import { scanMachine } from '../../streams/index.js'
+import { openRaft, restoreReplica } from '../../streams/node.js'
+import { writeFiles } from '../raft/storage/directoryText.js'
+
+/*
+ * The release 1ff1c22b wrote 1ff1c22b-scan.txt with the reducer below, before its mend. The directory and the backup
+ * have a snapshot with the sum 4, and then the commands 500, which threw, and 10.
+ */
+
+let root: string
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'rxraft-scans-'))
+  writeFiles(root, readFileSync('test/releases/1ff1c22b-scan.txt', 'utf8'))
+})
+afterEach(() => rmSync(root, { recursive: true }))
+
+const open = (name: string, seed: { sum: number }, { isMended = true, everyEntries = 100 } = {}) => {
+  const stateMachine = scanMachine((state, n: number) => {
+    if (n === 500 && !isMended) throw new Error('a bug')
+    state.sum += n
+  }, seed)
+  return openRaft({ id: 'n1', peers: 'local', data: join(root, name), stateMachine, snapshots: { everyEntries }, log: null })
+}
+
+it.each(['n1', 'restored'])('the scan of 0.5.0 in %s takes a mended reducer, and its next backup a new field', async (name) => {
+  await restoreReplica(join(root, 'scan.backup'), { id: 'n1', data: join(root, 'restored') })
+  const upgraded = await open(name, { sum: 0 }, { isMended: false })
+  await firstValueFrom(
+    upgraded.changes().pipe(
+      filter(({ _tag }) => _tag === 'State'),
+      skip(1),
+    ),
+  )
+  await firstValueFrom(upgraded.close())
+
+  const mended = await open(name, { sum: 0 }, { everyEntries: 1 })
+  expect(await mended.propose(500).result()).toEqual({ sum: 514 })
+  await firstValueFrom(mended.state$.pipe(filter(({ log }) => log.base.index === log.lastIndex)))
+  await restoreReplica(mended.backup(), { id: 'n1', data: join(root, 'again') })
+  await firstValueFrom(mended.close())
+
+  const seed = { sum: 0, owner: 'Zoë' }
+  const extended = await open('again', seed)
+  expect(await extended.propose(1).result()).toEqual({ sum: 515, owner: 'Zoë' })
+  await firstValueFrom(extended.close())
+})
