@@ -19,10 +19,9 @@ export type { Membership, MovedServer, ServerToAdd } from './raft/server/members
 export type { StopReason } from './raft/server/stopReason.js'
 
 // A replicated scan, and operators.
-export { answer, decline } from '../src/store/reduce/reply.js'
 export type { ScanMachine } from './raft/scan/definition.js'
 export { scanMachine } from './raft/scan/scanMachine.js'
-export { DeclinedError, ReducerError } from './raft/scan/scanProposal.js'
+export { ReducerError } from './raft/scan/scanProposal.js'
 export type { ScanRaft } from './raft/scan/scanServer.js'
 export { concatMapWithBackpressure } from './base/rx/concatMapWithBackpressure.js'
 export { whileLeading } from './raft/server/whileLeading.js'

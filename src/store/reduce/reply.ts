@@ -20,8 +20,6 @@ export interface Decline<E> {
  * `scanMachine` answers in the same way.
  *
  * @example
- * import { createStore, slice } from 'rxraft/store'
- *
  * const tickets = slice({ name: 'tickets', initial: 0, reducers: (reducer) => ({ drawn: reducer((last) => answer(last + 1, last + 1)) }) })
  * const store = createStore({ id: 'n1', network, storage, slices: { tickets } })
  * const { answer: ticket } = await store.dispatch(tickets.drawn()).outcome()
@@ -33,8 +31,6 @@ export const answer = <V, S = never>(value: V, state?: S): Answer<V, S> => ({ [k
  * dispatcher gets the reason from `outcome()`, with its type.
  *
  * @example
- * import { reducer } from 'rxraft/store'
- *
  * const booked = reducer(t.string, (draft: string[], slot) => (draft.includes(slot) ? decline('taken') : void draft.push(slot)))
  */
 export const decline = <const E>(reason: E): Decline<E> => ({ [kind]: 'Decline', value: reason })

@@ -21,37 +21,28 @@ export interface Declined<E> {
 }
 
 /**
- * The error of a proposal whose reducer threw. `cause` is what it threw.
+ * The error of a proposal whose reducer threw or declined. `cause` is what it threw, or its reason to decline.
  *
  * @example
  * await server.propose(1).result().catch((error) => error instanceof ReducerError && alarm(String(error.cause)))
  */
-export class ReducerError extends Error {
+export class ReducerError<End extends Threw | Declined<unknown> = Threw> extends Error {
   override readonly name = 'ReducerError'
   /** The command has changed nothing. */
   readonly mayBeApplied = false
 
   constructor(
     /** The last event of the proposal. */
-    readonly reason: Threw,
+    readonly reason: End,
   ) {
-    super(`The reducer threw, so the command has changed nothing. ${describeThrown(reason.error)}`, { cause: reason.error })
+    super(sentence(reason), { cause: reason._tag === 'Threw' ? reason.error : reason.reason })
   }
 }
 
-/** The error of `result()` if the reducer has declined. `outcome()` gives the reason with its type, and no error. */
-export class DeclinedError extends Error {
-  override readonly name = 'DeclinedError'
-  /** The command has changed nothing. */
-  readonly mayBeApplied = false
-
-  constructor(
-    /** The last event of the proposal. */
-    readonly reason: Declined<unknown>,
-  ) {
-    super(`The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(reason.reason))}`)
-  }
-}
+const sentence = (end: Threw | Declined<unknown>): string =>
+  end._tag === 'Threw'
+    ? `The reducer threw, so the command has changed nothing. ${describeThrown(end.error)}`
+    : `The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(end.reason))}`
 
 type Progress<R> = ProposalEvent<R> | Aborted
 type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
@@ -78,7 +69,7 @@ export class ScanProposal<R> extends NotAPromise<ScanEvent<R>> implements ScanCa
 
   async result(options?: WaitOptions): Promise<R> {
     const verdict = verdictOf(await this.call$.result(options))
-    if (verdict._tag === 'Declined') throw new DeclinedError(verdict)
+    if (verdict._tag === 'Declined') throw new ReducerError(verdict)
     return verdict.result
   }
 }

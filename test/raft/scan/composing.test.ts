@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { map, take } from 'rxjs'
-import { answer, decline, DeclinedError, json, scanMachine, whileLeading } from 'rxraft'
+import { json, scanMachine, whileLeading } from 'rxraft'
+import { answer, decline } from 'rxraft/store'
 import { decide } from '../../../src/scan/decide.js'
 import { follow } from '../../../src/scan/follow.js'
 import { firstReplica } from '../../../src/scan/replica.js'
@@ -34,7 +35,7 @@ describe.each([5, 6])('the outcomes of a reducer in cluster version %d', (versio
     run(1)
     expect(await paid!.outcome()).toEqual({ _tag: 'Applied', index: 2, result: { cents: 5 } })
     expect(await declined!.outcome()).toEqual({ _tag: 'Declined', index: 3, reason: { lacks: 2 } })
-    await expect(declined!.result()).rejects.toThrow(DeclinedError)
+    await expect(declined!.result()).rejects.toMatchObject({ name: 'ReducerError', reason: { _tag: 'Declined' }, cause: { lacks: 2 } })
     await expect(threw!.outcome()).rejects.toMatchObject({ cause: expect.any(RangeError) })
     expect(metrics).toMatchObject([{ applied: 1, declined: 1, threw: 1, refused: 0 }])
     expect(values()[2]).toEqual({ account: { cents: 5 } })

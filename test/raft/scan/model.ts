@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
 import * as library from '../../../streams/index.js'
+import { decline } from '../../../streams/store.js'
 import { findings, spread, type Violation } from '../../mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
 import { asVersion5, type Create, ids, scanCluster } from './cluster.js'
@@ -33,7 +34,7 @@ const machineOf = ({ scanMachine }: Library, release: number, style: number, blo
   const reducer = (ledger: Ledger, { id, blockMs, textLength }: Command) => {
     if (blockMs > 0) block(blockMs)
     if (id % 7 === release % 7) throw new RangeError(`release ${release} has a bug`)
-    if (scanMachine === library.scanMachine && release > 0 && id % 11 === release) return library.decline(release)
+    if (scanMachine === library.scanMachine && release > 0 && id % 11 === release) return decline(release)
     const next = {
       bookings: [...ledger.bookings, [id, release]],
       text: textLength === 0 ? ledger.text : Array.from({ length: textLength }, (_, i) => `é${(id * i) % 977}`).join(''),

@@ -2,7 +2,8 @@ import { expect, it } from '@jest/globals'
 import { either, function as fp } from 'fp-ts'
 import type { Draft } from 'immer'
 import * as t from 'io-ts'
-import { answer, decline, type ScanMachine, scanMachine } from 'rxraft'
+import { type ScanMachine, scanMachine } from 'rxraft'
+import { answer, decline } from 'rxraft/store'
 
 /* The type checker runs these: `is` compiles only if the state, the result and the reasons have exactly these types. */
 
