@@ -11,16 +11,15 @@ import {
   type ObservableInput,
   of,
   type OperatorFunction,
-  throwError,
 } from 'rxjs'
 import { contentIn } from '../../../src/raft/annotated.js'
 import { absurd } from '../../../src/absurd.js'
 import type { DiscardSnapshots, ReadChunk, StoreSnapshot } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Snapshot } from '../stateMachine/stateMachine.js'
-import type { SnapshotStorage, StorageError } from './storage.js'
+import type { SnapshotStorage } from './storage.js'
 import type { SnapshotRef } from '../../../src/raft/ids.js'
-import { type StreamedSnapshot, takeStream } from './streamedSnapshot.js'
+import { type StorePiece, takeStream } from './streamedSnapshot.js'
 
 /** The effects that concern the snapshots of a storage. */
 export type SnapshotEffect = StoreSnapshot | ReadChunk | DiscardSnapshots
@@ -61,7 +60,7 @@ export const snapshotStore =
       // The next piece waits at the end of the queue, so that followers get their chunks meanwhile.
       const call = (next: SnapshotEffect | Streaming): Observable<RaftEvent> => {
         if (next._tag !== 'Streaming') return ask(storage, next, check)
-        return streaming.has(next.effect.ref) ? storePiece(storage, next, (rest) => queue.push(rest)) : EMPTY
+        return streaming.has(next.effect.ref) ? next.stream(next.effect, call, (effect) => queue.push({ ...next, effect })) : EMPTY
       }
 
       // A loop, not a recursion, as in `groupCommit`: a storage may answer at once.
@@ -93,7 +92,7 @@ export const snapshotStore =
             if (stream === undefined || effect._tag !== 'StoreSnapshot') queue.push(effect)
             else {
               streaming.add(effect.ref)
-              queue.push({ _tag: 'Streaming', effect, stream, offset: 0 })
+              queue.push({ _tag: 'Streaming', effect, stream })
             }
             if (!busy) work()
           },
@@ -102,30 +101,11 @@ export const snapshotStore =
       )
     })
 
-/** The rest of a `StreamedSnapshot`, from `offset` on. */
+/** The rest of a streamed snapshot, from the `offset` of its effect on. */
 interface Streaming {
   readonly _tag: 'Streaming'
   readonly effect: StoreSnapshot
-  readonly stream: StreamedSnapshot
-  readonly offset: number
-}
-
-/** On a full disk the snapshot begins again, in one piece: only for that does a storage wait until it has space. */
-const storePiece = (storage: SnapshotStorage, rest: Streaming, goOn: (rest: Streaming) => void): Observable<RaftEvent> => {
-  const { effect, stream, offset } = rest
-  const whole$ = concat(
-    defer(() => storage.discard([effect.ref])).pipe(ignoreElements()),
-    stream.whole$.pipe(mergeMap((data) => ask(storage, { ...effect, data }, null))),
-  )
-  return stream.next$.pipe(
-    mergeMap(({ data, last }) => ask(storage, { ...effect, offset, data, last }, null)),
-    mergeMap((event) => {
-      if (event._tag !== 'ChunkStored') return of(event)
-      goOn({ ...rest, offset: event.offset })
-      return EMPTY
-    }),
-    catchError((error: unknown) => ((error as Partial<StorageError> | null)?._tag === 'StorageFull' ? whole$ : throwError(() => error))),
-  )
+  readonly stream: StorePiece
 }
 
 /** The events that answer `effect` when it is done. */
