@@ -16,6 +16,8 @@ export interface Reduced<S, R = unknown> {
 
 /** `reduce` throws this if the reducer returns `decline(reason)`. */
 export class Declination extends Error {
+  override readonly name = 'Declination'
+
   constructor(readonly reason: unknown) {
     super(`The reducer declined: ${JSON.stringify(reason)}`)
   }

@@ -1,5 +1,6 @@
 import { absurd } from '../absurd.js'
 import type { MessageSeq } from '../raft/ids.js'
+import type { Propose } from '../raft/messages.js'
 import { isSilent } from '../raft/rules/checkQuorum.js'
 import { isAnswerable } from '../raft/rules/forwarding.js'
 import { answeredByQuorum } from '../raft/rules/leaderReads.js'
@@ -128,11 +129,14 @@ const deposed = ({ term, batches, phase }: Lead): LeadEffect => ({
 /** A follower sends a further batch only if it has given up the last one. More than this many are dropped. */
 const maxBatchesOfFollower = 4
 
+const isSurplus = ({ batches }: Lead, { from, seq }: Propose): boolean => {
+  const held = batches.flatMap((batch) => (batch._tag === 'Received' && batch.message.from === from ? batch.message.seq : []))
+  return held.includes(seq) || held.length >= maxBatchesOfFollower
+}
+
 const offer = (lead: Lead, batch: Batch, leader: LeaderDraft, context: LeadContext): Step => {
   if (lead.batches.length === 0) return advance({ term: leader.currentTerm, batches: [batch], phase: idle }, leader, context)
-  const isOfSender = (other: Batch): boolean =>
-    other._tag === 'Received' && batch._tag === 'Received' && other.message.from === batch.message.from
-  return [lead.batches.filter(isOfSender).length < maxBatchesOfFollower ? { ...lead, batches: [...lead.batches, batch] } : lead, []]
+  return [batch._tag === 'Received' && isSurplus(lead, batch.message) ? lead : { ...lead, batches: [...lead.batches, batch] }, []]
 }
 
 const advance = (lead: Lead, leader: LeaderDraft, context: LeadContext): Step => {

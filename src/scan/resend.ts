@@ -3,7 +3,7 @@ import { annotate, contentIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
-import type { ProposeReply } from '../raft/messages.js'
+import type { Propose, ProposeReply } from '../raft/messages.js'
 import { leaderOf, type Server } from '../raft/state/server.js'
 import type { Transition } from '../transition.js'
 import { isResent, type Proposed } from './batch.js'
@@ -21,6 +21,7 @@ interface Sent {
   readonly leader: NodeId
   readonly term: Term
   readonly seq: MessageSeq
+  readonly heard: MessageSeq
   readonly since: LogIndex
 }
 
@@ -88,9 +89,9 @@ export const stepResend = (state: Resend, event: ResendEvent, context: ResendCon
   }
 }
 
-const sentBy = ({ currentTerm: term, log, commitIndex }: Server, leader: NodeId, seq: MessageSeq, batch: Proposed): Sent => {
+const sentBy = ({ currentTerm: term, counters, log, commitIndex }: Server, leader: NodeId, seq: MessageSeq, batch: Proposed): Sent => {
   const since = log.lastTerm === term ? log.lastIndex : commitIndex
-  return { batch, leader, term, seq, since }
+  return { batch, leader, term, seq, heard: counters.heard, since }
 }
 
 /** An election with a split vote, and the first commit after it, take no longer than this. */
@@ -99,7 +100,7 @@ const afterElection = ({ server, now }: ResendContext): number => now + 4 * serv
 /** A leader that holds the batch says so with each heartbeat. */
 const awaited = (sent: Sent, context: ResendContext): Resend => {
   const { server, now } = context
-  const isLed = server.currentTerm === sent.term && leaderOf(server) === sent.leader
+  const isLed = server.currentTerm === sent.term && leaderOf(server) === sent.leader && !isResent(sent.batch)
   return { _tag: 'Awaited', sent, until: isLed ? now + server.settings.electionTimeoutMs.max : afterElection(context) }
 }
 
@@ -147,6 +148,16 @@ const mayBeIn = (log: Server['log'], { batch, since, term }: Sent): boolean => {
 
 const send = (state: Returned, { server, now }: ResendContext): Step =>
   leaderOf(server) === null && now < state.until ? [state, []] : [noResend, [state.batch]]
+
+/**
+ * A copy of the message with a resent batch, while that has no answer. A server that has blocked may have lost its
+ * connections without knowing it yet. A leader takes only one of the copies.
+ */
+export const copyOfResent = (state: Resend, server: Server): Propose | null => {
+  if (!('sent' in state) || !isResent(state.sent.batch)) return null
+  const { batch, leader, term, seq, heard } = state.sent
+  return { _tag: 'Propose', from: server.id, to: leader, term, seq, heard, commands: firstMessageOf(batch, server).commands }
+}
 
 /** The batch of a former leader may be longer than a message. */
 export const firstMessageOf = (batch: Proposed, { settings }: Server): Proposed => {

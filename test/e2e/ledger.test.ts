@@ -48,10 +48,10 @@ it('the ledger of docs/streams.md is equal on three processes after kills, snaps
   const readAll = () => Promise.all(all.map((i) => firstValueFrom(defer(() => ask(i)).pipe(retry({ count: 300, delay: 100 })))))
 
   const first = startAll()
-  expect(await readAll()).toEqual([{}, {}, {}])
+  expect(await readAll()).toEqual(Array(3).fill({ accounts: {} }))
   for (let n = 0; n < 25; n++) await ask(n % 3, { method: 'POST', body: '{"to":"ann@example.com","cents":1}' })
   await killEach(first)
   rmSync(join(cwd, 'data/n2'), { recursive: true })
   startAll()
-  expect(await readAll()).toEqual(Array(3).fill({ 'ann@example.com': 25 }))
+  expect(await readAll()).toEqual(Array(3).fill({ accounts: { 'ann@example.com': 25 } }))
 }, 120_000)

@@ -2,9 +2,9 @@ import { Observable, Subject, type Subscriber, type Subscription } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { type Forwarded, type Proposed, upkeep } from '../../../src/scan/batch.js'
+import { type Forwarded, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes } from '../../../src/scan/lead.js'
-import { type ClientAnswer, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
+import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
@@ -107,7 +107,8 @@ export class Gate implements Beside {
   }
 
   private get isResending(): boolean {
-    return this.resend._tag === 'Awaited' || this.resend._tag === 'Returned'
+    const { resend } = this
+    return resend._tag === 'Forwarded' ? isResent(resend.sent.batch) : resend._tag !== 'Idle'
   }
 
   /** The loop would put off an event that a new state causes. So the gate acts in a turn of its own. */
@@ -136,12 +137,19 @@ export class Gate implements Beside {
     } catch (error) {
       this.out?.error(error)
     }
-    if (this.server === null || !(this.leading.isBusy || this.isResending)) return
+    if (this.server === null || !(this.leading.isBusy || this.isResending || this.slowWork.hasNews)) return
     this.timer ??= this.options.scheduler.schedule(() => {
       this.timer = undefined
-      this.leading.beat(this.server!)
-      this.wake()
+      this.beat(this.server!)
     }, this.options.heartbeatMs)
+  }
+
+  private beat(server: Server): void {
+    const copy = this.isPatient() ? null : copyOfResent(this.resend, server)
+    if (copy !== null) this.message$.next(copy)
+    this.slowWork.repeatNews()
+    this.leading.beat(server)
+    this.wake()
   }
 
   private stop(): void {

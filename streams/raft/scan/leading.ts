@@ -32,6 +32,8 @@ export interface LeadingPorts {
 /** The first leader may still be blocked, so no server knows how long a resent command takes. It has no third chance. */
 const resentGraceMs = 30_000
 
+const maxDoublings = 4
+
 /** One term in which this server leads. */
 interface Office {
   readonly term: number
@@ -48,6 +50,8 @@ export class Leading {
   private lead = noLead
   private office: Office | null = null
   private isAnnounced = false
+  /** How often this server has passed the lead on, because it could not decode the state. */
+  private handOvers = 0
   private readonly events: LeadEvent[] = []
 
   constructor(
@@ -96,10 +100,13 @@ export class Leading {
     const { office } = this
     if (office === null) return
     this.reassureFollowers(server)
-    // The pause bounds the rate of elections if no voter can decode the state.
-    const isDue = office.reducer.isUnreadable && this.options.scheduler.now() - office.begunAt >= server.settings.electionTimeoutMs.min
-    const to = isDue ? nextVoter(server) : null
-    if (to !== null) this.ports.submit({ _tag: 'TransferRequested', request: 0, to })
+    if (!office.reducer.isUnreadable) return
+    // The pause grows, which bounds the rate of elections while no voter can decode the state.
+    const pauseMs = server.settings.electionTimeoutMs.min * 2 ** Math.min(this.handOvers, maxDoublings)
+    const to = this.options.scheduler.now() - office.begunAt >= pauseMs ? nextVoter(server) : null
+    if (to === null) return
+    this.handOvers++
+    this.ports.submit({ _tag: 'TransferRequested', request: 0, to })
   }
 
   /** An event that an effect causes waits until all effects of the step are performed. */

@@ -22,12 +22,16 @@ const kinds = { grace: 1, deposed: 2 } as const
 /** An announcement costs a round trip, and delays a failover. So a leader goes back to none after this time. */
 const cautiousMs = 60_000
 
+/** A server that has blocked may have lost its connections, so it sends `deposed` with this many heartbeats. */
+const repeats = 10
+
 /** What a server knows of slow commands: when its own lead needs an election grace, and when it grants one. */
 export class SlowWork {
   readonly grace: ElectionGrace
   private readonly graces$ = new Subject<ReadonlyArray<Grace>>()
   private lastBlock = { forMs: 0, at: -Infinity }
   private hasCostALead = false
+  private repeatsLeft = 0
   private sent = 0
   private heard = { term: 0, serial: 0, lastIndex: Infinity }
 
@@ -66,6 +70,17 @@ export class SlowWork {
 
   deposed(): void {
     this.hasCostALead = true
+    this.repeatsLeft = repeats
+    this.repeatNews()
+  }
+
+  get hasNews(): boolean {
+    return this.repeatsLeft > 0
+  }
+
+  repeatNews(): void {
+    if (!this.hasNews) return
+    this.repeatsLeft--
     this.tellAll(kinds.deposed, this.lastBlock.forMs)
   }
 

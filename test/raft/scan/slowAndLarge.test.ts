@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
-import { NEVER } from 'rxjs'
+import { filter, NEVER } from 'rxjs'
 import { type Inspection, scanMachine, whileLeading } from 'rxraft'
 import { plainSteps } from '../../../streams/raft/loop/throughImmer.js'
 import { acceptsTrace } from '../../../streams/testing/trace/figure2/accepts.js'
 import { lineOf } from '../../../streams/testing/trace/lineOf.js'
 import { now, seen } from '../server/cluster.js'
-import { asVersion5, scanCluster, thisRelease } from './cluster.js'
+import { asVersion5, type Create, scanCluster, thisRelease } from './cluster.js'
 
 const counted = (length: number, first = 1) => Array.from({ length }, (_, i) => ({ _tag: 'Applied', result: first + i }))
 
@@ -56,6 +56,28 @@ describe('a command that blocks the leader', () => {
     const { send, steps } = slowCluster()
     send(at, [0, 1_000, 0], 5_000)
     expect(acceptsTrace(steps.map(lineOf))).toMatchObject({ _tag: 'Accepted' })
+  })
+
+  it('commits although the first messages after the block are lost, as on connections that have timed out', () => {
+    const cluster = scanCluster()
+    const { deploy, block, send, scheduler } = cluster
+    let isLostUntil = 0
+    const lossy: Create = ({ network, ...rest }) =>
+      thisRelease({
+        ...rest,
+        network: (message$, user) => network(message$.pipe(filter(({ from }) => from !== 'n1' || scheduler.now() > isLostUntil)), user),
+      })
+    deploy(
+      (i) => ({
+        stateMachine: scanMachine((count: number, ms: number) => {
+          block(i, ms)
+          return count + 1
+        }, 0),
+      }),
+      lossy,
+    )
+    isLostUntil = scheduler.now() + 2_300
+    expect(send(0, [2_000], 6_000)).toMatchObject(counted(1))
   })
 
   it('delays no failover after it', () => {

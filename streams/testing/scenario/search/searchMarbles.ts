@@ -123,7 +123,10 @@ const watchReducer = (options: MarbleSearch): { readonly watched: MarbleSearch; 
   }
   const checkReducer = (): void => {
     if (!hasReduced)
-      throw new Error(`The reducer threw for every command, so the rule was not checked. ${describeThrown(cause)}`, { cause })
+      throw new Error(
+        `The reducer ${(cause as Error | undefined)?.name === 'Declination' ? 'declined' : 'threw for'} every command, so the rule was not checked. ${describeThrown(cause)}`,
+        { cause },
+      )
   }
   return { watched: { ...options, stateMachine: { ...stateMachine, reduce } }, checkReducer }
 }
