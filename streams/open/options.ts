@@ -10,6 +10,7 @@ import { InvalidOption } from '../../src/options/invalidOption.js'
 import { checkSpelling } from '../../src/options/misspelt.js'
 import type { Credentials, Renewable } from '../base/tls/credentials.js'
 import type { Secret } from '../base/tls/secret.js'
+import { warnOfMisspelling } from '../base/warn.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { name } from '../raft/storage/disk/bootstrap.js'
 import { addressIn, defaultPort, foundersIn, type Peers, unreachable } from './peers.js'
@@ -66,26 +67,14 @@ export interface ReplicaOptions extends WaitOptions {
   readonly scheduler?: SchedulerLike
 }
 
-const names = [
-  'id',
-  'peers',
-  'data',
-  'secret',
-  'tls',
-  'cluster',
-  'address',
-  'listen',
-  'mayFound',
-  'mayVote',
-  'heal',
-  'log',
-  'recorderBytes',
-  'signal',
-]
+const names = ['id', 'peers', 'data', 'secret', 'tls', 'cluster', 'address', 'listen', 'mayFound', 'heal', 'log', 'recorderBytes', 'signal']
+
+/** A near miss of these only warns. */
+const addedNames = ['mayVote']
 
 /** The options of the server itself. */
 export const othersIn = <O extends object>(options: O): Omit<O, Exclude<keyof ReplicaOptions, 'scheduler'>> =>
-  Object.fromEntries(Object.entries(options).filter(([key]) => !names.includes(key))) as O
+  Object.fromEntries(Object.entries(options).filter(([key]) => !names.includes(key) && !addedNames.includes(key))) as O
 
 /** The place of a replica among the others. */
 export interface Place {
@@ -100,6 +89,7 @@ export interface Place {
 export const tunedReplica = (options: ReplicaOptions) => {
   record('options', options)
   checkSpelling(options, names)
+  warnOfMisspelling(options, addedNames)
   for (const own of ['network', 'storage'])
     if (own in options) throw new InvalidOption(own, 'is made from `peers` and `data`: leave it out, or use createStore or createRaft')
   const { cluster = 'rxraft', mayFound = true, mayVote = true, heal, log, recorderBytes } = options

@@ -13,7 +13,7 @@ import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import { warn } from '../base/warn.js'
 import { checkUser } from '../../src/store/format/users.js'
-import { type StateChange, stateChanges } from './read/changes.js'
+import { stateChanges, type TimedChange } from './read/changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
 import { createJobs, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
@@ -83,7 +83,7 @@ export interface Store<S, Type extends string = string>
    * pace, without a buffer. It completes only when the server is closed or killed, and fails with a `ChangesError`.
    * Throws `InvalidOption` if `after` is not a position.
    */
-  changes(options?: ChangesOptions): IterableObservable<StateChange<S>>
+  changes(options?: ChangesOptions): IterableObservable<TimedChange<S>>
 }
 
 /**
@@ -129,11 +129,12 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes })
   const { rootReducer } = code
-  const { store$ } = machine
+  const { store$, isRestoring } = machine
   const { clock } = writes
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
-  const { readIndex, execute, hasCaughtUp$ } = watchCatchUp({ readIndex: machine.readIndexOf(raft), execute: writes.execute })
+  const requests = { readIndex: machine.readIndexOf(raft), execute: writes.execute }
+  const { readIndex, execute, hasCaughtUp$, watch$ } = watchCatchUp({ ...requests, inspect$: raft.inspect$, isRestoring })
   const versions = manageVersions({ ...tuned, raft, rootReducer, store$, execute, readIndex, trialCache, maxCommandBytes })
   const dispatch = (command: Command): Dispatched => store.dispatch(command)
   const isBusy = (): boolean => background !== undefined && outbox.size > 0
@@ -157,7 +158,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     start: () => {
       warning?.unsubscribe()
       raft.start()
-      const work$ = merge(writes.run(), outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft))
+      const work$ = merge(writes.run(), outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft), watch$)
       const warning$ = merge(timeWarnings(raft, store$), codeSkewWarnings(store$, scheduler), sizeWarnings(raft, store$, heap, scheduler))
       background ??= merge(work$, warning$).pipe(takeUntil(stopped$)).subscribe(onTrouble)
     },
@@ -171,11 +172,11 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
       const valid = rootReducer.validate(command, maxCommandBytes)
       if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
-      if (outbox.isFull(tuned.maxStateBytes ?? defaultStateLimit(heap))) return new Dispatched<V, E>().end(tooManyBytes)
+      if (outbox.isFull(tuned.maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
       return outbox.add(valid, signal, user, madeFor) as Dispatched<V, E>
     },
     changes: (callOptions) =>
-      stateChanges({ raft, code, store$, isStopped$, scheduler }, callOptions) as IterableObservable<StateChange<StateOf<Slices>>>,
+      stateChanges({ raft, code, store$, isStopped$, scheduler }, callOptions) as IterableObservable<TimedChange<StateOf<Slices>>>,
     ...reader,
     ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : reader.getState()), scheduler, maxReads }),
     ...storeQueries({ ...served, getState: reader.getState, read: (select, callOptions) => store.read(select, callOptions) }),
@@ -184,7 +185,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...disposing(close),
   }
   const pageCounts = { pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }
-  const reads = { replica$: served$, hasCaughtUp$, readIndex, settledReadIndex: versions.readIndex, isRestoring: machine.isRestoring }
+  const reads = { replica$: served$, hasCaughtUp$, readIndex, settledReadIndex: versions.readIndex, isRestoring }
   const ends = { stopped$, isStopped$, isClosing$ }
   return attachInternals(store, { ...code, ...reads, execute, clock, maxCommandBytes, scheduler, ...ends, dueReports, pageCounts })
 }

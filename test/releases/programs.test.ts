@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import * as t from 'io-ts'
 import { Agent, request } from 'node:http'
 import { concatMap, EMPTY, filter, firstValueFrom, from, map, mergeMap, type Observable, of, Subscription, timer, toArray } from 'rxjs'
@@ -37,16 +37,19 @@ import {
   type ConnectedStore,
   createStore,
   type Holder,
+  type OfflineStorage,
   type PageStatus,
   type Recipe,
   reducer,
   type ReducerContext,
   slice,
+  type StateChange,
   type Store,
   type Tick,
 } from 'rxraft/store'
 import type { ServeStoreOptions } from 'rxraft/ws'
 import { listen } from '../kvService/httpCluster.js'
+import { counter, storeCluster } from '../store/cluster.js'
 
 /* Programs as they were written for a release, with its names, entries and shapes. They are never changed. */
 
@@ -275,5 +278,69 @@ describe('programs for d0dd6440', () => {
     const _ticks = (store: Store<unknown>) => store.schedule('b', { everyMs: 1 }, ({ version }: Required<Tick>) => of(version + 1))
     const _status = (page: ConnectedStore<unknown>): Required<PageStatus> => page.status.getState()
     expect([later, typed].map((recipe) => recipe(0, 1, { version: 1, user: null, now: 2 }))).toEqual([3, 3])
+  })
+})
+
+const runningCluster = () => {
+  const cluster = storeCluster({ counter })
+  cluster.startAll()
+  cluster.run(2_000)
+  return { ...cluster, follower: cluster.followers()[0]! }
+}
+
+describe('programs for dd28607e', () => {
+  it.each(['real', 'fake'])('a test with %s timers awaits `close()` in virtual time, while calls are pending', async (timers) => {
+    const { follower, network, run } = runningCluster()
+    network.isolate(follower.id)
+    const dispatched = follower.dispatch(counter.added(1))
+    follower.raft.readIndex()
+    run(10)
+    if (timers === 'fake') jest.useFakeTimers()
+    await follower[Symbol.asyncDispose]().finally(() => jest.useRealTimers())
+    expect(await firstValueFrom(dispatched)).toEqual({ _tag: 'Stopped' })
+  })
+
+  it('a change that is made by hand, and a wrapped storage', () => {
+    const place = { position: '1', index: 1, state: 0 }
+    const change: StateChange<number> = {
+      ...place,
+      _tag: 'Command',
+      command: counter.added(1),
+      user: null,
+      outcome: 'Reduced',
+      patches: [],
+    }
+    const _wrap = (inner: OfflineStorage): OfflineStorage => ({
+      user: inner.user,
+      erase: () => inner.erase(),
+      visit: (page) => inner.visit(page),
+    })
+    expect(change.state).toBe(0)
+  })
+
+  it('a reducer with a key of its own that is near a later option', () => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const options = { since: 1, interval: 5 }
+    slice({ name: 'clock', initial: 0, reducers: { ticked: reducer(t.void, (count: number) => count + 1, options) } })
+    expect(warn.mock.calls).toEqual([[expect.stringMatching(/clock.ticked .* did you mean internal/)]])
+    warn.mockRestore()
+  })
+})
+
+describe('programs for 1ff1c22b', () => {
+  it('a test closes a store, and moves the virtual time between its awaits until the command has ended', async () => {
+    const { follower, run } = runningCluster()
+    const dispatched = follower.dispatch(counter.added(1))
+    follower.close()
+    for (let ms = 0; ms < 200; ms++) await new Promise((resolve) => setImmediate(resolve)).then(() => run(1))
+    expect(await firstValueFrom(dispatched)).toMatchObject({ _tag: 'Reduced' })
+  })
+
+  it('functions that read the fields that came with it', () => {
+    /* oxlint-disable typescript/no-unsafe-return -- these fields are `any` in the types that programs name */
+    const timeOf = (change: StateChange<number>): number | null => (change._tag === 'Command' ? change.now : null)
+    const _erased = (offline: OfflineStorage): Observable<void> => offline.erased$
+    /* oxlint-enable typescript/no-unsafe-return */
+    expect(timeOf({ _tag: 'State', position: '1', index: 1, state: 0 })).toBeNull()
   })
 })

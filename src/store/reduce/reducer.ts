@@ -2,7 +2,7 @@ import * as t from 'io-ts'
 import type { Filled } from '../../filled.js'
 import { flag, fn, record, whole } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
-import { checkSpelling } from '../../options/misspelt.js'
+import { checkSpelling, findMisspelling } from '../../options/misspelt.js'
 import { isStandardSchema, type StandardSchema } from '../../options/standardSchema.js'
 import type { Answer, Decline } from './reply.js'
 
@@ -50,6 +50,8 @@ export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A
   readonly since: number
   /** True if no page may dispatch it. */
   readonly internal?: boolean
+  /** @internal Names an option that may be misspelt. `slice` shows it. */
+  readonly warning?: string
 }
 
 export type AnyReducer<D = any> = Reducer<D, any, any, Returned<D>>
@@ -123,13 +125,21 @@ export function reducer(payload: unknown, recipe?: unknown, options?: unknown): 
 
 const reducerOf = (payload: unknown, recipe: unknown, options: unknown = {}): unknown => {
   record('options', options)
-  checkSpelling(options as object, ['prepare', 'since', 'internal'])
+  checkSpelling(options as object, ['prepare', 'since'])
+  const warning = findMisspelling(options as object, ['internal'])?.message
   const { prepare, since = 1, internal = false } = options as ReducerOptions<unknown, any>
   if (prepare !== undefined) fn('prepare', prepare)
   whole()('since', since)
   flag('internal', internal)
   const checks = isStandardSchema(payload) && !isCodec(payload) ? { codec: t.unknown, schema: payload } : { codec: payload }
-  return checkedReducer('', { ...checks, recipe, prepare: prepare ?? null, since, ...(internal && { internal }) })
+  return checkedReducer('', {
+    ...checks,
+    recipe,
+    prepare: prepare ?? null,
+    since,
+    ...(internal && { internal }),
+    ...(warning && { warning }),
+  })
 }
 
 export const isCodec = (value: unknown): boolean =>

@@ -1,6 +1,6 @@
 import { concat, defer, EMPTY, interval, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
 import { leads, type Server } from '../../../src/raft/state/server.js'
-import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
+import { whenTimeStandsStill } from '../../base/time/standstill.js'
 import type { TransfersSink } from '../sinks/transfer.js'
 import type { Linger } from './hooks.js'
 import type { Lifecycle } from './lifecycle.js'
@@ -33,10 +33,10 @@ const pollMs = 2
 
 /**
  * Completes as soon as `isBusy` is false, perhaps at once. Polling costs the path of a command nothing.
- * It does not wait on fake timers, because nothing advances them while `afterEach` awaits `close()`.
+ * It gives up if the time stands still, because nothing advances the clock of a test that awaits `close()`.
  */
 export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> =>
-  defer(() => (isBusy() && !runsOnFakeTimers(scheduler) ? interval(pollMs, scheduler).pipe(takeWhile(isBusy)) : EMPTY))
+  defer(() => (isBusy() ? interval(pollMs, scheduler).pipe(takeWhile(isBusy), takeUntil(whenTimeStandsStill(scheduler))) : EMPTY))
 
 /**
  * Closes a server in good order. First the calls in flight end. Then a leader hands over (thesis §3.10), so that the

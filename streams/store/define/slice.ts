@@ -104,8 +104,10 @@ export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
   const made = typeof given === 'function' ? (given as (make: typeof reducer) => unknown)(reducer) : given
   record('reducers', made)
   const reducers = Object.entries(made as object).map(([key, one]) => [key, checkedReducer(`reducers.${key}.`, one)] as const)
-  for (const [key, { recipe }] of reducers)
+  for (const [key, { recipe, warning }] of reducers) {
+    if (warning !== undefined) warn(`The reducer ${name}/${key} ignores an option. ${warning}`)
     if (isAsync(recipe)) warn(`The reducer ${name}/${key} is async, so its commands end as \`Threw\`: wait before \`dispatch\`.`)
+  }
   if (initial === undefined) throw new InvalidOption('initial', 'must be given: it is the state before the first command')
   const withoutTables = tablesOfSlice(name, initial).reduce<Readonly<Record<string, unknown>>>(
     (state, { path }) => withPartAt(state, path, null),

@@ -23,20 +23,36 @@ import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
  * @example
  * store.changes().subscribe((change) => console.log(change.position, change._tag === 'Command' ? change.patches : change.state))
  */
-export type StateChange<S> = { readonly position: string; readonly index: number; readonly state: S } & (
+export type StateChange<S> = ChangeWith<
+  S,
+  {
+    /** As a store gives it: a number or null. A change that a program makes itself may leave it out. */
+    // eslint-disable-next-line @typescript-eslint/no-explicit-any -- only `any` may be left out, and yet be read without a check
+    readonly now?: any
+  }
+>
+
+/** A change as a store gives it. */
+export type TimedChange<S> = ChangeWith<
+  S,
+  {
+    /** The time that its reducer got, in milliseconds since 1970. Null if an older release has left it out. */
+    readonly now: number | null
+  }
+>
+
+type ChangeWith<S, Time> = { readonly position: string; readonly index: number; readonly state: S } & (
   | { readonly _tag: 'State' }
-  | {
+  | (Time & {
       readonly _tag: 'Command'
       readonly command: StoreCommand
       /** The id of the user who dispatched it; null if there is none. */
       readonly user: string | null
-      /** The time that its reducer got, in milliseconds since 1970. Null if an older release has left it out. */
-      readonly now: number | null
       /** Only `Reduced` can change the state. */
       readonly outcome: 'Reduced' | 'Declined' | 'Threw'
       /** Immer's patches: with `applyPatches` on the state before, they give `state`. */
       readonly patches: ReadonlyArray<Patch>
-    }
+    })
 )
 
 interface ChangesContext {
@@ -53,7 +69,7 @@ interface ChangesContext {
  * from the last snapshot on, with a replica of its own. One that has caught up takes the server's replica and its
  * changes.
  */
-export const stateChanges = (context: ChangesContext, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
+export const stateChanges = (context: ChangesContext, options?: ChangesOptions): CursorObservable<TimedChange<State>> => {
   const { after, signal } = changesOptions(options)
   const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
   // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- `createRaft` makes one
@@ -65,14 +81,14 @@ export const stateChanges = (context: ChangesContext, options?: ChangesOptions):
 const maxRecent = 2_048
 
 const replayChanges =
-  (entries: Cursor<Change>, { code, store$ }: ChangesContext, after: Position | null): Cursor<StateChange<State>> =>
+  (entries: Cursor<Change>, { code, store$ }: ChangesContext, after: Position | null): Cursor<TimedChange<State>> =>
   (reader) => {
     const step = entries(reader)
     const complete = createStateCompleter(code.rootReducer.initial, code.version)
     let latest = store$.value
     let recent = noChangesSince(latest.appliedIndex)
     let replica = emptyReplica(code.rootReducer)
-    let work: Iterator<StateChange<State> | undefined, void> | null = null
+    let work: Iterator<TimedChange<State> | undefined, void> | null = null
     let skipUpTo = after
 
     reader.lifetime.add(
@@ -84,7 +100,7 @@ const replayChanges =
         latest = next
       }),
     )
-    function* replay(entry: Change): Generator<StateChange<State> | undefined, void> {
+    function* replay(entry: Change): Generator<TimedChange<State> | undefined, void> {
       const { index, position } = entry
       if (index <= replica.appliedIndex) return
       if (entry._tag === 'State') {
@@ -99,7 +115,7 @@ const replayChanges =
         : (yield* applyEntriesSliced(code, replica, [entry]) as Generator<undefined, AppliedEntries>).store
       yield* changesIn(replica, state, index)
     }
-    return (): Step<StateChange<State>> => {
+    return (): Step<TimedChange<State>> => {
       if (work === null) {
         const entry = step()
         if (typeof entry === 'string') return entry
@@ -115,7 +131,7 @@ const replayChanges =
   }
 
 /** The changes of a replica from an index on. `before` is the state there. Each state is made when it is asked for. */
-export function* changesIn({ changes, state: last }: ReplicaState, before: State, from: number): Generator<StateChange<State>, void> {
+export function* changesIn({ changes, state: last }: ReplicaState, before: State, from: number): Generator<TimedChange<State>, void> {
   let state = before
   for (const change of changes) {
     const { index, command, now, problem } = change

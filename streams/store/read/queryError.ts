@@ -5,6 +5,7 @@ import { canonicalize, queryKey, type QueryRefused, type QueryResult } from '../
 import { findFlaw } from '../../../src/store/values/plain.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { stopped, type Stopped } from '../../raft/sinks/stopped.js'
+import { warnOfMisspelling } from '../../base/warn.js'
 
 /**
  * The error that `query` rejects with. `reason` says why there is no value.
@@ -27,7 +28,8 @@ export class QueryError extends Error {
 
 /** The first value that is live. */
 export const firstLiveValue = <T>(result$: Observable<QueryResult<T>>, options: WaitOptions | undefined): Promise<T> => {
-  const aborted$ = whenAborted(signalIn(options, 'linearizable')).pipe(
+  warnOfMisspelling({ ...options }, ['linearizable'])
+  const aborted$ = whenAborted(signalIn(options)).pipe(
     map((cause) => {
       throw new QueryError(aborted, { cause })
     }),

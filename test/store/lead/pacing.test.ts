@@ -4,6 +4,7 @@ import { maxBudget, minBudget } from '../../../src/store/changes/footprint.js'
 import { reduceBatches } from '../../../src/store/lead/reduce.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
 import { decodeEntry, encodeEntry, encodeRequest } from '../../../src/store/log/entry.js'
+import { heapOf } from '../../../src/store/log/heap.js'
 import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { makeVersionSpec } from '../../../src/store/versions/migration.js'
@@ -89,7 +90,7 @@ it.each([wide.marked(), wide.counted()])('the entries in flight count what their
 
 it('commands are `Overloaded` while the pending ones have too many bytes', () => {
   const sink = slice({ name: 'sink', initial: 0, reducers: (reducer) => ({ got: reducer(t.string, (count) => count + 1) }) })
-  const cluster = storeCluster({ sink }, { maxStateBytes: minPendingLimit })
+  const cluster = storeCluster({ sink }, { maxStateBytes: minPendingLimit, heap: heapOf(6 * minPendingLimit) })
   const [store] = cluster.startAll()
   const endsOf = (length: number) => {
     const ends = Array.from({ length }, () => record(store!.dispatch(sink.got('x'.repeat(minPendingLimit / 4)))).values)
@@ -97,6 +98,18 @@ it('commands are `Overloaded` while the pending ones have too many bytes', () =>
     return ends.flat().map(({ _tag }) => _tag)
   }
   expect([...endsOf(5), ...endsOf(2)]).toEqual(['Reduced', 'Reduced', 'Reduced', 'Reduced', 'Overloaded', 'Reduced', 'Reduced'])
+})
+
+it.each([
+  ['an unknown', {}],
+  ['the advised', { heap: heapOf(384 << 20) }],
+])('a store with %s heap takes an import of more than a quarter of its limit', (_, options) => {
+  const sink = slice({ name: 'sink', initial: 0, reducers: (reducer) => ({ got: reducer(t.string, (count) => count + 1) }) })
+  const cluster = storeCluster({ sink }, { maxStateBytes: 64 << 20, ...options })
+  const [store] = cluster.startAll()
+  for (let i = 0; i < 500; i++) store!.dispatch(sink.got('x'.repeat(50_000)))
+  cluster.run(5_000)
+  expect(store!.getState().sink).toBe(500)
 })
 
 it('a small store takes 600 commands of 10 kB at once', () => {

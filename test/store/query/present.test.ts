@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { z } from 'zod'
+import { ids, storeCluster } from '../cluster.js'
 import { recorded, site } from './site.js'
-import { issue, queries, query, work } from './work.js'
+import { issue, queries, query, slices, work } from './work.js'
 
 describe('the clock', () => {
   it('ends a right and moves a list without a write, at a page and at a server', async () => {
@@ -83,4 +84,31 @@ it('a replica that replays its log has no live result before it has caught up', 
   await run(1_500)
   expect(count.all).toEqual([{ _tag: 'Loading' }, { _tag: 'Live', value: 4 }])
   expect(his.all.map(({ _tag }) => _tag)).toEqual(['Loading', 'Refused'])
+})
+
+describe('the first query of a server that has made no request', () => {
+  const size = query({ allow: () => true, select: ({ work }) => work.issues.size })
+  const running = () => {
+    const cluster = storeCluster(slices)
+    cluster.startAll()
+    cluster.run(1_000)
+    cluster.followers()[0]!.dispatch(work.filed({ a: issue(1) }))
+    cluster.run(1_000)
+    return { ...cluster, ask: (id: string) => recorded(cluster.store(id).query$(size, undefined, { user: { id: 'ann' } })).now() }
+  }
+
+  it('has a value at once', () => {
+    expect(ids.map(running().ask)).toEqual(ids.map(() => ({ _tag: 'Live', value: 1 })))
+  })
+
+  it('has none if the server has heard a leader only for a moment since its start', () => {
+    const { followers, crash, start, network, run, ask } = running()
+    const { id } = followers()[1]!
+    crash(id)
+    const store = start(id)
+    run(300)
+    network.isolate(id)
+    run(2_000)
+    expect([store.getState().work.issues.size, ask(id)._tag]).toEqual([1, 'Loading'])
+  })
 })

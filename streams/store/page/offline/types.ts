@@ -25,10 +25,17 @@ export interface OfflineStorage {
    * number of pending commands that were deleted. Rejects if the database does not answer.
    */
   erase(): Promise<number>
-  /** Emits when `erase()` has succeeded here, or when that of another tab has closed a page of this one. */
-  readonly erased$: Observable<void>
+  /** The `Observable<void>` of `offlineStorage`. A wrapper may leave it out. */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- only `any` may be left out, and yet be read without a check
+  readonly erased$?: any
   /** @internal Opens the journal of a page. */
   visit(page: OfflinePage): PageJournal
+}
+
+/** A storage as `offlineStorage` gives it. */
+export interface WatchedStorage extends OfflineStorage {
+  /** Emits when `erase()` has succeeded here, or when that of another tab has closed a page of this one. */
+  readonly erased$: Observable<void>
 }
 
 /** How a command ended that a closed page had left. */
