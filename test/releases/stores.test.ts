@@ -41,6 +41,7 @@ import { emptyDatabases } from '../store/serve/databases.js'
  * the activation of version 2, which doubles the cents.
  *
  * In dd28607e-store.txt the snapshot follows that activation, and the page has also stored the query `owned`.
+ * 1ff1c22b-store.txt has the same in format 5.
  */
 
 const account = (cents: number, owner: string | null) => ({ cents, owner, seal: Uint8Array.of(1, 2) })
@@ -188,7 +189,7 @@ const rowsWith = (cents: number) => ({ a: account(cents, 'ann'), $é: account(4,
 
 const withoutCode = { slices: { accounts: slice({ name: 'accounts', initial, reducers: {} }) }, version: 2 }
 
-describe.each(['d0dd6440', 'dd28607e'])('a store of %s', (release) => {
+describe.each(['d0dd6440', 'dd28607e', '1ff1c22b'])('a store of %s', (release) => {
   beforeEach(() => unpack(release))
 
   it('opens from its directory, and its offline page applies each pending command once', async () => {
@@ -225,8 +226,8 @@ describe('a log of commands, from d0dd6440', () => {
   }, 60_000)
 })
 
-describe('a log of changes and a stored query, from dd28607e', () => {
-  beforeEach(() => unpack('dd28607e'))
+describe.each(['dd28607e', '1ff1c22b'])('a log of changes and a stored query, from %s', (release) => {
+  beforeEach(() => unpack(release))
 
   it('opens without its reducers and its migration', async () => {
     const store = await open({ ...at('n1'), ...alone, ...withoutCode })
