@@ -1,5 +1,6 @@
-import { type QueryRefused, type QueryResult, refuseQuery } from '../query/results.js'
+import { hasValue, parseQueryKey, queryKey, type QueryRefused, type QueryResult, refuseQuery, type WireResult } from '../query/results.js'
 import { toJson } from '../values/json.js'
+import { lastResult, liveResult, type SubscriptionsState } from './subscriptions.js'
 
 /*
  * A list that grows. It is one query with a rising `limit`, so all its rows are of one log position, and it has no
@@ -97,12 +98,16 @@ const takeLarger = <Value>(state: ListState<Value>, larger: LoadedRows<Value>): 
   const { shown } = state
   const { result } = larger
   if (result._tag === 'Refused') return retry(state, larger.limit, result)
-  if (result._tag === 'Loading' || (result._tag === 'Stored' && shown.result._tag === 'Live')) return state
+  if (result._tag === 'Loading' || (result._tag === 'Stored' && (shown.result._tag === 'Live' || !continues(larger, shown)))) return state
   if (result._tag === 'Live' && larger.isCut && larger.rows.length <= shown.rows.length)
     return stopGrowing(state, refuseQuery('Invalid', 'A higher `limit` gives no more rows: pass that argument to the search of the query.'))
   const known = new Map(stableRows(state).map((row) => [toJson(row), row]))
   return { ...state, shown: larger, formerRows: new Map(larger.rows.map((row) => [row, known.get(toJson(row))])), growth: settled }
 }
+
+/** A stored result that begins with other rows is older than the shown one, and would take back edits. */
+const continues = (larger: LoadedRows<unknown>, { rows, keys }: LoadedRows<unknown>): boolean =>
+  rows.slice(0, larger.limit).every((row, i) => keys?.[i] === larger.keys?.[i] && toJson(row) === toJson(larger.rows[i]))
 
 /** A refused query may still fit with half of the pages that it loads ahead, or in the room of the shown result. */
 const retry = <Value>(state: ListState<Value>, refusedLimit: number, refusal: QueryRefused): ListState<Value> => {
@@ -120,3 +125,24 @@ const stopGrowing = <Value>(state: ListState<Value>, growth: Growth): ListState<
   count: Math.min(state.count, state.shown.limit),
   growth,
 })
+
+/**
+ * The last result of a list with at least the limit in `key`. A page stores a result for each limit, and follows only
+ * the one that the list has grown to. So the result of the first limit lacks all that has happened since.
+ */
+export const newestListResult = (state: SubscriptionsState, key: string): WireResult | undefined => {
+  const own = lastResult(state, key)
+  if (liveResult(state, key) !== undefined || (own !== undefined && !hasValue(own))) return own
+  const { name, args } = parseQueryKey(key)!
+  const coversOwn = (other: string): boolean => {
+    const limit = limitIn(parseQueryKey(other)?.args)
+    return limit >= limitIn(args) && other === queryKey(name, { ...(args as object), limit })
+  }
+  return state.byAge
+    .filter(coversOwn)
+    .map((other) => lastResult(state, other))
+    .filter((result) => result !== undefined && hasValue(result))
+    .at(-1)
+}
+
+const limitIn = (args: unknown): number => Number((args as { readonly limit?: unknown } | null | undefined)?.limit)

@@ -37,6 +37,8 @@ export interface SubscriptionsState<Page extends ReceivedState = ReceivedState> 
   readonly hasPending: boolean
   /** The last result of each query, oldest first. Those that are only cached for offline use come before the others. */
   readonly results: ReadonlyMap<string, WireResult>
+  /** The keys of the results, in the order in which they were last live. Showing one offline makes it no newer. */
+  readonly byAge: ReadonlyArray<string>
   /** How many results are cached without a subscription. */
   readonly maxStored: number
   /** The version that the page was built for, if it names one. */
@@ -83,6 +85,7 @@ export const noSubscriptions = (maxStored: number, builtFor?: number): Subscript
   subscriptions: new Map(),
   hasPending: false,
   results: new Map(),
+  byAge: [],
   maxStored,
   builtFor,
   page: null,
@@ -156,10 +159,13 @@ export const currentResult = (state: SubscriptionsState, key: string): WireResul
 const isOtherVersion = ({ page, builtFor }: SubscriptionsState): boolean =>
   builtFor !== undefined && ![0, builtFor].includes(page?.version ?? 0)
 
-/** The results that are shown, and whose rows join the page's tables. While a server is followed, those are live. */
+/**
+ * The results that are shown, and whose rows join the page's tables. While a server is followed, those are live.
+ * The newest comes last, so its rows count.
+ */
 export const shownResults = (state: SubscriptionsState): ReadonlyArray<PackedResult> =>
-  [...state.subscriptions.keys()].flatMap((key) => {
-    const result = lastResult(state, key)
+  state.byAge.flatMap((key) => {
+    const result = state.subscriptions.has(key) ? lastResult(state, key) : undefined
     const isJoined = state.connection._tag !== 'Following' || result === liveResult(state, key)
     return result !== undefined && hasValue(result) && isJoined ? [result] : []
   })
@@ -177,7 +183,9 @@ const reconcile = <Page extends ReceivedState>(given: SubscriptionsState<Page>):
   const isSubscribed = (key: string): boolean => admitted.has(key) || subscriptions.get(key) === 'Shown'
   const stored = evictOldest(latest([...state.results.keys()].filter((key) => !isSubscribed(key))), state.maxStored)
   const results = new Map([...stored, ...latest([...subscriptions.keys()].filter(isSubscribed))])
-  if (connection._tag === 'Offline' || connection.limits === undefined) return [{ ...state, results }, []]
+  const rankOf = (key: string): number => (liveResult(state, key) ? state.byAge.length : state.byAge.indexOf(key))
+  const byAge = [...results.keys()].sort((a, b) => rankOf(a) - rankOf(b))
+  if (connection._tag === 'Offline' || connection.limits === undefined) return [{ ...state, results, byAge }, []]
   const requested = new Map<string, Ask['wants']>([
     ...stored.map(([key]) => [key, 'Right'] as const),
     ...[...admitted].map((key) => [key, subscriptions.get(key) === 'Shown' ? 'Result' : 'Spare'] as const),
@@ -186,7 +194,7 @@ const reconcile = <Page extends ReceivedState>(given: SubscriptionsState<Page>):
   const asks = [...[...connection.requested.keys()].filter((key) => !requested.has(key)), ...requested.keys()]
     .filter((key) => requested.get(key) !== connection.requested.get(key))
     .map((query): Ask => ({ _tag: 'Ask', query, wants: requested.get(query) ?? 'Nothing' }))
-  return [{ ...state, results, connection: { ...connection, requested } }, asks]
+  return [{ ...state, results, byAge, connection: { ...connection, requested } }, asks]
 }
 
 /** Offline, the pending commands may be those of a closed page, so they hold all results that it has stored. */

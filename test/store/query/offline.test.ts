@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from '@jest/globals'
 import { firstValueFrom, switchMap } from 'rxjs'
 import { maxStoredResults } from '../../../src/store/page/messages.js'
 import { lastResult, noSubscriptions, shownResults, stepSubscriptions } from '../../../src/store/page/subscriptions.js'
-import { offlineStorage, type OfflineOptions } from '../../../streams/store.js'
+import { infiniteQuery, offlineStorage, type OfflineOptions } from '../../../streams/store.js'
 import { database } from '../../../streams/store/page/offline/database.js'
 import { lockAsBrowsersDo } from '../../browser/locks.js'
 import { emptyDatabases } from '../serve/databases.js'
@@ -234,4 +234,56 @@ it('a row that was moved offline shows in its new list after a reload, until the
   await second.goOnline()
   await run(300)
   expect([...new Set(board.all.map(({ _tag, value }) => `${_tag} ${[...value!.done.keys()].join()}`))]).toEqual(['Stored e', 'Live e'])
+})
+
+describe('a list that was scrolled', () => {
+  const scrolled = async () => {
+    const served = await browser()
+    const page = await served.tab(true)
+    const openList = (at = page) => {
+      const list = recorded(infiniteQuery(at, 'board', { team: 'acme' }, { pageSize: 2, rows: ({ open }) => open }))
+      const keys = (): string =>
+        list
+          .now()
+          .rows.map(([key]) => key)
+          .join('')
+      return { ...list, keys, more: (): Promise<void> => (list.now().loadMore(), served.run(1_200)) }
+    }
+    const list = openList()
+    await served.run()
+    await list.more()
+    return { ...served, page, list, openList }
+  }
+
+  it('opens offline with the edits since, again and again, and also in a new tab', async () => {
+    const { page, list, openList, dispatch, run, tab } = await scrolled()
+    await dispatch(work.deleted('a'))
+    await page.goOffline()
+    list.end()
+    for (let visits = 0; visits < 2; visits++) {
+      await run(1_200)
+      const again = openList()
+      expect(again.keys()).toBe('bc')
+      again.end()
+    }
+    await page.leave()
+    const restored = openList(await tab(false))
+    expect(restored.keys()).toBe('bc')
+    await restored.more()
+    expect(restored.keys()).toBe('bcde')
+  })
+
+  it.each([
+    ['a', 'bc'],
+    ['e', 'abcd'],
+  ])('grows offline into its former result only if that takes nothing back: without %s it has %s', async (id, keys) => {
+    const { page, list, openList, dispatch, run } = await scrolled()
+    list.end()
+    const short = openList()
+    await run(1_200)
+    await dispatch(work.deleted(id))
+    await page.goOffline()
+    await short.more()
+    expect(short.keys()).toBe(keys)
+  })
 })

@@ -10,6 +10,7 @@ import {
   type ListEvent,
   type ListState,
   type LoadedRows,
+  newestListResult,
   stepList,
   visibleRows,
 } from '../../../../src/store/page/infiniteList.js'
@@ -20,7 +21,7 @@ import { inOrder } from '../../../base/rx/inOrder.js'
 import { IterableObservable } from '../../../base/rx/iterable.js'
 import { validQueryKey } from '../../read/queryError.js'
 import type { ExternalStore } from '../../read/stateReader.js'
-import type { Querying } from './types.js'
+import type { Querying, ResultChoice } from './types.js'
 
 /** The options of an infinite list. */
 export interface InfiniteOptions<Value, Rows = Value> {
@@ -92,10 +93,11 @@ export const listSource = (page: Querying<Queries>, name: string, args: unknown,
   whole()('pageSize', pageSize)
   optional(fn)('rows', rows)
   validQueryKey(name, args)
-  const argsWith = (limit: number): object => Object.assign({}, args, { limit })
+  const choice: ResultChoice = { resultIn: newestListResult }
+  const argsWith = (limit: number): [object] => [Object.assign({}, args, { limit }), choice] as object[] as [object]
   return {
-    first: () => findRows(page.queryStore(name, argsWith(pageSize)).getState(), pageSize, rows),
-    follow: (limit) => page.query$(name, argsWith(limit)).pipe(map((result) => findRows(result, limit, rows))),
+    first: () => findRows(page.queryStore(name, ...argsWith(pageSize)).getState(), pageSize, rows),
+    follow: (limit) => page.query$(name, ...argsWith(limit)).pipe(map((result) => findRows(result, limit, rows))),
   }
 }
 

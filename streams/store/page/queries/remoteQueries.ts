@@ -53,7 +53,7 @@ import { externalStore, type StateReader, untilStopped } from '../../read/stateR
 import type { PageState } from '../pageState.js'
 import { ConnectionLost } from '../socket.js'
 import { createResultSelector, type Freshness } from './resultSelector.js'
-import type { PageQueries, PageQueryOptions, QueryHost, Querying, RemoteQueries } from './types.js'
+import type { PageQueries, PageQueryOptions, QueryHost, Querying, RemoteQueries, ResultChoice } from './types.js'
 
 /**
  * For the option `queries` of `connectStore`: lets the page follow the queries of its servers. It takes only their
@@ -163,9 +163,9 @@ class QueryClient implements PageQueries {
       return { current, result$: untilStopped(result$, stopped$) }
     }
     return {
-      query$: (name: string, args?: unknown) => follow(name, args).result$,
-      queryStore: (name: string, args?: unknown) => {
-        const { current, result$ } = follow(name, args)
+      query$: (name: string, args?: unknown, choice?: ResultChoice) => follow(name, args, choice?.resultIn).result$,
+      queryStore: (name: string, args?: unknown, choice?: ResultChoice) => {
+        const { current, result$ } = follow(name, args, choice?.resultIn)
         return externalStore(result$, current, loadingResult)
       },
       query: async (name: string, args?: unknown, options?: PageQueryOptions) => {

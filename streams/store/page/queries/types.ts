@@ -1,5 +1,6 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { PageMessage, QueryLimits } from '../../../../src/store/page/messages.js'
+import type { lastResult } from '../../../../src/store/page/subscriptions.js'
 import type { PackedResult, QueryResult } from '../../../../src/store/query/results.js'
 import type { Queries, QueryCallArgs, QueryValue } from '../../../../src/store/query/query.js'
 import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
@@ -51,6 +52,11 @@ export interface Querying<Q extends Queries> {
     name: Name,
     ...args: QueryCallArgs<Q[Name], [options: PageQueryOptions]>
   ): Promise<QueryValue<Q[Name]>>
+}
+
+/** The last argument with which an infinite list calls `query$` and `queryStore`. No program gives it. */
+export interface ResultChoice {
+  readonly resultIn: typeof lastResult
 }
 
 /** The options of `page.query`. */
