@@ -10,12 +10,23 @@ import type { Jobs } from './jobs.js'
  *  2. After two terms without a result, each command of the batch gets its own marker, which finds the culprit.
  *  3. A command that was running at the end of two such terms is poison. It fails without being run.
  *
+ * A term that ends with a hand-over does not count, because its leader was in good health.
+ *
  * The runs of jobs use the first step too. Their marker is the `grace` of a note (jobs.ts).
  */
 
+const MarkedBatch = t.intersection([
+  t.type({ session: t.number, serial: t.number }),
+  /*
+   * `resumes`: the leader of the last attempt has handed over. Releases before 0.6.0 ignore it and count that term.
+   * That splits no state, because only a leader judges by its markers, and the log has its verdict.
+   */
+  t.partial({ resumes: t.boolean }),
+])
+
 /** Announces that these batches are reduced next, or with `at` one command. It is ignored in another term. */
 export const MarkerEntry = t.intersection([
-  t.type({ _tag: t.literal('Note'), term: t.number, batches: t.readonlyArray(t.type({ session: t.number, serial: t.number })) }),
+  t.type({ _tag: t.literal('Note'), term: t.number, batches: t.readonlyArray(MarkedBatch) }),
   t.partial({ at: t.number }),
 ])
 export type MarkerEntry = t.TypeOf<typeof MarkerEntry>
@@ -24,7 +35,7 @@ export type MarkerEntry = t.TypeOf<typeof MarkerEntry>
 export const AttemptMarker = t.type({
   session: t.number,
   serial: t.number,
-  /** The term of the last attempt. `terms` counts the terms that had one. */
+  /** The term of the last attempt. `terms` counts the terms that had one, without those that resumed another. */
   term: t.number,
   terms: t.number,
   /** The position of the command that was marked last. Null if the batch was marked as a whole. */
@@ -60,7 +71,7 @@ export const findMarker = (markers: ReadonlyArray<AttemptMarker>, batch: BatchNa
   markers.find(({ session, serial }) => session === batch.session && serial === batch.serial)
 
 /** An upper bound for the bytes of one batch in a marker entry, and also for the rest of that entry. */
-const bytesPerBatch = 64
+const bytesPerBatch = 72
 
 /** The marker entries for these batches, each of at most `maxBytes`. */
 export const makeMarkerEntries = (term: number, batches: MarkerEntry['batches'], maxBytes: number): ReadonlyArray<MarkerEntry> => {
@@ -71,13 +82,25 @@ export const makeMarkerEntries = (term: number, batches: MarkerEntry['batches'],
 
 export const applyMarker = (markers: ReadonlyArray<AttemptMarker>, { term, batches, at }: MarkerEntry): ReadonlyArray<AttemptMarker> => [
   ...markers.filter((marker) => !batches.some(({ session }) => session === marker.session)),
-  ...batches.map(({ session, serial }): AttemptMarker => {
+  ...batches.map(({ session, serial, resumes }): AttemptMarker => {
     const last = findMarker(markers, { session, serial }) ?? { term: 0, terms: 0, at: null, suspects: [] }
-    const isNewTerm = last.term !== term
+    const isNewTerm = last.term !== term && resumes !== true
     const suspects = isNewTerm && last.at !== null ? [...last.suspects, last.at].slice(-maxSuspects) : last.suspects
     return { session, serial, term, terms: last.terms + Number(isNewTerm), at: at ?? null, suspects }
   }),
 ]
+
+/** The same entry, in which each batch resumes its last attempt if that was in one of these terms. */
+export const resumeAttempts = (
+  entry: MarkerEntry,
+  markers: ReadonlyArray<AttemptMarker>,
+  handedOver: ReadonlyArray<number>,
+): MarkerEntry => ({
+  ...entry,
+  batches: entry.batches.map((batch) =>
+    handedOver.includes(findMarker(markers, batch)?.term ?? -1) ? { ...batch, resumes: true } : batch,
+  ),
+})
 
 /** True if the leader of `term` must mark each command of the batch. */
 export const mustMarkEachCommand = (marker: AttemptMarker | undefined, term: number): boolean =>

@@ -20,6 +20,7 @@ import {
   Subject,
   switchMap,
   tap,
+  withLatestFrom,
 } from 'rxjs'
 import { leads } from '../../../src/raft/state/server.js'
 import type { InflightEntry, ReceivedBatch, SpeculativeState } from '../../../src/store/lead/inflight.js'
@@ -27,7 +28,7 @@ import { type LeaderContext, type MarkedWork, reduceBatches } from '../../../src
 import { initialLeadState, type LeadEffect, type LeadEvent, stepLead } from '../../../src/store/lead/step.js'
 import { encodeEntry } from '../../../src/store/log/entry.js'
 import { isUsable } from '../../../src/store/lead/clockVerdict.js'
-import { commitNoticeMs, type MarkerEntry } from '../../../src/store/log/attempts.js'
+import { commitNoticeMs, type MarkerEntry, resumeAttempts } from '../../../src/store/log/attempts.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -36,6 +37,7 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { type ExecutionResult, proposeUntilApplied } from '../dispatch/executor.js'
 import type { ClockCheck } from './clockCheck.js'
+import { handedOverTerms } from './handOvers.js'
 
 /** The inputs of `stepLead`, and the functions that run its effects. */
 export interface LeadSinks {
@@ -112,9 +114,10 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
       finalize(() => reducedHere.delete(id)),
     )
   }
-  const commitMarker = (marker: MarkerEntry): Observable<unknown> => commit(encodeEntry(marker)).pipe(delay(commitNoticeMs, scheduler))
   let count = 0
-  const leadIn = (term: number): Observable<never> => {
+  const leadIn = (term: number, handedOver: ReadonlyArray<number>): Observable<never> => {
+    const commitMarker = (marker: MarkerEntry): Observable<unknown> =>
+      commit(encodeEntry(resumeAttempts(marker, store$.value.attemptMarkers, handedOver))).pipe(delay(commitNoticeMs, scheduler))
     const now = (): number | null => (isUsable(clock.verdict()) ? Math.floor(wallNow()) : null)
     const leader: LeaderContext = {
       ...options,
@@ -133,7 +136,8 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   return raft.state$.pipe(
     map((server) => (leads(server) ? server.currentTerm : null)),
     distinctUntilChanged(),
-    switchMap((term) => (term === null ? EMPTY : leadIn(term))),
+    withLatestFrom(handedOverTerms(raft.state$, scheduler)),
+    switchMap(([term, handedOver]) => (term === null ? EMPTY : leadIn(term, handedOver))),
   )
 }
 

@@ -7,7 +7,7 @@ import { noJobs } from '../../../src/store/log/jobs.js'
 import { slice } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record } from '../../kvService/cluster.js'
-import { ids, storeCluster } from '../cluster.js'
+import { counter as quick, ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
 
 /** `strike` is called with the server at which the reducer `bad` runs. */
@@ -57,6 +57,14 @@ describe('a reducer that ends its process', () => {
     run(400_000)
     expect(ends.flat()).toMatchObject([...innocent.map(() => null), poisonProblem].map((problem) => ({ result: { problems: [problem] } })))
     expect(store('n3').getState().counter).toBe(20)
+  })
+
+  it('ends as `Threw` although each restarted leader gets the lead handed back', () => {
+    const { counter, store, run } = deadly()
+    const { values } = record(store('n3').dispatch(counter.bad()))
+    for (const id of ['n2', 'n3']) store(id).raft.role$.subscribe((role) => role === 'Leader' && store(id).raft.transferLeadership('n1'))
+    run(400_000)
+    expect(values).toMatchObject([{ _tag: 'Threw', message: poisonProblem }])
   })
 
   it('ends as `Threw` after five leaders, and the other commands of its batch count', () => {
@@ -133,4 +141,21 @@ it('each slow command of a burst has its own grace period', () => {
   for (let i = 0; i < 30; i++) store('n3').dispatch(counter.bad())
   run(33_000)
   expect([store('n3').getState().counter, term()]).toEqual([3_100, before])
+})
+
+it('hand-overs in a row fail no quick command, whatever the pause between them', () => {
+  for (let pauseMs = 0; pauseMs < 30; pauseMs++) {
+    const { startAll, leader, run } = storeCluster({ counter: quick }, {}, pauseMs + 1)
+    const stores = startAll()
+    run(1_000)
+    for (let round = 0; round < 10; round++) {
+      for (const store of stores) for (let i = 0; i < 5; i++) store.dispatch(quick.added(1))
+      const from = leader()
+      from.raft.transferLeadership(ids[(stores.indexOf(from) + 1) % 3])
+      for (let ms = 0; [from, undefined].includes(leader()) && ms < 1_000; ms++) run(1)
+      run(pauseMs)
+    }
+    run(3_000)
+    expect([pauseMs, leader().getState().counter]).toEqual([pauseMs, 150])
+  }
 })

@@ -1,0 +1,20 @@
+import { filter, type Observable, pairwise, scan, type SchedulerLike, startWith } from 'rxjs'
+import type { Server } from '../../../src/raft/state/server.js'
+
+/** An older term counts as one whose leader was lost. So does one from before the start of this server. */
+const maxTerms = 16
+
+/** The last terms whose leaders have stepped down in good health, as far as this server has seen. Emits at once. */
+export const handedOverTerms = (state$: Observable<Server>, scheduler: SchedulerLike): Observable<ReadonlyArray<number>> =>
+  state$.pipe(
+    pairwise(),
+    filter(([before, after]) => after.currentTerm > before.currentTerm && isLeaderHealthy(before, scheduler.now())),
+    scan((terms: ReadonlyArray<number>, [{ currentTerm }]) => [...terms, currentTerm].slice(-maxTerms), []),
+    startWith([]),
+  )
+
+/** Only the successor is told of a hand-over. The others see that a term ends while they still hear its leader. */
+const isLeaderHealthy = ({ role, counters: { heardLeaderAt, leaderEndedAt }, settings }: Server, now: number): boolean =>
+  role._tag === 'Leader'
+    ? role.transfer?.told === true
+    : leaderEndedAt === null && now - (heardLeaderAt ?? -Infinity) < settings.electionTimeoutMs.min
