@@ -30,7 +30,7 @@ import { ClockCheck } from './lead/clockCheck.js'
 import { handleWrongClock } from './lead/wrongClock.js'
 import { reduceWhileLeading } from './lead/lead.js'
 import { createElectionGrace } from './lead/electionGrace.js'
-import { dutyTriggers, performDuties } from './lead/upkeep.js'
+import { dutyTriggers, ownFieldWarnings, performDuties } from './lead/upkeep.js'
 import { bothBeside } from '../raft/loop/sources.js'
 
 export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
@@ -84,6 +84,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
       // The leader listens before its own dispatchers learn that it leads.
       reduceWhileLeading({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
       performDuties({ ...leader, isCurrent$ }),
+      ownFieldWarnings(options, store$, scheduler),
       handleWrongClock(raft(), clock, scheduler),
       routes(state$, store$).pipe(
         tap((route) => route$.next(route)),

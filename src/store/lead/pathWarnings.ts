@@ -1,7 +1,7 @@
 import { supports } from '../format/formats.js'
 import type { StoreEntry } from '../log/entry.js'
 import type { ReplicaState } from '../log/replica.js'
-import { foreignFieldsOf, hasPath, parsePath } from '../values/initialPaths.js'
+import { foreignFieldsOf, hasPath, newPathsOf, parsePath, type Paths } from '../values/initialPaths.js'
 import { partAt, type State } from '../values/state.js'
 import { isTable } from '../values/tableInternals.js'
 
@@ -12,15 +12,32 @@ export const warningAboutPaths = (initial: State, replica: ReplicaState, entry: 
   return null
 }
 
-/** A key that is computed at each start looks like a new field each time. */
-const replacedKey = (initial: State, { paths }: ReplicaState, added: ReadonlyArray<string>): string | null => {
-  const foreign = foreignFieldsOf(initial, paths)
-  const path = added.map(parsePath).find((place) => foreign.has(place[0]) && !isTable(partAt(initial, place)))
-  if (path === undefined) return null
+/** Says that a replica reads a field which only its own `initial` has, if that may have a computed key. Else null. */
+export const warningAboutOwnField = (initial: State, known: Paths): string | null => {
+  const found = findReplacedKey(initial, known, newPathsOf(initial, known))
+  if (found === null) return null
   return (
-    `The store adds ${path.join('.')}, which is new in \`initial\`, while ${path[0]}.${foreign.get(path[0])?.at(-1)} is no longer there. ` +
-    'If that key is computed, each start adds another: use a fixed key, or add the value with a command.'
+    `This replica reads ${found.added} from its own \`initial\`, which lacks ${found.lost} of the log, so other replicas may read another state. ` +
+    `That ends with the deployment of a renamed field. If that key is computed, it does not end: ${keyAdvice}`
   )
+}
+
+const keyAdvice = 'use a fixed key, or add the value with a command.'
+
+const replacedKey = (initial: State, { paths }: ReplicaState, added: ReadonlyArray<string>): string | null => {
+  const found = findReplacedKey(initial, paths, added)
+  if (found === null) return null
+  return (
+    `The store adds ${found.added}, which is new in \`initial\`, while ${found.lost} is no longer there. ` +
+    `If that key is computed, each start adds another: ${keyAdvice}`
+  )
+}
+
+/** A key that is computed at each start looks like a new field each time. */
+const findReplacedKey = (initial: State, known: Paths, added: ReadonlyArray<string>): Record<'added' | 'lost', string> | null => {
+  const foreign = foreignFieldsOf(initial, known)
+  const path = added.map(parsePath).find((place) => foreign.has(place[0]) && !isTable(partAt(initial, place)))
+  return path === undefined ? null : { added: path.join('.'), lost: `${path[0]}.${foreign.get(path[0])?.at(-1)}` }
 }
 
 const missingFields = ({ state }: ReplicaState, known: ReadonlyArray<string>): string | null => {

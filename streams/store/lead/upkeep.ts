@@ -32,7 +32,7 @@ import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.j
 import { afterReplay } from '../log/warnings.js'
 import { formatOf, type LogFeature, supports } from '../../../src/store/format/formats.js'
 import { type ClusterSupport, type Duty, dutyInputsOf, type LeaderConfig, nextDuty } from '../../../src/store/lead/duties.js'
-import { warningAboutPaths } from '../../../src/store/lead/pathWarnings.js'
+import { warningAboutOwnField, warningAboutPaths } from '../../../src/store/lead/pathWarnings.js'
 import { checkOf } from '../../service/hashCheck/checking.js'
 import { isTable } from '../../../src/store/values/tableInternals.js'
 import { partAt } from '../../../src/store/values/state.js'
@@ -143,6 +143,20 @@ export const timeWarnings = (raft: UpkeepOptions['raft'], store$: Observable<Rep
       take(1),
       map(() => `${missingTimeProblem} ${formatAdvice(present(raft.state$)!, 'now')}`),
     ),
+  )
+
+/** Emits one warning if this replica goes on reading a field of its own `initial` in place of one of the log. */
+export const ownFieldWarnings = (
+  { rootReducer, version }: Pick<LeaderConfig, 'rootReducer' | 'version'>,
+  store$: Observable<ReplicaState>,
+  scheduler: SchedulerLike,
+): Observable<string> =>
+  store$.pipe(
+    map((replica) => (replica.version === version && supports(replica, 'changes') ? replica.paths : null)),
+    distinctUntilChanged(),
+    map((paths) => paths && warningAboutOwnField(rootReducer.initial, paths)),
+    switchMap((warning) => (warning === null ? EMPTY : timer(warnAfterMs, scheduler).pipe(map(() => warning)))),
+    take(1),
   )
 
 /** Names the members that hold up a feature: they have announced an older release, or none yet. */

@@ -16,7 +16,7 @@ import { performDuties, timeWarnings, type UpkeepOptions } from '../../../stream
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { record } from '../../kvService/cluster.js'
-import { counter } from '../cluster.js'
+import { counter, ids, storeCluster } from '../cluster.js'
 
 const rootReducer = new RootReducer({ counter })
 const { initial } = rootReducer
@@ -168,4 +168,19 @@ describe('an entry', () => {
     scheduler.runUntil(answerAt)
     expect(values).toEqual([{ result: registered, mayBeApplied }])
   })
+})
+
+it.each([
+  ['a computed key', (id: string) => ({ [id]: 'lobby' }), ['n2', 'n3']],
+  ['a new field', (id: string) => ({ n1: 'lobby', [id]: 'hall' }), []],
+])('followers whose `initial` has %s warn only if it replaces a field of the log', (_, initialAt, warned) => {
+  const warnings: string[] = []
+  const { start, run } = storeCluster({}, { onTrouble: (warning) => warnings.push(warning) })
+  for (const id of ids)
+    start(id, {
+      slices: { rooms: slice({ name: 'rooms', initial: initialAt(id), reducers: {} }) },
+      electionPriority: id === 'n1' ? 100 : 0,
+    })
+  run(20_000)
+  expect(warnings.sort()).toEqual(warned.map((id) => expect.stringContaining(`reads rooms.${id} from its own`)))
 })
