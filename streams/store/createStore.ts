@@ -146,7 +146,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
   const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const served = { store$: served$, stopped$, hasCaughtUp$, readIndex, scheduler }
+  const served = { store$: served$, stopped$, hasCaughtUp$, readIndex, clock, scheduler }
   const reader = createStoreReader({ ...served, outbox, rootReducer, version, maxHistory }) as StoreReader<StateOf<Slices>>
   let background: Subscription | undefined
   let warning: Subscription | undefined

@@ -46,6 +46,7 @@ export class ClockCheck implements Beside {
   /** The senders whose last question had a time far from this clock. */
   private readonly farAskers = new Set<NodeId>()
   private readonly wallNow: () => number
+  private hasHadFarAnswer = false
   private round = 0
   private firstRoundAt = Infinity
   private lastRoundAt = -Infinity
@@ -67,6 +68,14 @@ export class ClockCheck implements Beside {
     for (const [id, { aheadMs, originMs }] of this.samples)
       offsets.set(id, { measuredMs: aheadMs, estimatedMs: aheadMs + origin - originMs })
     return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.firstRoundAt + startMs)
+  }
+
+  /** The wall time of the majority while that contradicts this clock, and otherwise null. */
+  correctedNow(): number | null {
+    // Each run of a query asks, and only a far answer can make the verdict `Wrong`.
+    if (!this.hasHadFarAnswer) return null
+    const verdict = this.verdict()
+    return verdict._tag === 'Wrong' ? Math.round(this.wallNow() - verdict.aheadMs) : null
   }
 
   /** The voters that may hand the lead back. Each asks before it judges itself, so this list is up to date. */
@@ -129,6 +138,7 @@ export class ClockCheck implements Beside {
     const aheadMs = askedAt + roundTripMs / 2 - answeredAt
     if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return
     this.samples.set(voter, { round: this.round, aheadMs, originMs: this.originMs() })
+    this.hasHadFarAnswer ||= Math.abs(aheadMs) > maxClockSkewMs
     this.answered$.next()
   }
 
@@ -137,4 +147,10 @@ export class ClockCheck implements Beside {
     const commands = ['', ...times].map((time) => encodeUtf8(String(time)))
     this.message$.next({ _tag: 'Propose', from: this.server()!.id, to, seq: messageSeq(1), term: noTerm, heard: messageSeq(0), commands })
   }
+}
+
+/** The wall clock by which rights end. A wrong one would open what has expired, so the majority's time replaces it. */
+export const checkedNowOf = (clock: Pick<ClockCheck, 'correctedNow'>, scheduler: SchedulerLike): (() => number) => {
+  const wallNow = wallNowOf(scheduler)
+  return () => clock.correctedNow() ?? wallNow()
 }

@@ -10,7 +10,7 @@ import { isRecord, type State } from '../../../src/store/values/state.js'
 import { isSelection } from '../../../src/store/values/tableInternals.js'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
-import { wallNowOf } from '../../base/time/clock.js'
+import { checkedNowOf } from '../lead/clockCheck.js'
 import { awaitReadIndex } from './linearizableReads.js'
 import type { QueriedStore, QueryAs, StoreQueries } from './queries.js'
 import { firstLiveValue, validQueryKey } from './queryError.js'
@@ -20,7 +20,7 @@ import { shallow } from './shallow.js'
 /** Implements `query$` and `query` of a server, on its own replica. */
 export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => {
   const { store$, stopped$, hasCaughtUp$, read } = store
-  const wallNow = wallNowOf(store.scheduler)
+  const wallNow = checkedNowOf(store.clock, store.scheduler)
   const computations$ = followComputations(store)
   const numbers = new WeakMap<object, number>()
   let count = 0

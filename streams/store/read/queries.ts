@@ -7,6 +7,7 @@ import type { WaitOptions } from '../../base/abort.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { ReadIndex } from '../log/machine.js'
 import type { LinearizableReads } from './linearizableReads.js'
+import type { ClockCheck } from '../lead/clockCheck.js'
 
 /** For whom a server asks. */
 export interface QueryAs<User> {
@@ -45,6 +46,7 @@ export interface QueriedStore {
   readonly stopped$: Observable<unknown>
   readonly hasCaughtUp$: BehaviorSubject<boolean>
   readonly readIndex: ReadIndex
+  readonly clock: ClockCheck
   readonly scheduler: SchedulerLike
   /** The state of `store$`, with all slices of the code. */
   readonly getState: () => State

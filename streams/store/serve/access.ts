@@ -16,7 +16,6 @@ import {
 } from 'rxjs'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
-import { wallNowOf } from '../../base/time/clock.js'
 import { checkUser } from '../../../src/store/format/users.js'
 import { ignoreRejection } from '../../../src/store/values/ignoreRejection.js'
 import type { TunedServeStore, User } from './options.js'
@@ -47,6 +46,7 @@ export class Access {
   constructor(
     private readonly options: TunedServeStore,
     private readonly report: ReportError,
+    private readonly now: () => number,
   ) {}
 
   /**
@@ -132,10 +132,6 @@ export class Access {
     const expiresAt = verdict._tag === 'Granted' ? verdict.user?.expiresAt : undefined
     if (expiresAt === undefined) return EMPTY
     return timer(Math.max(0, expiresAt - this.now()), this.options.scheduler).pipe(map(() => refused))
-  }
-
-  private now(): number {
-    return wallNowOf(this.options.scheduler)()
   }
 }
 

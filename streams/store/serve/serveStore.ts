@@ -25,6 +25,7 @@ import { rejectionReporter } from './rejections.js'
 import { SocketServer } from '../../raft/network/ws/socketServer.js'
 import { ViewFeeds } from './views/viewFeeds.js'
 import { WholeStateFeeds } from './wholeState.js'
+import { checkedNowOf } from '../lead/clockCheck.js'
 
 /**
  * Where pages can connect.
@@ -72,7 +73,7 @@ const listen = (
   const failed$ = merge(bug$, watchMajority(store))
   const turn$ = inTurn(options.scheduler, enterAtOnce)
   const reportRejection = rejectionReporter(report, options.scheduler)
-  const access = new Access(options, report)
+  const access = new Access(options, report, checkedNowOf(store.clock, options.scheduler))
   const context = { store, options, feeds, key$, hasLeader$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }
   let pages = 0
   lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))

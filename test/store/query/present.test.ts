@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { z } from 'zod'
 import { ids, storeCluster } from '../cluster.js'
 import { recorded, site } from './site.js'
@@ -24,6 +24,21 @@ describe('the clock', () => {
     page.dispatch(work.filed({ y: issue(1) }))
     expect(links.map(({ all }) => all.map(({ _tag }) => _tag).join())).toEqual(['Loading,Live,Refused', 'Live,Refused'])
     expect([overdue.all.map(({ value }) => value?.size), runs]).toEqual([[undefined, 5, 6, 7], 2])
+  })
+
+  it('of a replica that is a day behind opens no expired link, and admits no expired login', async () => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const link = query(z.number(), { allow: (_, end, { now }) => now < end, select: () => 'secret' })
+    const authenticate = (id: string | null) => ({ id, expiresAt: id === 'ann' ? 60_000 : 1_000 }) as never
+    const { open, run, store, clockErrors } = await site({ queries: { link }, authenticate })
+    clockErrors.set('n1', -86_400_000)
+    await run(2_000)
+    const [ann, ben] = ['ann', 'ben'].map((id) => open(id, { url: 'ws://n1' }))
+    const atServer$ = store.query$(link, 1_000, { user: { id: 'ann' } })
+    const results = [ann!.query$('link', 60_000), ann!.query$('link', 1_000), atServer$, ben!.query$('link', 60_000)].map(recorded)
+    await run(500)
+    warn.mockRestore()
+    expect(results.map((result) => result.now()._tag)).toEqual(['Live', 'Refused', 'Refused', 'Loading'])
   })
 
   it.each(['a new subscriber', 'a later change'])('that nothing tracks is read again for %s', async (what) => {

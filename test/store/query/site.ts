@@ -39,7 +39,7 @@ export const recorded = <T>(value$: Observable<T>) => {
 /**
  * Three servers with queries, in virtual time, with real WebSockets over links in memory. Ann and Ben are members of
  * acme, which has the open issues a to e with the ranks 10 to 50. A token is the id of its user.
- * `blockedMs` moves the wall clock, as a slow function does.
+ * `blockedMs` moves the wall clock, as a slow function does. `clockErrors` moves that of one server.
  */
 export const site = async <Q extends Queries<State, { id: string }> = typeof queries>(
   options: Partial<Omit<ServeStoreOptions<State, string, string | null>, 'queries'>> & { readonly queries?: Q | undefined } = {},
@@ -47,13 +47,19 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
 ) => {
   const cluster = storeCluster(slices)
   const scheduler = Object.assign(cluster.scheduler, { wallNow: () => cluster.scheduler.now() + blockedMs() })
+  const clockErrors = new Map<string, number>()
+  const clockAt = (id: string) => ({
+    now: () => scheduler.now(),
+    wallNow: () => scheduler.wallNow() + (clockErrors.get(id) ?? 0),
+    schedule: scheduler.schedule.bind(scheduler),
+  })
   const warnings: string[] = []
   const servers = new Map(ids.map((id) => [id, createServer()]))
   for (const [id, server] of servers) {
-    const store = cluster.start(id)
+    const store = cluster.start(id, { scheduler: clockAt(id) })
     const defaults = { authenticate: (token: string | null) => token, view: () => ({}), mayDispatch: () => true, queries }
     const onTrouble = (warning: string): void => void warnings.push(warning)
-    serveStore(store, { server, hostNames: [id], scheduler, onTrouble, ...defaults, ...(options as object) }).subscribe()
+    serveStore(store, { server, hostNames: [id], scheduler: clockAt(id), onTrouble, ...defaults, ...(options as object) }).subscribe()
     lifetime.add(() => store.kill())
   }
   const run = async (ms = 100): Promise<void> => {
@@ -111,5 +117,5 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
     }
     return Object.assign(page, { wire, goOffline, goOnline })
   }
-  return { cluster, store: cluster.store('n1'), warnings, run, dispatch, open }
+  return { cluster, store: cluster.store('n1'), warnings, clockErrors, run, dispatch, open }
 }

@@ -121,8 +121,10 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
       view: (state, user) => (cost.views++, view(state as never, user!.id) as never),
       onTrouble: (warning) => cost.warnings.push(warning),
     })
-    const feeds = new ViewFeeds({ replica$: new BehaviorSubject(replica), rootReducer: { initial } } as never, options, (what) =>
-      cost.warnings.push(what),
+    const feeds = new ViewFeeds(
+      { replica$: new BehaviorSubject(replica), rootReducer: { initial }, clock: { correctedNow: () => null } } as never,
+      options,
+      (what) => cost.warnings.push(what),
     )
     for (const id of ['u0', ...users.slice(0, count)]) {
       const pump = (): void => {

@@ -7,7 +7,7 @@ import { ComputationCache, tickMs } from '../../../../src/store/query/computatio
 import { isPlainObject } from '../../../../src/store/query/tracking.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { type Turns, turnsOf } from '../../../base/rx/inTurn.js'
-import { wallNowOf } from '../../../base/time/clock.js'
+import { checkedNowOf } from '../../lead/clockCheck.js'
 import type { PageCounts, StoreInternals } from '../../internals.js'
 import { awaitReadIndex } from '../../read/linearizableReads.js'
 import type { ReportError } from '../access.js'
@@ -55,7 +55,7 @@ export class ViewFeeds implements Feeds, FeedContext {
   private count = 0
 
   constructor(
-    store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version' | 'readIndex' | 'scheduler' | 'pageCounts'>,
+    store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version' | 'readIndex' | 'scheduler' | 'pageCounts' | 'clock'>,
     private readonly options: TunedServeStore,
     readonly report: ReportError,
   ) {
@@ -68,7 +68,7 @@ export class ViewFeeds implements Feeds, FeedContext {
     this.turns = turnsOf(options.scheduler, roundsAtOnce)
     this.counts = store.pageCounts
     this.readIndex$ = awaitReadIndex(store)
-    this.wallNow = wallNowOf(options.scheduler)
+    this.wallNow = checkedNowOf(store.clock, options.scheduler)
     const tick = (): void => this.computations.tick().forEach((feed) => feed.wake(false))
     this.run$ = queries === undefined ? EMPTY : interval(tickMs, options.scheduler).pipe(tap(tick), ignoreElements())
   }
