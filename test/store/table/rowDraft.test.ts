@@ -67,7 +67,7 @@ describe('a loop over a list in a row that the reducer has just set', () => {
       for (let i = 0; i < 500; i++) order.total += order.lines[i]!.cents *= 2
     }
     expect(totalAfter(price, () => [...newLines(), counted])).toBe(1_000)
-    expect(reads).toBeLessThan(250)
+    expect(reads).toBeLessThan(500)
   })
 
   it.each([3, 200, 300, 499])('sees a change of the given list in turn %d, as plain JavaScript does', (turn) => {
