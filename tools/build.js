@@ -3,7 +3,7 @@
  * that then replaces dist. So a failed build leaves the old one complete, and a running server or test never reads a
  * half-written one.
  */
-import { renameSync, rmSync } from 'node:fs'
+import { cpSync, renameSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.js'
 import { writeDeclarations } from './declarations.js'
@@ -16,13 +16,17 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)))
 // The new directory is beside dist, so that the relative paths in source maps stay right after the move.
 const next = `dist-${process.pid}`
 
+const remove = (directory) => rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
+
 const parts = [writeDeclarations(next), bundleLibrary(next), bundle(`${next}/cli`), bundlePages(`${next}/web`), bundleLmdb(`${next}/lmdb`)]
 const failures = (await Promise.allSettled(parts)).filter(({ status }) => status === 'rejected')
 if (failures.length === 0) {
-  rmSync('dist', { recursive: true, force: true })
-  renameSync(next, 'dist')
+  remove('dist')
+  // Windows refuses to rename a directory while a virus scanner reads its new files.
+  if (process.platform === 'win32') cpSync(next, 'dist', { recursive: true })
+  else renameSync(next, 'dist')
 } else {
   for (const { reason } of failures) console.error(reason.message)
-  rmSync(next, { recursive: true, force: true })
   process.exitCode = 1
 }
+remove(next)

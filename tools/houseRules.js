@@ -68,7 +68,7 @@ const importRules = [
   imports(['streams/base/time'], onlyPackages(...reactive)),
   imports(['streams/testing'], onlyPackages(...reactive, 'rxjs/testing')),
   imports(['streams/testing/app'], onlyPackages(...node, 'ws')),
-  imports(['cli'], onlyPackages(...node, 'commander', 'selfsigned', 'jsonc-parser'), noSchedulers),
+  imports(['cli'], onlyPackages(...node, 'commander', 'cross-spawn', 'selfsigned', 'jsonc-parser'), noSchedulers),
   imports(['web'], onlyPackages(...reactive, 'preact', 'preact/hooks')),
 ]
 

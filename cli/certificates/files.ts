@@ -1,10 +1,11 @@
 import { constants } from 'node:fs'
-import { access, mkdir, rename, writeFile } from 'node:fs/promises'
+import { access, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { either } from 'fp-ts'
 import { readCredentials } from '../../streams/base/tls/credentialFiles.js'
 import { behindLinks } from '../links.js'
 import { type Certified, certify, type Holder, newAuthority, validUntil } from './certificate.js'
+import { rename } from '../../streams/raft/storage/disk/rename.js'
 
 const dayMs = 86_400_000
 /** Clocks differ a little, so that a new certificate must be valid on all machines. */

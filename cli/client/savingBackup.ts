@@ -1,5 +1,5 @@
 import { existsSync, fstatSync, type Stats } from 'node:fs'
-import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { open, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { inFile, type LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
 import { randomHex } from '../../streams/raft/storage/disk/randomHex.js'
@@ -9,6 +9,7 @@ import { behindLinks } from '../links.js'
 import { type Details, done, type Outcome, refused, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { messageOf } from './backupFile.js'
+import { rename } from '../../streams/raft/storage/disk/rename.js'
 
 /** The time limit for all of a large group. */
 export const backupMs = 3_600_000

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { noMembers } from '../../src/raft/state/configuration.js'
@@ -17,6 +17,7 @@ import {
 import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
 import { replicaIn } from '../../streams/raft/storage/replica.js'
 import { setAside } from './setAside.js'
+import { rename } from '../../streams/raft/storage/disk/rename.js'
 
 /** The path of a replica that was moved out of a data directory, and the name of the next one. */
 export interface SetAside {

@@ -1,6 +1,7 @@
-import { mkdir, readdir, rename } from 'node:fs/promises'
+import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isBesideData } from '../../streams/raft/storage/disk/layout.js'
+import { rename } from '../../streams/raft/storage/disk/rename.js'
 
 /*
  * Files that no server may use are kept, never deleted. They go beside the data directory. That is impossible if it is

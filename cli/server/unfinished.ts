@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { mkdir, readdir, readFile, rename } from 'node:fs/promises'
+import { mkdir, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { isBesideData, segmentFile, voteFile } from '../../streams/raft/storage/disk/layout.js'
@@ -7,6 +7,7 @@ import { headerOrigin } from '../../streams/raft/storage/disk/replay.js'
 import { readRecord, recordHeaderBytes } from '../../streams/raft/storage/disk/record.js'
 import { ownerOf } from '../../streams/raft/storage/disk/repairIdentity.js'
 import { readSlots } from '../../streams/raft/storage/disk/vote.js'
+import { rename } from '../../streams/raft/storage/disk/rename.js'
 
 /** The files that `init` writes before the identity, last first. */
 const firstFiles = ['identity.json.new', 'vote', '0000000001.log']

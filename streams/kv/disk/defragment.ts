@@ -1,4 +1,4 @@
-import { rename, statfs } from 'node:fs/promises'
+import { statfs } from 'node:fs/promises'
 import { messageOf } from '../../raft/storage/disk/errors.js'
 import { syncDirectory, syncFile } from '../../raft/storage/disk/sync.js'
 import { damageInRead } from './damage.js'
@@ -6,6 +6,7 @@ import { type EngineFile, openEngineFile } from './engineFile.js'
 import type { UntilSpace } from './fullDisk.js'
 import { LiveCopy } from './liveCopy.js'
 import { fileOf, removeDatabase, type StateFile, unfinishedFile } from './stateFiles.js'
+import { rename } from '../../raft/storage/disk/rename.js'
 
 export interface Defragmenting {
   readonly directory: string

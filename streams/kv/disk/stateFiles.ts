@@ -1,5 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { either } from 'fp-ts'
 import { syncDirectory, syncFile } from '../../raft/storage/disk/sync.js'
@@ -10,6 +10,7 @@ import { type Database, openDatabase } from './database.js'
 import { probeFile, type UntilSpace } from './fullDisk.js'
 import { checkAtStart, markerOf } from './scrub.js'
 import { readState, type StateRow } from './stateRow.js'
+import { rename } from '../../raft/storage/disk/rename.js'
 
 /*
  * The directory of a state:

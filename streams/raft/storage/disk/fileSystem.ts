@@ -1,4 +1,6 @@
 import fs from 'node:fs'
+import { callbackify } from 'node:util'
+import { rename } from './rename.js'
 
 export type Done<A = void> = (error: NodeJS.ErrnoException | null, value?: A) => void
 
@@ -35,4 +37,4 @@ export interface FileSystem {
 /** macOS has the flag but leaves the bytes in the disk's cache. `fdatasync` of libuv gets them out (`F_FULLFSYNC`). */
 const O_DSYNC = process.platform === 'linux' ? fs.constants.O_DSYNC : 0
 
-export const nodeFileSystem: FileSystem = { ...fs, O_DSYNC }
+export const nodeFileSystem: FileSystem = { ...fs, O_DSYNC, rename: callbackify(rename) }

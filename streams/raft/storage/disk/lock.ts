@@ -106,8 +106,19 @@ const locked = (lock: string, holder: Holder | null | undefined): StorageError =
     'Locked',
     holder === null || holder === undefined
       ? `${lock} has just been taken by another process. Each server needs a data directory of its own.`
-      : `${lock} is held by ${holder.pid === pid ? 'this process' : 'the process'} with id ${holder.pid}. Stop that one first, or give this server a data directory of its own.`,
+      : `${lock} is held by ${holder.pid === pid ? 'this process' : 'the process'} with id ${holder.pid}. Stop that one first, or give this server a data directory of its own.${staleAdvice(lock, holder)}`,
   )
+
+/** Without the start of the holder, its id may belong to any program by now. */
+const staleAdvice = (lock: string, { startedAt }: Holder): string =>
+  startedAt === null
+    ? ` If that process runs no server on this directory, as after a restart of the machine, leave it alone and delete ${lock}.`
+    : ''
+
+/** Windows also refuses the rename while a virus scanner reads the new lock. All tries then take two seconds. */
+const waitForScanner = (): void => {
+  if (process.platform === 'win32') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
+}
 
 /** While others take and release the lock, it is tried at most this many times. */
 const maxTries = 100
@@ -136,6 +147,7 @@ export const takeLock = (lock: string): either.Either<StorageError, Unlock> => {
     for (let tries = 0; found === undefined && tries < maxTries; tries++) {
       if (install(made, lock)) return either.right(() => remove(lock))
       found = holderOf(lock)
+      if (found === undefined) waitForScanner()
     }
     // The file of a running holder is always complete. If it makes no sense, a power loss left it.
     if (found === undefined || (found !== null && isAlive(found))) return either.left(locked(lock, found))
