@@ -15,6 +15,7 @@ const harnesses = {
   'disk-faults': { file: 'test/raft/storage/main.ts', needsBuild, does: 'crashes and damages disks' },
   'etcd-compare': { file: 'test/etcd/differential/main.ts', does: 'compares the etcd API with a real etcd' },
   figure16: { file: 'bench/figure16.ts', does: 'measures elections as Figure 16 of the paper does' },
+  'former-programs': { file: 'test/releases/main.ts', needsBuild, does: 'runs the programs of the last release against this build' },
   fuzz: { file: 'test/fuzz/main.ts', needsBuild, does: 'sends invalid bytes, messages, requests and command lines' },
   'http2-spec': { file: 'test/http2/spec.ts', does: 'checks our HTTP/2 with h2spec' },
   incidents: { file: 'test/web/incidents.ts', needsBuild, does: 'records incidents, and replays them in the playground' },

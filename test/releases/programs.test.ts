@@ -50,6 +50,7 @@ import {
 import type { ServeStoreOptions } from 'rxraft/ws'
 import { listen } from '../kvService/httpCluster.js'
 import { counter, storeCluster } from '../store/cluster.js'
+import { surprisesIn } from './differences.js'
 
 /* Programs as they were written for a release, with its names, entries and shapes. They are never changed. */
 
@@ -343,4 +344,13 @@ describe('programs for 1ff1c22b', () => {
     /* oxlint-enable typescript/no-unsafe-return */
     expect(timeOf({ _tag: 'State', position: '1', index: 1, state: 0 })).toBeNull()
   })
+})
+
+it('the check of former programs accepts a failure only if it is listed, and a listed one only if it fails', () => {
+  const verdicts = Object.entries({ passes: null, breaks: 'why', corrected: 'why', outdated: null }).map(([name, failure]) => ({
+    name,
+    failure,
+  }))
+  const surprises = surprisesIn(verdicts, { corrected: 'It lost data.', outdated: 'It lost data.' })
+  expect(surprises.map((text) => text.split('\n')[0])).toEqual(['breaks', 'outdated'])
 })

@@ -1,0 +1,21 @@
+/** The release whose programs `npm run harness -- former-programs` runs. */
+export const lastRelease = '1ff1c22b'
+
+/** The checks of that release which fail now, each by its name, with the wrong result that the change corrects. */
+export const expectedDifferences: Readonly<Record<string, string>> = {}
+
+/** A test, a compilation or a program of a release. `failure` is null if it has passed. */
+export interface Verdict {
+  readonly name: string
+  readonly failure: string | null
+}
+
+/** A text for each failure that is not expected, and for each expected one that has not happened. */
+export const surprisesIn = (verdicts: ReadonlyArray<Verdict>, expected: typeof expectedDifferences): ReadonlyArray<string> => {
+  const failed = verdicts.filter(({ failure }) => failure !== null)
+  const outdated = Object.keys(expected).filter((listed) => !failed.some(({ name }) => name === listed))
+  return [
+    ...failed.filter(({ name }) => !Object.hasOwn(expected, name)).map(({ name, failure }) => `${name}\n${failure}`),
+    ...outdated.map((name) => `${name}\nIt is listed as a difference, and has not failed.`),
+  ]
+}
