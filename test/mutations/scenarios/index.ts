@@ -15,6 +15,7 @@ import { ended } from './ended.js'
 import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
 import { halfSnapshot } from './halfSnapshot.js'
+import { handOvers } from './handOvers.js'
 import { heavyChanges } from './heavyChanges.js'
 import { initialFields } from './initialFields.js'
 import { incarnations } from './incarnations.js'
@@ -89,6 +90,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   killedLeaders,
   initialFields,
   heavyChanges,
+  handOvers,
   pageSteps,
   pageConnections,
   pageDatabases,

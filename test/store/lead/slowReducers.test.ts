@@ -7,8 +7,9 @@ import { noJobs } from '../../../src/store/log/jobs.js'
 import { slice } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record } from '../../kvService/cluster.js'
-import { counter as quick, ids, storeCluster } from '../cluster.js'
+import { ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
+import { handOvers } from '../../mutations/scenarios/handOvers.js'
 
 /** `strike` is called with the server at which the reducer `bad` runs. */
 const running = (strike: (id: string) => void, options: { readonly maxCommandBytes?: number } = {}) => {
@@ -144,18 +145,5 @@ it('each slow command of a burst has its own grace period', () => {
 })
 
 it('hand-overs in a row fail no quick command, whatever the pause between them', () => {
-  for (let pauseMs = 0; pauseMs < 30; pauseMs++) {
-    const { startAll, leader, run } = storeCluster({ counter: quick }, {}, pauseMs + 1)
-    const stores = startAll()
-    run(1_000)
-    for (let round = 0; round < 10; round++) {
-      for (const store of stores) for (let i = 0; i < 5; i++) store.dispatch(quick.added(1))
-      const from = leader()
-      from.raft.transferLeadership(ids[(stores.indexOf(from) + 1) % 3])
-      for (let ms = 0; [from, undefined].includes(leader()) && ms < 1_000; ms++) run(1)
-      run(pauseMs)
-    }
-    run(3_000)
-    expect([pauseMs, leader().getState().counter]).toEqual([pauseMs, 150])
-  }
+  for (let seed = 1; seed <= 30; seed++) expect(handOvers.run(seed)).toEqual([])
 })
