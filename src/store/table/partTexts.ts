@@ -9,6 +9,8 @@ const exactLength = 1 << 20
 /** From then on, a part is trusted when it has had the same JSON this often. */
 const trustedAfter = 16
 
+const isPowerOfTwo = (count: number): boolean => (count & (count - 1)) === 0
+
 interface Sample {
   readonly json: string
   uses: number
@@ -28,7 +30,7 @@ export class PartTexts {
 
   jsonOf(part: unknown): string {
     const sample = this.#samples.get(part)
-    if (sample !== undefined && ++sample.uses > trustedAfter && !Number.isInteger(Math.log2(sample.uses))) return sample.json
+    if (sample !== undefined && ++sample.uses > trustedAfter && !isPowerOfTwo(sample.uses)) return sample.json
     const json = stateToJson(part)
     if (sample !== undefined && json === sample.json) return sample.json
     if (sample !== undefined && sample.uses > trustedAfter) this.onMiss?.()

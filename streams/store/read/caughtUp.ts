@@ -38,8 +38,8 @@ export const watchCatchUp = ({ readIndex, execute, inspect$, isRestoring }: Catc
       scan(stepCatchUp, { _tag: 'Listening', term: 0, since: 0 }),
       filter(({ _tag }) => _tag === 'CaughtUp' && !isRestoring()),
       tap(() => hasCaughtUp$.next(true)),
-      takeUntil(hasCaughtUp$.pipe(filter(Boolean))),
       ignoreElements(),
+      takeUntil(hasCaughtUp$.pipe(filter(Boolean))),
     ),
   }
 }
