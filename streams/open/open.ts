@@ -1,6 +1,6 @@
 import { withDefaults } from '../../src/options/given.js'
 import { whole } from '../../src/options/checks.js'
-import { checkSpelling } from '../../src/options/misspelt.js'
+import { warnOfMisspelling } from '../base/warn.js'
 import { present } from '../base/rx/present.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
 import type { InputOf, ScanRaft, ScanRaftOptions } from '../raft/scan/scanServer.js'
@@ -61,7 +61,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
   openReplica(platform, options, (parts, events, origin) => {
-    checkSpelling(options, ['archive'])
+    warnOfMisspelling(options, ['archive'])
     const archive = options.archive === undefined ? null : tunedArchive(options.archive)
     const others = withDefaults({ onTrouble: events.notice, lingerMs: 2 }, othersIn(options))
     const heap = heapOf(oldSpaceHere())
@@ -146,7 +146,7 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
 }
 
 const leaderWaitIn = (options: OpenRaftOptions & Partial<Tuning>): number => {
-  checkSpelling(options, ['leaderWaitMs'])
+  warnOfMisspelling(options, ['leaderWaitMs'])
   const { leaderWaitMs = Math.max(10_000, 4 * tuned(options).electionTimeoutMs.max) } = options
   whole(0)('leaderWaitMs', leaderWaitMs)
   return leaderWaitMs

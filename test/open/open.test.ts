@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -245,8 +245,14 @@ describe('openStore with an archive', () => {
     [{ archive: {} }, 'archive.sink'],
     [{ archive: { sink, keepDays: 30 } }, 'archive.keepDays'],
     [{ archive: { sink, keepMs: 7 } }, 'archive.keepMs'],
-    [{ archiv: { sink } }, 'did you mean archive'],
   ])('refuses %j', async (options, message) => {
     await expect(open('n1', options as never)).rejects.toThrow(message)
+  })
+
+  it('only warns of keys that are near the options which came after 0.4.0', async () => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+    await open('n1', { archived: true, myVote: 1 } as never)
+    expect(warn.mock.calls.join()).toMatch(/did you mean mayVote.*did you mean archive/)
+    warn.mockRestore()
   })
 })

@@ -7,7 +7,7 @@ import type { ReplicaChange } from '../../../src/store/log/replica.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { isAfter, type Position, statePosition } from '../../raft/server/position.js'
-import { changesIn, type StateChange } from '../../store/read/changes.js'
+import { changesIn, type TimedChange } from '../../store/read/changes.js'
 import { checkPosition, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
 import { type ArchiveReader, isUnreadable, linkOf } from './reader.js'
 import { followUntimed } from './untimed.js'
@@ -31,7 +31,7 @@ export interface ArchiveChangesOptions extends WaitOptions {
 }
 
 /** A change as `store.changes` gives it, with its time and its rows. */
-export type ArchivedChange<S> = StateChange<S> & {
+export type ArchivedChange<S> = TimedChange<S> & {
   /** The time of the change, in milliseconds since 1970. */
   readonly now: number
   /** True if the change has no time of its own, and `now` is that of a later one, or of its object. */
