@@ -1,6 +1,5 @@
 import { current, freeze, type Immer, isDraft, original } from 'immer'
 import { fromJson, stateToJson } from '../values/json.js'
-import type { PartTexts } from './partTexts.js'
 import { type Access, type AccessListener, draftWithBytes, type RowDraft } from './rowDraft.js'
 import { type FieldListener, WatchedObject } from './watchedObject.js'
 
@@ -48,7 +47,6 @@ export class GivenRow implements RowDraft {
   constructor(
     readonly source: object,
     { immer, jsonOf, onAccess }: GivenRowOptions,
-    private readonly texts: PartTexts,
     onForward?: () => void,
   ) {
     this.#jsonOf = jsonOf
@@ -156,10 +154,9 @@ export class GivenRow implements RowDraft {
     }
     this.#watched.noticeDeletion(key)
     const value = this.#watched.peek(key)
-    const json = this.texts.jsonOf(value)
+    const json = stateToJson(value)
     const isAssigned = this.#assigned.delete(key)
-    // The same string is compared at once next time, and an equal one character by character.
-    if (!isAssigned && json === this.#agreed.get(key)) return void this.#agreed.set(key, json)
+    if (!isAssigned && json === this.#agreed.get(key)) return
     this.#jsonOf({ [key]: value })
     const isSamePart = typeof value === 'object' && value === this.#draft.peek(key)
     if (!isAssigned && !isSamePart) this.#retire(key)

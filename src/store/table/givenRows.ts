@@ -4,7 +4,6 @@ import { isKnown } from '../values/measure.js'
 import { isBytes } from '../values/plain.js'
 import { isRecord } from '../values/state.js'
 import { type FieldChanges, GivenRow, type GivenRowOptions } from './givenRow.js'
-import type { PartTexts } from './partTexts.js'
 
 /*
  * Does a source (givenRow.ts) show the changes that were made through `get`?
@@ -48,7 +47,6 @@ export class GivenRows {
   constructor(
     private readonly constants: ReadonlySet<object>,
     private readonly purpose: RunPurpose,
-    readonly texts: PartTexts,
   ) {}
 
   /** Notes a call of `set`. `open` is the draft that the key has. Returns true if that draft stays. */
@@ -81,9 +79,8 @@ export class GivenRows {
 
   draft(source: object, options: GivenRowOptions): GivenRow {
     this.#leftBehind = undefined
-    if (!isRecord(source) || this.#places.get(source) === null || this.constants.has(source))
-      return new GivenRow(source, options, this.texts)
-    const row: GivenRow = new GivenRow(source, options, this.texts, () => (this.#lastForwarded = row))
+    if (!isRecord(source) || this.#places.get(source) === null || this.constants.has(source)) return new GivenRow(source, options)
+    const row: GivenRow = new GivenRow(source, options, () => (this.#lastForwarded = row))
     this.#linked.set(source, row)
     if (this.purpose === 'Probe') row.mark(spreadMark)
     return row

@@ -30,7 +30,6 @@ const produceOnce = (slice: unknown, run: TableRun, runs: Runs): ProducedSlice =
       runs.given?.collectChanges()
     } finally {
       runs.given?.unlink()
-      runs.given?.texts.check()
       visitOpened(tables, DraftedTable.checkSearches)
     }
     visitOpened(tables, DraftedTable.release)

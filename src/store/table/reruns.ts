@@ -4,7 +4,6 @@ import type { WithCloneInput } from '../values/tableInternals.js'
 import { withoutDrafts } from './withoutDrafts.js'
 import { GivenRows, type RunPurpose } from './givenRows.js'
 import { Suspects } from './looseRows.js'
-import { PartTexts } from './partTexts.js'
 
 /*
  * A reducer runs once, unless that run may have differed from plain JavaScript:
@@ -12,7 +11,6 @@ import { PartTexts } from './partTexts.js'
  *   it read an object whose row it had changed through `get`    the next run shows whether that is a constant
  *   it added a field to such a row                              the same
  *   a search among thousands of new rows may have missed one    the next run looks at that row
- *   a part of a new row changed after a loop had trusted it     the next run trusts no part
  *   `structuredClone` refused a draft                           the next run clones its current value
  */
 
@@ -25,7 +23,6 @@ export class Runs {
   #doubted: ReadonlyArray<object> = []
   #suspects: Map<string, Suspects> | undefined
   #misses = 0
-  #trustsParts = true
   #purpose: RunPurpose = 'Result'
   #given: GivenRows | undefined
 
@@ -35,11 +32,7 @@ export class Runs {
   }
 
   openGiven(): GivenRows {
-    return (this.#given ??= new GivenRows(
-      this.#constants,
-      this.#purpose,
-      new PartTexts(this.#trustsParts ? () => this.#distrustParts() : null),
-    ))
+    return (this.#given ??= new GivenRows(this.#constants, this.#purpose))
   }
 
   suspectsIn(table: string): Suspects {
@@ -58,11 +51,6 @@ export class Runs {
       else if (this.#confirmSources() && this.#misses === 0) return this.#accept(end, run)
     }
     throw new Error(`The reducer has not settled after ${maxRuns} runs: after \`set\`, use a row only through \`get\`.`)
-  }
-
-  #distrustParts(): void {
-    this.#trustsParts = false
-    this.#misses++
   }
 
   #attempt<T>(run: () => T, purpose: RunPurpose = 'Result'): either.Either<unknown, T> {

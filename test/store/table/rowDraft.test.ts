@@ -2,8 +2,6 @@ import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { current, Immer, isDraft, produce } from 'immer'
 import { draftRow } from '../../../src/store/table/rowDraft.js'
-import { slice, table } from '../../../streams/store.js'
-import { pureStore } from '../../../streams/testing.js'
 
 type Row = Record<string, unknown>
 
@@ -35,48 +33,5 @@ describe('the draft of a row', () => {
     const draft = draftRow(new Immer(), base(), () => undefined)
     edits.read(draft.row as Row, key)
     expect(draft.changed()).toBeUndefined()
-  })
-})
-
-describe('a loop over a list in a row that the reducer has just set', () => {
-  interface Order {
-    lines: { cents: number }[]
-    total: number
-  }
-  const newLines = (): Order['lines'] => Array.from({ length: 500 }, () => ({ cents: 1 }))
-  const totalAfter = (loop: (order: Order, kept: Order['lines']) => void, makeLines = newLines): number | undefined => {
-    const orders = slice({
-      name: 'orders',
-      initial: table<Order>(),
-      reducers: (reducer) => ({
-        placed: reducer((rows) => {
-          const lines = makeLines()
-          rows.set('a', { lines, total: 0 })
-          loop(rows.get('a')!, lines)
-        }),
-      }),
-    })
-    const { initial, reduce } = pureStore({ slices: { orders } })
-    return reduce(initial, orders.placed()).state.orders.get('a')?.total
-  }
-
-  it('does not read the whole list in each turn', () => {
-    let reads = 0
-    const counted = new Proxy({ cents: 1 }, { ownKeys: (line) => (reads++, Reflect.ownKeys(line)) })
-    const price = (order: Order): void => {
-      for (let i = 0; i < 500; i++) order.total += order.lines[i]!.cents *= 2
-    }
-    expect(totalAfter(price, () => [...newLines(), counted])).toBe(1_000)
-    expect(reads).toBeLessThan(500)
-  })
-
-  it.each([3, 200, 300, 499])('sees a change of the given list in turn %d, as plain JavaScript does', (turn) => {
-    const sum = (order: Order, kept: Order['lines']): void => {
-      for (let i = 0; i < 500; i++) {
-        if (i === turn) kept[i]!.cents += 7
-        order.total += order.lines[i]!.cents
-      }
-    }
-    expect(totalAfter(sum)).toBe(507)
   })
 })
