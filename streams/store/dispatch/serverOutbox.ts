@@ -1,29 +1,31 @@
-import { budgetOf } from '../../../src/store/changes/footprint.js'
+import { budgetOf, footprintOfValue } from '../../../src/store/changes/footprint.js'
 import type { OutboxContext, OutboxEffect } from '../../../src/store/dispatch/outbox.js'
 import { whyNoUsers } from '../../../src/store/format/users.js'
 import type { Heap } from '../../../src/store/log/heap.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { defaultStateLimit } from '../log/warnings.js'
 import { Outbox, type PendingCommand } from './outbox.js'
 
 /** The JSON of the pending commands may always have this size, and also a quarter of `maxStateBytes`. */
 export const minPendingLimit = 8 << 20
 
+/** A large limit of size may only be the default, which says nothing about the heap. */
+const maxAssumedRoom = 256 << 20
+
 /**
- * A heap has room for commands with a quarter of the size of its largest state. They may also take a quarter of what
- * the state leaves free. An unknown heap counts as one that is full with a state of the default limit.
+ * More commands may be pending while they take less memory than the largest state of the heap. Their JSON does not tell
+ * that, because small objects take many times its length. An unknown heap counts as the one that the limit needs.
  */
-const roomIn = (heap: Heap | undefined, stateBytes: number): number =>
-  (heap === undefined ? defaultStateLimit(heap) : 2 * heap.maxStateBytes - stateBytes) / 4
+const roomIn = (heap: Heap | undefined, limit: number): number => heap?.maxStateBytes ?? Math.min(limit, maxAssumedRoom)
 
 /** An outbox that also counts bytes. Without that, `maxPending` commands of `maxCommandBytes` would take gigabytes. */
 export class ServerOutbox extends Outbox<ReplicaState> {
   private bytes = 0
+  private footprint = 0
 
   /** True if it must not get another command now. `ownLimit` counts until the log has a limit of size. */
   isFull(ownLimit: number, heap: Heap | undefined): boolean {
-    const { maxStateBytes, stateBytes } = this.options.replica$.value
-    return this.size > 0 && this.bytes >= Math.max(minPendingLimit, (maxStateBytes ?? ownLimit) / 4, roomIn(heap, stateBytes))
+    const limit = this.options.replica$.value.maxStateBytes ?? ownLimit
+    return this.size > 0 && this.bytes >= Math.max(minPendingLimit, limit / 4) && this.footprint >= roomIn(heap, limit)
   }
 
   /** A batch takes several times its length in memory. With this limit, those of an import seldom need a split. */
@@ -35,9 +37,14 @@ export class ServerOutbox extends Outbox<ReplicaState> {
   }
 
   protected override perform(effect: OutboxEffect<PendingCommand>): void {
-    if (effect._tag === 'Keep') this.bytes += effect.command.bytes
-    if (effect._tag === 'End') for (const [{ bytes }] of effect.outcomes) this.bytes -= bytes
+    if (effect._tag === 'Keep') this.count(effect.command, 1)
+    if (effect._tag === 'End') for (const [command] of effect.outcomes) this.count(command, -1)
     super.perform(effect)
+  }
+
+  private count({ bytes, sent }: PendingCommand, sign: 1 | -1): void {
+    this.bytes += sign * bytes
+    this.footprint += sign * footprintOfValue(sent.payload)
   }
 }
 

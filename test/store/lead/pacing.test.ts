@@ -90,7 +90,7 @@ it.each([wide.marked(), wide.counted()])('the entries in flight count what their
 
 it('commands are `Overloaded` while the pending ones have too many bytes', () => {
   const sink = slice({ name: 'sink', initial: 0, reducers: (reducer) => ({ got: reducer(t.string, (count) => count + 1) }) })
-  const cluster = storeCluster({ sink }, { maxStateBytes: minPendingLimit, heap: heapOf(6 * minPendingLimit) })
+  const cluster = storeCluster({ sink }, { maxStateBytes: minPendingLimit })
   const [store] = cluster.startAll()
   const endsOf = (length: number) => {
     const ends = Array.from({ length }, () => record(store!.dispatch(sink.got('x'.repeat(minPendingLimit / 4)))).values)
@@ -110,6 +110,14 @@ it.each([
   for (let i = 0; i < 500; i++) store!.dispatch(sink.got('x'.repeat(50_000)))
   cluster.run(5_000)
   expect(store!.getState().sink).toBe(500)
+})
+
+it('pending commands of many small objects count by their memory, and not by their short JSON', () => {
+  const sink = slice({ name: 'sink', initial: 0, reducers: (reducer) => ({ got: reducer(t.unknown, (count) => count + 1) }) })
+  const store = storeCluster({ sink }, { maxStateBytes: minPendingLimit, heap: heapOf(192 << 20) }).start('n1')
+  const payload = { text: 'x'.repeat(minPendingLimit / 8), points: Array.from({ length: 40_000 }, () => []) }
+  const ends = Array.from({ length: 9 }, () => record(store.dispatch(sink.got(payload))).values)
+  expect(ends.flat()).toMatchObject([{ _tag: 'Overloaded' }])
 })
 
 it('a small store takes 600 commands of 10 kB at once', () => {
