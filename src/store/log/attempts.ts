@@ -17,10 +17,7 @@ import type { Jobs } from './jobs.js'
 
 const MarkedBatch = t.intersection([
   t.type({ session: t.number, serial: t.number }),
-  /*
-   * `resumes`: the leader of the last attempt has handed over. Releases before 0.6.0 ignore it and count that term.
-   * That splits no state, because only a leader judges by its markers, and the log has its verdict.
-   */
+  // `resumes` says that the leader of the last attempt has handed over. It needs cluster version 6.
   t.partial({ resumes: t.boolean }),
 ])
 

@@ -1,14 +1,19 @@
 import { filter, type Observable, pairwise, scan, type SchedulerLike, startWith } from 'rxjs'
+import { versionOf } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 
 /** An older term counts as one whose leader was lost. So does one from before the start of this server. */
 const maxTerms = 16
+
+/** Older releases ignore `resumes`, so their markers and snapshots would differ. Until this cluster version, each term counts. */
+const resumesSince = 6
 
 /** The last terms whose leaders have stepped down in good health, as far as this server has seen. Emits at once. */
 export const handedOverTerms = (state$: Observable<Server>, scheduler: SchedulerLike): Observable<ReadonlyArray<number>> =>
   state$.pipe(
     pairwise(),
     filter(([before, after]) => after.currentTerm > before.currentTerm && isLeaderHealthy(before, scheduler.now())),
+    filter(([{ log, commitIndex }]) => commitIndex > 0 && versionOf(log.configurationAt(commitIndex)) >= resumesSince),
     scan((terms: ReadonlyArray<number>, [{ currentTerm }]) => [...terms, currentTerm].slice(-maxTerms), []),
     startWith([]),
   )
