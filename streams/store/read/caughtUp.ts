@@ -1,6 +1,7 @@
 import { BehaviorSubject, filter, ignoreElements, type Observable, scan, takeUntil, tap } from 'rxjs'
 import { leads } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
+import { plainSteps } from '../../raft/loop/throughImmer.js'
 import type { Execute } from '../dispatch/executor.js'
 import type { ReadIndex } from '../log/machine.js'
 
@@ -34,7 +35,7 @@ export const watchCatchUp = ({ readIndex, execute, inspect$, isRestoring }: Catc
     hasCaughtUp$,
     readIndex: () => (hasCaughtUp$.value ? readIndex() : readIndex().pipe(tap((event) => note(event)))),
     execute: (...request) => execute(...request).pipe(tap(({ result }) => note(result))),
-    watch$: inspect$.pipe(
+    watch$: plainSteps(inspect$).pipe(
       scan(stepCatchUp, { _tag: 'Listening', term: 0, since: 0 }),
       filter(({ _tag }) => _tag === 'CaughtUp' && !isRestoring()),
       tap(() => hasCaughtUp$.next(true)),
@@ -45,16 +46,17 @@ export const watchCatchUp = ({ readIndex, execute, inspect$, isRestoring }: Catc
 }
 
 type Phase =
-  /** The server has heard the leader of this term since that time. */
+  /** The server has heard the leader of this term since that time, without a pause. */
   | { readonly _tag: 'Listening'; readonly term: number; readonly since: number }
   | { readonly _tag: 'Applying'; readonly upTo: number }
   | { readonly _tag: 'CaughtUp' }
 
 /**
  * The first messages of a leader prove nothing: they may have waited in a queue, or their sender may be deposed. A
- * leader without a majority steps down within two election timeouts (thesis §6.2), so a later message counts.
+ * leader without a majority steps down within two election timeouts (thesis §6.2), so a later message counts. After a
+ * pause the next message may have waited too, so the time begins again.
  */
-const stepCatchUp = (phase: Phase, { at, event, after: server }: Inspection): Phase => {
+const stepCatchUp = (phase: Phase, { at, event, before, after: server }: Inspection): Phase => {
   const { currentTerm: term, lastApplied, log, settings } = server
   if (phase._tag === 'CaughtUp') return phase
   // A leader knows what is committed only with an entry of its own term (§8).
@@ -63,6 +65,7 @@ const stepCatchUp = (phase: Phase, { at, event, after: server }: Inspection): Ph
   if (phase._tag === 'Applying' || event._tag !== 'Received' || !settings.checkQuorum) return phase
   const { message } = event
   if (message._tag !== 'AppendEntries' || message.term !== term) return phase
-  if (phase.term !== term) return { _tag: 'Listening', term, since: at }
+  const hasPaused = at - (before.counters.heardLeaderAt ?? -Infinity) > settings.electionTimeoutMs.min
+  if (phase.term !== term || hasPaused) return { _tag: 'Listening', term, since: at }
   return at - phase.since > 2 * settings.electionTimeoutMs.max ? { _tag: 'Applying', upTo: message.leaderCommit } : phase
 }

@@ -116,6 +116,19 @@ describe('the first query of a server that has made no request', () => {
     expect(ids.map(running().ask)).toEqual(ids.map(() => ({ _tag: 'Live', value: 1 })))
   })
 
+  it('has none if the messages of the leader come after a pause, because they may have waited that long', () => {
+    const { leader, followers, crash, start, network, run, ask } = running()
+    const { id } = followers()[1]!
+    crash(id)
+    const store = start(id)
+    run(300)
+    network.slow(leader().id, id, { min: 20_000, max: 20_000 })
+    run(1_000)
+    leader().dispatch(work.filed({ b: issue(2) }))
+    run(19_300)
+    expect([store.getState().work.issues.size, ask(id)._tag]).toEqual([1, 'Loading'])
+  })
+
   it('has none if the server has heard a leader only for a moment since its start', () => {
     const { followers, crash, start, network, run, ask } = running()
     const { id } = followers()[1]!
