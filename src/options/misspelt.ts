@@ -8,18 +8,22 @@ const ofOthers = ['group', 'groups', 'maxBatchBytes', 'maxWatchBytes']
  * spreads a larger object into the options. `path` begins the name in the error.
  */
 export const checkSpelling = (options: object, known: ReadonlyArray<string>, path = ''): void => {
-  const mistake = findMisspelling(options, known, path)
-  if (mistake !== null) throw mistake
-}
-
-/** The error that `checkSpelling` would throw, or null. */
-export const findMisspelling = (options: object, known: ReadonlyArray<string>, path = ''): InvalidOption | null => {
   for (const name of Object.keys(options)) {
     if (known.includes(name) || ofOthers.includes(name)) continue
     const meant = known.find((one) => !(one in options) && isMeant(one, name))
-    if (meant !== undefined) return new InvalidOption(path + name, `is not an option: did you mean ${meant}?`)
+    if (meant !== undefined) throw new InvalidOption(path + name, `is not an option: did you mean ${meant}?`)
   }
-  return null
+}
+
+/** The error that `checkSpelling` throws, or null. */
+export const findMisspelling = (options: object, known: ReadonlyArray<string>): InvalidOption | null => {
+  try {
+    checkSpelling(options, known)
+    return null
+  } catch (error) {
+    if (error instanceof InvalidOption) return error
+    throw error
+  }
 }
 
 /** True if `name` looks like a misspelling of `known`. */

@@ -1,5 +1,6 @@
 import { concat, defer, EMPTY, interval, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
 import { leads, type Server } from '../../../src/raft/state/server.js'
+import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
 import type { TransfersSink } from '../sinks/transfer.js'
 import type { Linger } from './hooks.js'
@@ -33,10 +34,15 @@ const pollMs = 2
 
 /**
  * Completes as soon as `isBusy` is false, perhaps at once. Polling costs the path of a command nothing.
- * It gives up if the time stands still, because nothing advances the clock of a test that awaits `close()`.
+ * It waits neither on fake timers nor for a virtual time that stands still, because nothing advances the clock of a
+ * test that awaits `close()`.
  */
 export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> =>
-  defer(() => (isBusy() ? interval(pollMs, scheduler).pipe(takeWhile(isBusy), takeUntil(whenTimeStandsStill(scheduler))) : EMPTY))
+  defer(() =>
+    isBusy() && !runsOnFakeTimers(scheduler)
+      ? interval(pollMs, scheduler).pipe(takeWhile(isBusy), takeUntil(whenTimeStandsStill(scheduler)))
+      : EMPTY,
+  )
 
 /**
  * Closes a server in good order. First the calls in flight end. Then a leader hands over (thesis §3.10), so that the
