@@ -5,7 +5,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 /** An older term counts as one whose leader was lost. So does one from before the start of this server. */
 const maxTerms = 16
 
-/** Older releases ignore `resumes`, so their markers and snapshots would differ. Until this cluster version, each term counts. */
+/** Older releases ignore `resumes`, so their snapshots would differ. Before this cluster version, each term counts. */
 const resumesSince = 6
 
 /** The last terms whose leaders have stepped down in good health, as far as this server has seen. Emits at once. */
