@@ -15,6 +15,17 @@ export const checkSpelling = (options: object, known: ReadonlyArray<string>, pat
   }
 }
 
+/** The error that `checkSpelling` throws, or null. */
+export const findMisspelling = (options: object, known: ReadonlyArray<string>): InvalidOption | null => {
+  try {
+    checkSpelling(options, known)
+    return null
+  } catch (error) {
+    if (error instanceof InvalidOption) return error
+    throw error
+  }
+}
+
 /** True if `name` looks like a misspelling of `known`. */
 export const isMeant = (known: string, name: string): boolean => known === `${name}Ms` || isNear(name.toLowerCase(), known.toLowerCase())
 

@@ -4,6 +4,7 @@ import { maxBudget, minBudget } from '../../../src/store/changes/footprint.js'
 import { reduceBatches } from '../../../src/store/lead/reduce.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
 import { decodeEntry, encodeEntry, encodeRequest } from '../../../src/store/log/entry.js'
+import { heapOf } from '../../../src/store/log/heap.js'
 import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { makeVersionSpec } from '../../../src/store/versions/migration.js'
@@ -97,6 +98,26 @@ it('commands are `Overloaded` while the pending ones have too many bytes', () =>
     return ends.flat().map(({ _tag }) => _tag)
   }
   expect([...endsOf(5), ...endsOf(2)]).toEqual(['Reduced', 'Reduced', 'Reduced', 'Reduced', 'Overloaded', 'Reduced', 'Reduced'])
+})
+
+it.each([
+  ['an unknown', {}],
+  ['the advised', { heap: heapOf(384 << 20) }],
+])('a store with %s heap takes an import of more than a quarter of its limit', (_, options) => {
+  const sink = slice({ name: 'sink', initial: 0, reducers: (reducer) => ({ got: reducer(t.string, (count) => count + 1) }) })
+  const cluster = storeCluster({ sink }, { maxStateBytes: 64 << 20, ...options })
+  const [store] = cluster.startAll()
+  for (let i = 0; i < 500; i++) store!.dispatch(sink.got('x'.repeat(50_000)))
+  cluster.run(5_000)
+  expect(store!.getState().sink).toBe(500)
+})
+
+it('pending commands of many small objects count by their memory, and not by their short JSON', () => {
+  const sink = slice({ name: 'sink', initial: 0, reducers: (reducer) => ({ got: reducer(t.unknown, (count) => count + 1) }) })
+  const store = storeCluster({ sink }, { maxStateBytes: minPendingLimit, heap: heapOf(192 << 20) }).start('n1')
+  const payload = { text: 'x'.repeat(minPendingLimit / 8), points: Array.from({ length: 40_000 }, () => []) }
+  const ends = Array.from({ length: 9 }, () => record(store.dispatch(sink.got(payload))).values)
+  expect(ends.flat()).toMatchObject([{ _tag: 'Overloaded' }])
 })
 
 it('a small store takes 600 commands of 10 kB at once', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
+import { map } from 'rxjs'
 import { reduceEntry } from '../../../src/store/log/entry.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { applyMarker, gracesOf, poisonProblem } from '../../../src/store/log/attempts.js'
@@ -9,6 +10,10 @@ import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
+import { nodeId } from '../../../src/raft/ids.js'
+import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { handedOverTerms } from '../../../streams/store/lead/handOvers.js'
+import { handOvers } from '../../mutations/scenarios/handOvers.js'
 
 /** `strike` is called with the server at which the reducer `bad` runs. */
 const running = (strike: (id: string) => void, options: { readonly maxCommandBytes?: number } = {}) => {
@@ -57,6 +62,14 @@ describe('a reducer that ends its process', () => {
     run(400_000)
     expect(ends.flat()).toMatchObject([...innocent.map(() => null), poisonProblem].map((problem) => ({ result: { problems: [problem] } })))
     expect(store('n3').getState().counter).toBe(20)
+  })
+
+  it('ends as `Threw` although each restarted leader gets the lead handed back', () => {
+    const { counter, store, run } = deadly()
+    const { values } = record(store('n3').dispatch(counter.bad()))
+    for (const id of ['n2', 'n3']) store(id).raft.role$.subscribe((role) => role === 'Leader' && store(id).raft.transferLeadership('n1'))
+    run(400_000)
+    expect(values).toMatchObject([{ _tag: 'Threw', message: poisonProblem }])
   })
 
   it('ends as `Threw` after five leaders, and the other commands of its batch count', () => {
@@ -133,4 +146,23 @@ it('each slow command of a burst has its own grace period', () => {
   for (let i = 0; i < 30; i++) store('n3').dispatch(counter.bad())
   run(33_000)
   expect([store('n3').getState().counter, term()]).toEqual([3_100, before])
+})
+
+it('hand-overs in a row fail no quick command, whatever the pause between them', () => {
+  for (let seed = 1; seed <= 30; seed++) expect(handOvers.run(seed)).toEqual([])
+})
+
+it.each([
+  [5, 0],
+  [6, 1],
+])('a cluster of version %d leaves out %d term for a hand-over, since all members must keep the same markers', (version, count) => {
+  const { startAll, leader, followers, run, scheduler } = storeCluster({ counter: slice({ name: 'counter', initial: 0, reducers: {} }) })
+  startAll()
+  run(1_000)
+  const log = { configurationAt: () => ({ ...votersOnly(ids.map(nodeId)), version }) }
+  const state$ = leader().raft.state$.pipe(map((server) => ({ ...server, log: log as never })))
+  const { values } = record(handedOverTerms(state$, scheduler))
+  leader().raft.transferLeadership(followers()[0]!.id)
+  run(1_000)
+  expect(values.at(-1)).toHaveLength(count)
 })

@@ -1,7 +1,8 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { z } from 'zod'
+import { ids, storeCluster } from '../cluster.js'
 import { recorded, site } from './site.js'
-import { issue, queries, query, work } from './work.js'
+import { issue, queries, query, slices, work } from './work.js'
 
 describe('the clock', () => {
   it('ends a right and moves a list without a write, at a page and at a server', async () => {
@@ -23,6 +24,21 @@ describe('the clock', () => {
     page.dispatch(work.filed({ y: issue(1) }))
     expect(links.map(({ all }) => all.map(({ _tag }) => _tag).join())).toEqual(['Loading,Live,Refused', 'Live,Refused'])
     expect([overdue.all.map(({ value }) => value?.size), runs]).toEqual([[undefined, 5, 6, 7], 2])
+  })
+
+  it('of a replica that is a day behind opens no expired link, and admits no expired login', async () => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const link = query(z.number(), { allow: (_, end, { now }) => now < end, select: () => 'secret' })
+    const authenticate = (id: string | null) => ({ id, expiresAt: id === 'ann' ? 60_000 : 1_000 }) as never
+    const { open, run, store, clockErrors } = await site({ queries: { link }, authenticate })
+    clockErrors.set('n1', -86_400_000)
+    await run(2_000)
+    const [ann, ben] = ['ann', 'ben'].map((id) => open(id, { url: 'ws://n1' }))
+    const atServer$ = store.query$(link, 1_000, { user: { id: 'ann' } })
+    const results = [ann!.query$('link', 60_000), ann!.query$('link', 1_000), atServer$, ben!.query$('link', 60_000)].map(recorded)
+    await run(500)
+    warn.mockRestore()
+    expect(results.map((result) => result.now()._tag)).toEqual(['Live', 'Refused', 'Refused', 'Loading'])
   })
 
   it.each(['a new subscriber', 'a later change'])('that nothing tracks is read again for %s', async (what) => {
@@ -83,4 +99,44 @@ it('a replica that replays its log has no live result before it has caught up', 
   await run(1_500)
   expect(count.all).toEqual([{ _tag: 'Loading' }, { _tag: 'Live', value: 4 }])
   expect(his.all.map(({ _tag }) => _tag)).toEqual(['Loading', 'Refused'])
+})
+
+describe('the first query of a server that has made no request', () => {
+  const size = query({ allow: () => true, select: ({ work }) => work.issues.size })
+  const running = () => {
+    const cluster = storeCluster(slices)
+    cluster.startAll()
+    cluster.run(1_000)
+    cluster.followers()[0]!.dispatch(work.filed({ a: issue(1) }))
+    cluster.run(1_000)
+    return { ...cluster, ask: (id: string) => recorded(cluster.store(id).query$(size, undefined, { user: { id: 'ann' } })).now() }
+  }
+
+  it('has a value at once', () => {
+    expect(ids.map(running().ask)).toEqual(ids.map(() => ({ _tag: 'Live', value: 1 })))
+  })
+
+  it('has none if the messages of the leader come after a pause, because they may have waited that long', () => {
+    const { leader, followers, crash, start, network, run, ask } = running()
+    const { id } = followers()[1]!
+    crash(id)
+    const store = start(id)
+    run(300)
+    network.slow(leader().id, id, { min: 20_000, max: 20_000 })
+    run(1_000)
+    leader().dispatch(work.filed({ b: issue(2) }))
+    run(19_300)
+    expect([store.getState().work.issues.size, ask(id)._tag]).toEqual([1, 'Loading'])
+  })
+
+  it('has none if the server has heard a leader only for a moment since its start', () => {
+    const { followers, crash, start, network, run, ask } = running()
+    const { id } = followers()[1]!
+    crash(id)
+    const store = start(id)
+    run(300)
+    network.isolate(id)
+    run(2_000)
+    expect([store.getState().work.issues.size, ask(id)._tag]).toEqual([1, 'Loading'])
+  })
 })
