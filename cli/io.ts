@@ -17,7 +17,7 @@ const signals: ReadonlyArray<NodeJS.Signals> = ['SIGINT', 'SIGTERM', 'SIGHUP', '
  * A shell that reads a file of variables with CRLF leaves the CR in each value. `RXRAFT_DATA` would name another path.
  */
 export const withoutReturns = (env: Io['env']): Io['env'] =>
-  Object.fromEntries(Object.entries(env).map(([name, value]) => [name, name.startsWith('RXRAFT_') ? value?.replace(/\r$/, '') : value]))
+  Object.fromEntries(Object.entries(env).map(([name, value]) => [name, /^(RXRAFT|AWS)_/.test(name) ? value?.replace(/\r$/, '') : value]))
 
 /** Signals keep their usual effect until `interrupt$` has a subscriber. */
 export const processIo = (): Io => ({

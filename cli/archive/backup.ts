@@ -9,7 +9,7 @@ import type { Command } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { checkReplicaBackup, refusing } from '../server/replicaBackup.js'
-import { positionOption, timeOption, withArchive } from './place.js'
+import { positionOption, timeOption, withArchive, withNewestChain } from './place.js'
 
 /** `rxraft archive backup`: the state at a moment, as an ordinary backup. */
 export const backup: Command = async (call) => {
@@ -25,7 +25,8 @@ export const backup: Command = async (call) => {
   const [moment] = moments
   if (moment === undefined || moments.length > 1)
     return usage('Usage', 'Name one moment: --before POSITION, --at TIME, --index N or --latest.')
-  return withArchive(call, async (archive) => {
+  const withObjects = 'latest' in moment ? withNewestChain : withArchive
+  return withObjects(call, async (archive) => {
     const found = await archive.stateAt(moment)
     const { version, next, isApproximate, neighbours } = found
     const save = backupCommand((_, name, use, folder) => {

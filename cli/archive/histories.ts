@@ -1,18 +1,19 @@
 import { from, mergeMap } from 'rxjs'
+import type { ArchiveObject } from '../../src/store/archive/names.js'
 import type { ArchiveHistory } from '../../src/store/archive/ranges.js'
-import { realClock } from '../../streams/base/time/clock.js'
-import { chooseInventory, listHistories, noArchive } from '../../streams/open/archive/openArchive.js'
-import { askSink } from '../../streams/open/archive/reader.js'
+import { dayMs } from '../../src/store/archive/writerState.js'
+import { askSink } from '../../streams/open/archive/access.js'
+import { chooseInventory, noArchive, summarizeHistories } from '../../streams/open/archive/openArchive.js'
 import { longWork } from '../client/progress.js'
 import type { Command } from '../command.js'
 import { done, refused } from '../outcome.js'
 import { count, counted, size, timeWithZone } from '../view/format.js'
-import { sinkOf, withArchive } from './place.js'
+import { accessOf, withArchive } from './place.js'
 
 /* The actions of `rxraft archive` on whole histories. */
 
 export const list: Command = async (call) => {
-  const histories = await listHistories(sinkOf(call))
+  const histories = await summarizeHistories(accessOf(call))
   if (histories.length === 0) return refused('NoHistory', noArchive)
   const details = histories.map((one) => ({ ...one, ranges: one.ranges.map(({ first, last }) => ({ first, last })) }))
   return done({ histories: details }, `${histories.flatMap(linesOf).join('\n')}\n`)
@@ -45,23 +46,34 @@ export const verify: Command = (call) =>
     return done(details, `${history} is whole ${reach}, up to entry ${count(lastIndex)}. Hashes confirm ${counted(hashes, 'state')}.\n`)
   })
 
+/** An idle store writes nothing, so no listing proves that a cluster is gone. */
+const findSignOfLife = (
+  history: string,
+  histories: ReadonlyArray<ArchiveHistory>,
+  objects: ReadonlyArray<ArchiveObject>,
+): string | null => {
+  if (histories.at(-1)?.history === history) return 'is the newest history'
+  const weekAgo = Date.now() - 7 * dayMs
+  return objects.some(({ timeMs }) => timeMs > weekAgo) ? 'has changed within the last seven days' : null
+}
+
 const parallelDeletes = 8
 
 export const forget: Command = async (call) => {
   const [, , typed = ''] = call.args
-  const sink = sinkOf(call)
-  const access = { sink, scheduler: realClock }
+  const access = accessOf(call)
   const { history, bases, segments, incomplete } = await chooseInventory(access, typed)
-  if (call.options['force'] !== true && (await listHistories(sink)).at(-1)?.history === history)
+  const sign = call.options['force'] === true ? null : findSignOfLife(history, await summarizeHistories(access), [...bases, ...segments])
+  if (sign !== null)
     return refused(
       'InUse',
-      `${history} is the newest history, and its cluster may still write to it. If that cluster is gone, add --force.`,
+      `${history} ${sign}, so its cluster may still write to it. \`rxraft status\` names the history of a running cluster. If that cluster is gone, add --force.`,
     )
   const report = longWork(call.io, 'Deleting')
   const objects = [...incomplete, ...segments, ...bases]
   const deletion$ = from(objects).pipe(
     mergeMap(
-      ({ name }) => askSink(access, `The object ${name} cannot be deleted`, (options) => sink.delete(name, options)),
+      ({ name }) => askSink(access, `The object ${name} cannot be deleted`, (options) => access.sink.delete(name, options)),
       parallelDeletes,
     ),
   )

@@ -38,6 +38,8 @@ export const log: Command = async (call) => {
       io.stderr.write(`rxraft: ${printable(problem)}\n`)
     }
     for await (const change of archive.changes({ after, since, until, user, type, row, onUnreadable })) {
+      // The state with which a history begins is no change.
+      if (!change.isGap && change.index === archive.ranges[0]?.first.index) continue
       await print(io.stdout, `${json ? jsonOf(change) : textOf(change)}\n`)
       if (change.isGap) gaps++
       if (change._tag === 'Command' && ++commands === limit.right) break

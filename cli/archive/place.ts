@@ -1,23 +1,31 @@
+import { existsSync } from 'node:fs'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { ArchiveError } from '../../src/store/archive/archiveError.js'
 import type { ArchiveRange } from '../../src/store/archive/ranges.js'
-import { directorySink } from '../../streams/open/archive/directorySink.js'
+import { printable } from '../../streams/base/text/printable.js'
+import { realClock } from '../../streams/base/time/clock.js'
+import { listNewestChains, type SinkAccess } from '../../streams/open/archive/access.js'
+import { blockingDirectorySink } from '../../streams/open/archive/directorySink.js'
 import { parsePosition } from '../../streams/open/archive/moments.js'
-import { type Archive, noArchive, openArchive } from '../../streams/open/archive/openArchive.js'
+import { type Archive, archiveOf, chooseInventory, noArchive } from '../../streams/open/archive/openArchive.js'
+import { isArchiveFault } from '../../streams/open/archive/reader.js'
 import { s3Sink } from '../../streams/open/archive/s3Sink.js'
 import type { ArchiveSink } from '../../streams/open/archive/sink.js'
+import { messageOf } from '../../streams/raft/storage/disk/errors.js'
 import { longWork } from '../client/progress.js'
 import { textOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'
 import { type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
-import { count, timeWithZone } from '../view/format.js'
+import { count, counted, timeWithZone } from '../view/format.js'
 import { parseTypedTime } from './time.js'
 
 /* What the actions of `rxraft archive` share: the sink of their place, their times, and their refusals. */
 
-export const sinkOf = ({ args: [, place = ''], io: { env } }: CommandCall): ArchiveSink => {
-  if (!place.includes('://')) return directorySink(place)
+const sinkOf = ({ args: [, typed = ''], io: { env } }: CommandCall): ArchiveSink => {
+  // A shell leaves the CR of a file with CRLF in its variables. A replica may have made that very directory.
+  const place = existsSync(typed) ? typed : typed.replace(/\r$/, '')
+  if (!place.includes('://')) return blockingDirectorySink(place)
   const {
     AWS_ACCESS_KEY_ID: accessKeyId = '',
     AWS_SECRET_ACCESS_KEY: secretAccessKey = '',
@@ -26,20 +34,47 @@ export const sinkOf = ({ args: [, place = ''], io: { env } }: CommandCall): Arch
   } = env
   if (accessKeyId === '' || secretAccessKey === '')
     throw new InvalidOption('AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', 'must be set to read a bucket')
-  return s3Sink({ url: place, region, credentials: { accessKeyId, secretAccessKey, sessionToken } })
+  return s3Sink({ url: place, region: region === '' ? undefined : region, credentials: { accessKeyId, secretAccessKey, sessionToken } })
 }
 
-/** Opens the history of the command, and shows the progress of long work on it. */
-export const withArchive = async (call: CommandCall, use: (archive: Archive<unknown>) => Promise<Outcome>): Promise<Outcome> => {
-  const archive = await openArchive(sinkOf(call), { history: textOption(call, 'history') ?? undefined })
+/** The sink of the command. Long listings and retries show on stderr. */
+export const accessOf = (call: CommandCall): SinkAccess => {
+  const reportListing = longWork(call.io, 'Listing the archive')
+  const reportRetry = longWork(call.io, 'Waiting for the sink')
+  return {
+    sink: sinkOf(call),
+    scheduler: realClock,
+    onListed: (objects) => reportListing(counted(objects, 'object')),
+    onRetry: (error) => reportRetry(printable(messageOf(error))),
+  }
+}
+
+type Use = (archive: Archive<unknown>) => Promise<Outcome>
+
+const open = async (call: CommandCall, list?: typeof listNewestChains): Promise<Archive<unknown>> => {
+  const access = accessOf(call)
+  const archive = archiveOf(access, await chooseInventory(access, textOption(call, 'history') ?? undefined, list))
   for (const name of archive.incomplete) await print(call.io.stderr, `rxraft: the archive ends before ${name}, which is incomplete\n`)
   const report = longWork(call.io, 'Reading the archive')
   archive.progress$.subscribe((index) => report(`entry ${count(index)} of ${count(archive.lastIndex)}`))
+  return archive
+}
+
+/** Opens the history of the command, and shows the progress of long work on it. */
+export const withArchive = async (call: CommandCall, use: Use): Promise<Outcome> => {
+  const archive = await open(call)
   return use(archive).catch((error: unknown) => {
     if (error instanceof ArchiveError) return refusalOf(error, archive.ranges)
     throw error
   })
 }
+
+/** Opens only the newest chain, which is quick at any age. If that chain has a fault, an older one may stand in. */
+export const withNewestChain = async (call: CommandCall, use: Use): Promise<Outcome> =>
+  use(await open(call, listNewestChains)).catch((error: unknown) => {
+    if (isArchiveFault(error)) return withArchive(call, use)
+    throw error
+  })
 
 /** Reads the time in an option, and prints it back with its zone. */
 export const timeOption = (call: CommandCall, name: string): number | undefined => {

@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, it, jest } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -43,6 +43,12 @@ it.each([
     [],
   ])
   for (const after of ['a/log/1', 'a/log/2']) expect(await sink.list('a/log/', after)).toEqual([{ name: 'a/log/3', bytes: 100_000 }])
+  expect(
+    (await sink.list('', 'a/base/1', { limit: 2 }))
+      .map(({ name }) => name)
+      .sort()
+      .slice(0, 2),
+  ).toEqual(all.slice(1, 3))
   await sink.delete('a/log/3')
   await sink.delete('a/log/3')
   await expect(sink.get('a/log/3')).rejects.toThrow(/not exist|ENOENT|404/)
@@ -80,6 +86,13 @@ describe('s3Sink', () => {
 })
 
 describe('directorySink', () => {
+  it('lists the first names up to a limit, and fills the place of a file that is gone', async () => {
+    const path = mkdtempSync(join(root, 'limit'))
+    for (let name = 10; name < 60; name++) writeFileSync(join(path, String(name)), '')
+    symlinkSync('gone', join(path, '21a'))
+    expect((await directorySink(path).list('', '20', { limit: 3 })).map(({ name }) => name)).toEqual(['21', '22', '23'])
+  })
+
   it('writes private files, only within its directory, and leaves its reserve', async () => {
     const path = join(root, 'private')
     await expect(directorySink(path, { reserveBytes: 2 ** 52 }).put('a', Uint8Array.of(1))).rejects.toThrow('must stay free')

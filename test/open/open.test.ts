@@ -227,7 +227,7 @@ describe('openStore with an archive', () => {
     store.patches$.subscribe((change) => (position = change.position))
     await store.dispatch(counter.added(1)).result()
     await lastValueFrom(store.close())
-    expect(store.health().archive).toEqual({ position, lagMs: 0, problem: null })
+    expect(store.health().archive).toEqual({ history: expect.stringMatching(/-[\da-f]+$/), position, lagMs: 0, problem: null })
   })
 
   it('stays ready while the sink fails, and shows that in its log, its health and its metrics', async () => {

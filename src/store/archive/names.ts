@@ -1,3 +1,5 @@
+import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
+
 /*
  * The names of an archive's objects (docs/inside/formats.md). There is no manifest: a listing says all that writers and
  * readers need to plan. No name is written twice, and the names of each kind sort by their index.
@@ -10,7 +12,7 @@
 export interface ListedObject {
   /** The whole name, including the prefix that was listed. */
   readonly name: string
-  /** The length that the sink holds. */
+  /** The length that `get` returns. A sink that encrypts subtracts the bytes that it has added. */
   readonly bytes: number
 }
 
@@ -79,19 +81,31 @@ export const parseName = (name: string): ArchiveObject | null => {
   const [, history, folder, ...fields] = namePattern.exec(name) ?? []
   if (history === undefined) return null
   const [index = 0, version = 0, timeMs = 0, after = 0, fromMs = 0, commands = 0, checksum = 0, bytes = 0, crc = 0] = fields.map(Number)
-  const common = { name, history, index, version, timeMs, bytes, crc }
-  if (folder === 'base') return Number.isNaN(after) ? { _tag: 'Base', ...common } : null
-  return after < index ? { _tag: 'Segment', ...common, after, fromMs, commands, checksum } : null
+  if (folder === 'base') return Number.isNaN(after) ? { _tag: 'Base', name, history, index, version, timeMs, bytes, crc } : null
+  return after < index ? { _tag: 'Segment', name, history, index, version, timeMs, bytes, crc, after, fromMs, commands, checksum } : null
 }
 
-/** The complete objects of a listing, ordered by index. An upload that broke off has another length than its name. */
-export const parseListing = (listing: ReadonlyArray<ListedObject>): ReadonlyArray<ArchiveObject> =>
-  listing
-    .flatMap(({ name, bytes }) => {
-      const object = parseName(name)
-      return object?.bytes === bytes ? [object] : []
-    })
-    .sort((a, b) => a.index - b.index || (a.name < b.name ? -1 : 1))
+export interface ParsedListing {
+  /** They are ordered by index. */
+  readonly complete: ReadonlyArray<ArchiveObject>
+  /** An upload that broke off has another length than its name says. */
+  readonly incomplete: ReadonlyArray<ArchiveObject>
+}
+
+export function* splitListing(listing: ReadonlyArray<ListedObject>): TimeSliced<ParsedListing> {
+  const complete: ArchiveObject[] = []
+  const incomplete: ArchiveObject[] = []
+  for (const { name, bytes } of listing) {
+    const object = parseName(name)
+    if (object?.bytes === bytes) complete.push(object)
+    else if (object !== null) incomplete.push(object)
+    yield
+  }
+  return { complete: complete.sort((a, b) => a.index - b.index || (a.name < b.name ? -1 : 1)), incomplete }
+}
+
+/** The complete objects of a listing, ordered by index. */
+export const parseListing = (listing: ReadonlyArray<ListedObject>): ReadonlyArray<ArchiveObject> => atOnce(splitListing(listing)).complete
 
 export const isBase = (object: ArchiveObject): object is Base => object._tag === 'Base'
 export const isSegment = (object: ArchiveObject): object is Segment => object._tag === 'Segment'

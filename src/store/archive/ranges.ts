@@ -1,4 +1,5 @@
-import { type ArchiveObject, type Base, isBase, isSegment, type ListedObject, parseListing, parseName, type Segment } from './names.js'
+import { atOnce } from '../../service/timeSlices.js'
+import { type ArchiveObject, type Base, isBase, isSegment, type ListedObject, type Segment, splitListing } from './names.js'
 
 /* What the names of the objects say about an archive: its histories, and the moments that each one reaches. */
 
@@ -36,9 +37,7 @@ export interface ArchiveHistory {
 }
 
 export const takeInventories = (listing: ReadonlyArray<ListedObject>): ReadonlyArray<Inventory> => {
-  const complete = parseListing(listing)
-  const completeNames = new Set(complete.map(({ name }) => name))
-  const incomplete = listing.filter(({ name }) => !completeNames.has(name)).flatMap(({ name }) => parseName(name) ?? [])
+  const { complete, incomplete } = atOnce(splitListing(listing))
   return [...new Set([...complete, ...incomplete].map(({ history }) => history))].map((history) => {
     const isOwn = (object: ArchiveObject): boolean => object.history === history
     const own = complete.filter(isOwn)
@@ -97,8 +96,10 @@ export const findRanges = (inventory: Inventory): ReadonlyArray<ArchiveRange> =>
 const findRange = (inventory: Inventory, base: Base): ArchiveRange => {
   const first = { index: base.index, timeMs: base.timeMs }
   let last = first
+  let basedVersion = base.version
   for (const { index, timeMs, version, commands } of followChain(inventory, base.index)) {
-    if (!inventory.bases.some((one) => one.version === version && one.index <= index)) break
+    if (version !== basedVersion && !inventory.bases.some((one) => one.version === version && one.index <= index)) break
+    basedVersion = version
     // A segment without changes may have the time of its upload, which can lie beyond a gap.
     last = { index, timeMs: commands === 0 ? last.timeMs : Math.max(last.timeMs, timeMs) }
   }
@@ -111,7 +112,7 @@ export const describeCutBase = ({ incomplete }: Inventory, wouldServe: (base: Ba
   return cut === undefined ? null : `The object ${cut.name} is incomplete.`
 }
 
-/** Describes changes before the oldest base. Retention leaves none, because it deletes a base after its segments. */
+/** Describes changes before the oldest base. A run of retention that has ended without a refusal leaves none. */
 export const describeLostStart = (inventory: Inventory): string | null => {
   const [oldest] = inventory.bases
   const first = inventory.segments.find(({ commands }) => commands > 0)
@@ -119,7 +120,7 @@ export const describeLostStart = (inventory: Inventory): string | null => {
   return (
     `The archive has no base for the entries ${first.after + 1} to ${oldest.index}, which begin in ${first.name}. ` +
     (describeCutBase(inventory, ({ index }) => index < oldest.index) ??
-      'Either its upload has failed, or it was deleted. Check that no rule of the bucket deletes old objects.')
+      'Either its upload has failed, or it was deleted. Check that no rule of the bucket deletes old objects, and that no replica reports a refused delete.')
   )
 }
 

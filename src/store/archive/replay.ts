@@ -33,6 +33,8 @@ export interface Replayed extends BaseHeader {
   readonly timeMs: number
   /** Whether that change has no time of its own. A base does not tell. */
   readonly isApproximate?: boolean
+  /** True also for a change that never has a time, as when a release adds a slice. */
+  readonly isUntimed?: boolean
 }
 
 class NeedsCode extends Error {}
@@ -76,6 +78,13 @@ export const timeOfChange = (entry: ArchivedEntry): number | null => {
   return tag === 'Changes' || tag === 'Raise' ? entry.timeMs : null
 }
 
+/** True if no command of this history precedes the replica. Each leaves a session, a receipt or a hash check. */
+export const isBeginning = (replica: ReplicaState): boolean =>
+  supports(replica, 'receipts') &&
+  replica.clients.sessions.size === 0 &&
+  replica.receipts.batches.length === 0 &&
+  replica.hashCheck === null
+
 /** Applies the next entry. Returns null if that needs the application's code, as a migration does. */
 export function* replayEntry(config: MachineConfig, before: Replayed, entry: ArchivedEntry): TimeSliced<Replayed | null> {
   const { index, term, checksum, segment } = entry
@@ -84,7 +93,11 @@ export function* replayEntry(config: MachineConfig, before: Replayed, entry: Arc
     const { store: replica } = yield* applyEntriesSliced(config, before.replica, [entry])
     if (replica.mismatch !== null) throw new Error('Its change does not fit the state.')
     const [change] = replica.changes
-    const time = change && { timeMs: change.now ?? entry.timeMs, isApproximate: change.now === null && lacksTime(entry) }
+    const time = change && {
+      timeMs: change.now ?? entry.timeMs,
+      isApproximate: change.now === null && lacksTime(entry),
+      isUntimed: change.now === null,
+    }
     return { ...before, index, term, checksum, replica, ...time }
   } catch (error) {
     if (error instanceof NeedsCode) return null

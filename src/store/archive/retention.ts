@@ -1,5 +1,5 @@
 import { maxClockSkewMs } from '../lead/clockVerdict.js'
-import { type ArchiveObject, type Base, isBase, isSegment, type ListedObject, parseName } from './names.js'
+import { type ArchiveObject, type Base, isBase, isSegment } from './names.js'
 
 /* Retention keeps the newest base before the window, and all after it. So each moment of the window stays reachable. */
 
@@ -48,29 +48,19 @@ const findLongestPause = (bases: ReadonlyArray<Base>, keepMs: number, wallMs: nu
 }
 
 /**
- * The oldest base that must stay; undefined if no older one can go. `listed` is ordered by index. The search ends at
+ * The newest base before the window, which replaces all older objects. `listed` is ordered by index. The search ends at
  * the first base within the window, so that a later one from a slow clock cannot expire it.
  */
 export const findOldestKept = (listed: ReadonlyArray<Base>, { fromMs, toMs }: RetentionWindow): Base | undefined => {
   const bases = listed.filter(({ timeMs }) => timeMs <= toMs)
   const within = bases.findIndex(({ timeMs }) => timeMs >= fromMs)
-  const kept = bases[(within < 0 ? bases.length : within) - 1]
-  return kept?.index === listed[0]?.index ? undefined : kept
+  return bases[(within < 0 ? bases.length : within) - 1]
 }
 
-/**
- * The objects that only moments before `kept` need, including uploads that broke off. The newest comes first: then a
- * deletion that is interrupted leaves whole chains, and the oldest base makes the next run continue it. Nothing
- * expires while one of them has a change of the window, because then `kept` has its time from a slow clock.
- */
-export const findExpired = (
-  listing: ReadonlyArray<ListedObject>,
-  kept: Base,
-  { fromMs, toMs }: RetentionWindow,
-): ReadonlyArray<ArchiveObject> => {
-  const older = listing
-    .flatMap(({ name }) => parseName(name) ?? [])
-    .filter((object) => (isBase(object) ? object.index < kept.index : object.index <= kept.index))
-  const hasRecentChange = older.filter(isSegment).some(({ commands, timeMs }) => commands > 0 && fromMs <= timeMs && timeMs <= toMs)
-  return hasRecentChange ? [] : older.sort((a, b) => b.index - a.index)
-}
+/** True if only moments before `kept` need the object, which may be an upload that broke off. */
+export const isReplacedBy = (kept: Base, object: ArchiveObject): boolean =>
+  object.history === kept.history && (isBase(object) ? object.index < kept.index : object.index <= kept.index)
+
+/** Nothing expires while a replaced object has a change of the window, because then the base's clock was slow. */
+export const hasRecentChange = (object: ArchiveObject, { fromMs, toMs }: RetentionWindow): boolean =>
+  isSegment(object) && object.commands > 0 && fromMs <= object.timeMs && object.timeMs <= toMs

@@ -11,6 +11,10 @@ export const describeFork = ({ name }: Segment): string =>
 export const describeLostBase = ({ name }: Base): string =>
   `The archive has lost its base ${name}. Make sure that nothing else deletes objects there, such as an expiry rule.`
 
+export const describeResized = ({ name, bytes }: Base): string =>
+  `The archive's sink lists another length than it was given: ${name} had ${bytes} bytes, and now counts as incomplete. ` +
+  'A sink that encrypts or compresses must list the length that its get returns.'
+
 /**
  * Describes the gap before a base of this replica, or returns null. The entries after `reach` are missing, or the
  * result of a migration has changed before a base could save it. `migrated` is the first version without a base.

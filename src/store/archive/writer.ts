@@ -5,7 +5,7 @@ import { coverageOf, extendCoverage, isReplayLong, reachOf } from './coverage.js
 import type { Base, Segment } from './names.js'
 import type { Checkpoint, Progress } from './progress.js'
 import { appendEntries, dropArchived, findForks, findRival, maxTailBytes, nextSegment, oldestOf, type TailEntry } from './tail.js'
-import { describeFork, describeGapBefore, describeLostBase } from './warnings.js'
+import { describeFork, describeGapBefore, describeLostBase, describeResized } from './warnings.js'
 import {
   appliedIndexOf,
   baseDueAt,
@@ -33,9 +33,15 @@ export type WriterEvent =
   | ({ readonly _tag: 'Applied' } & Progress)
   | { readonly _tag: 'RoleChanged'; readonly role: WriterState['role'] }
   | { readonly _tag: 'TimerFired' }
-  | { readonly _tag: 'BasesListed'; readonly bases: ReadonlyArray<Base> }
+  | { readonly _tag: 'BasesListed'; readonly bases: ReadonlyArray<Base>; readonly incomplete?: ReadonlyArray<Base> }
   /** `wallMs` is null while this replica's clock or state may be wrong. It writes no base then. */
-  | { readonly _tag: 'SegmentsListed'; readonly segments: ReadonlyArray<Segment>; readonly wallMs: number | null }
+  | {
+      readonly _tag: 'SegmentsListed'
+      readonly segments: ReadonlyArray<Segment>
+      readonly wallMs: number | null
+      /** The listing was long, and may lack segments that end after this entry. */
+      readonly cutAfter?: number | undefined
+    }
   | { readonly _tag: 'SegmentWritten'; readonly segment: Segment }
   | { readonly _tag: 'RoundFailed'; readonly problem: string }
   | { readonly _tag: 'BaseWritten'; readonly base: Base }
@@ -60,12 +66,15 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
     case 'TimerFired':
       return roundDueAt(state) <= now ? beginRound(state, now) : [state, []]
     case 'BasesListed':
-      return takeBases(expireCoverage(state, now), event.bases)
+      return takeBases(checkLength(expireCoverage(state, now), event.incomplete ?? [], now), event.bases)
     case 'SegmentsListed': {
       const forks = new Set(findForks(state.tail, event.segments))
       const own = event.segments.filter((segment) => !forks.has(segment))
       const [fork = findRival(own)] = forks
-      const [planned, baseEffects] = planBase(takeSegments(noteFork(state, fork), own), own, event.wallMs, now)
+      const listed = takeSegments(noteFork(state, fork), own)
+      const { cutAfter = Infinity } = event
+      if (cutAfter < appliedIndexOf(state)) return [listed, [listSegments(listed, cutAfter)]]
+      const [planned, baseEffects] = planBase(listed, own, event.wallMs, now)
       const [next, effects] = continueRound(planned, Infinity, now)
       return [next, [...effects, ...baseEffects]]
     }
@@ -77,7 +86,7 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
     }
     case 'BaseWritten': {
       const anchor = state.anchor?.last.index === event.base.index ? null : state.anchor
-      return [{ ...state, anchor, baseTask: { _tag: 'Written' } }, []]
+      return [{ ...state, anchor, baseTask: { _tag: 'Written', written: event.base } }, []]
     }
     case 'BaseFailed':
       return [{ ...withProblems(state, { base: event.problem }), baseTask: { _tag: 'Wanted', dueAt: now + baseGraceMs(state) } }, []]
@@ -118,7 +127,9 @@ const beginRound = (state: WriterState, now: number): Next => [
   {
     ...state,
     round: { _tag: 'Running', endsAt: now + state.everyMs },
-    ...(state.baseTask._tag === 'Written' && { baseTask: { _tag: 'Wanted', dueAt: now + Math.ceil(state.everyMs / 4) } }),
+    ...(state.baseTask._tag === 'Written' && {
+      baseTask: { ...state.baseTask, _tag: 'Wanted', dueAt: now + Math.ceil(state.everyMs / 4) },
+    }),
   },
   [{ _tag: 'ListBases', from: state.coverage?.base.index ?? 0 }],
 ]
@@ -134,9 +145,26 @@ const takeBases = (state: WriterState, listed: ReadonlyArray<Base>): Next => {
   const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
   const oldestIndex = known === null ? (listed[0]?.index ?? 0) : state.oldestIndex
   const newestIndex = listed.at(-1)?.index ?? 0
-  const after = Math.min(coverage?.index ?? Infinity, oldestOf(state.tail)?.previous.index ?? appliedIndexOf(state))
+  const next = { ...state, coverage, oldestIndex, newestIndex }
   const warnings = known !== null && listed.length === 0 ? warn(describeLostBase(known.base)) : []
-  return [{ ...state, coverage, oldestIndex, newestIndex }, [...warnings, { _tag: 'ListSegments', after }]]
+  return [next, [...warnings, listSegments(next, 0)]]
+}
+
+/** Skips the segments that neither the tail nor the coverage needs, as those of a long absence. */
+const listSegments = (state: WriterState, listedUpTo: number): WriterEffect => {
+  const waiting = itemsOf(state.tail.entries).find(({ index }) => index > listedUpTo)
+  const needed = Math.min(state.coverage?.index ?? Infinity, waiting?.previous.index ?? appliedIndexOf(state))
+  return { _tag: 'ListSegments', after: Math.max(listedUpTo, needed) }
+}
+
+/** A sink that changes lengths spoils each base. So the pause after such a base grows eightfold each time. */
+const checkLength = (state: WriterState, incomplete: ReadonlyArray<Base>, now: number): WriterState => {
+  const written = state.baseTask._tag === 'Wanted' ? state.baseTask.written : undefined
+  if (written === undefined) return state
+  if (!incomplete.some(({ name }) => name === written.name)) return { ...state, resizedBases: 0 }
+  const resizedBases = state.resizedBases + 1
+  const dueAt = now + state.everyMs * 8 ** resizedBases
+  return { ...withProblems(state, { base: describeResized(written) }), resizedBases, baseTask: { _tag: 'Wanted', dueAt } }
 }
 
 /** A segment that is ahead of this replica may belong to a fork, so it takes nothing from the tail. */

@@ -1,4 +1,5 @@
 import type { Coverage } from './coverage.js'
+import type { Base } from './names.js'
 import type { Checkpoint } from './progress.js'
 import { maxSegmentBytes, maxTailBytes, oldestOf, type Predecessor, type Tail, tailOf } from './tail.js'
 
@@ -18,16 +19,18 @@ type Round =
 /** A base is written beside the rounds, so that a large one delays no segment. */
 type BaseTask =
   | { readonly _tag: 'Idle' }
-  /** The leader writes it at `dueAt`, if a listing still shows the need. */
-  | { readonly _tag: 'Wanted'; readonly dueAt: number }
+  /** The leader writes it at `dueAt`, if a listing still shows the need. That listing should have `written`. */
+  | { readonly _tag: 'Wanted'; readonly dueAt: number; readonly written?: Base }
   | { readonly _tag: 'Writing' }
   /** A round that began earlier may not see it, so only the next round decides again. */
-  | { readonly _tag: 'Written' }
+  | { readonly _tag: 'Written'; readonly written: Base }
 
 export interface WriterState extends WriterSettings {
   readonly role: 'Leader' | 'Follower' | 'Closing'
   readonly round: Round
   readonly baseTask: BaseTask
+  /** The number of bases in a row that the sink has listed with a wrong length. */
+  readonly resizedBases: number
   readonly tail: Tail
   /** The replica at present. Null before the store has begun. */
   readonly head: Checkpoint | null
@@ -55,6 +58,7 @@ export const initialWriterState = ({ everyMs, keepMs }: WriterSettings): WriterS
   role: 'Follower',
   round: { _tag: 'Idle', notBefore: 0 },
   baseTask: { _tag: 'Idle' },
+  resizedBases: 0,
   tail: tailOf([]),
   head: null,
   anchor: null,

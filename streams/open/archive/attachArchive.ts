@@ -75,7 +75,10 @@ export const attachArchive = (store: ArchivedStore, attachment: Attachment): (()
     killed$.next()
   }
   Object.assign(store, { stopped$, close, kill, ...disposing(close) })
-  return () => archiveHealthOf(state$.value, scheduler.now())
+  return () => {
+    const history = attachment.history()
+    return { ...(history !== null && { history }), ...archiveHealthOf(state$.value, scheduler.now()) }
+  }
 }
 
 /** Each retry may fail in other words after the colon, and must not fill the log. */

@@ -2,7 +2,7 @@ import { fn, list, optional, text } from '../../../src/options/checks.js'
 import { ArchiveError, type ArchiveTime } from '../../../src/store/archive/archiveError.js'
 import { type ChangedRow, findChangedRows, mayChange } from '../../../src/store/archive/changedRows.js'
 import { type Inventory, lastIndexOf } from '../../../src/store/archive/ranges.js'
-import { type ArchivedEntry, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
+import { type ArchivedEntry, isBeginning, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
 import type { ReplicaChange } from '../../../src/store/log/replica.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
@@ -121,7 +121,8 @@ async function* replayChain(
   let earliestMs = -Infinity
   try {
     replayed = await readBaseFor(reader, start.index, start.earliest)
-    yield selectBase(selection, replayed, start.cause)
+    const lacksNothing = selection.after === null && replayed.index === inventory.bases[0]?.index && isBeginning(replayed.replica)
+    yield selectBase(selection, replayed, lacksNothing ? { ...start.cause, isGap: false } : start.cause)
     for await (const entry of reader.followLog(linkOf(replayed), to)) {
       const next = await reader.replay(replayed, entry)
       if (next === null) {

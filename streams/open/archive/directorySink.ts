@@ -1,12 +1,14 @@
-import { mkdir, open, readdir, readFile, rm, stat, statfs } from 'node:fs/promises'
+import { type Stats, statSync } from 'node:fs'
+import { mkdir, open, opendir, readFile, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { must, optional, record, whole } from '../../../src/options/checks.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
+import { FirstByName } from '../../../src/store/archive/firstByName.js'
 import type { ListedObject } from '../../../src/store/archive/names.js'
 import { inMiB } from '../../../src/store/format/size.js'
 import { type WaitOptions, whenAborted } from '../../base/abort.js'
 import { syncDirectory } from '../../raft/storage/disk/sync.js'
-import type { ArchiveSink } from './sink.js'
+import type { ArchiveSink, SinkCallOptions } from './sink.js'
 
 /** The options of `directorySink`. */
 export interface DirectorySinkOptions {
@@ -21,7 +23,16 @@ const checkName = must('a name within the archive', (name) => typeof name === 's
  * Keeps an archive in a directory that only this user can read. The replicas may share one, or each have their own.
  * Throws `InvalidOption`.
  */
-export const directorySink = (path: string, options: DirectorySinkOptions = {}): ArchiveSink => {
+export const directorySink = (path: string, options: DirectorySinkOptions = {}): ArchiveSink =>
+  createSink(path, options, (file) => stat(file).catch(ignoreMissing))
+
+/** Lists several times as fast, but blocks its process meanwhile. So it suits the command, and no replica. */
+export const blockingDirectorySink = (path: string): ArchiveSink =>
+  createSink(path, {}, (file) => statSync(file, { throwIfNoEntry: false }) ?? null)
+
+type StatFile = (file: string) => Promise<Stats | null> | Stats | null
+
+const createSink = (path: string, options: DirectorySinkOptions, statFile: StatFile): ArchiveSink => {
   checkPath('path', path)
   record('options', options)
   checkSpelling(options, ['reserveBytes'])
@@ -35,7 +46,7 @@ export const directorySink = (path: string, options: DirectorySinkOptions = {}):
   return {
     put: (name, bytes, wait) => enqueue(() => writeDurably(fileOf(name), bytes, options), wait),
     get: (name, wait) => enqueue(() => readFile(fileOf(name)), wait),
-    list: (prefix, after, wait) => enqueue(() => listFiles(root, prefix, after), wait),
+    list: (prefix, after, wait) => enqueue(() => listFiles(root, statFile, { ...wait, prefix, after }), wait),
     delete: (name, wait) => enqueue(() => rm(fileOf(name), { force: true }), wait),
   }
 }
@@ -93,22 +104,43 @@ const writeDurably = async (file: string, bytes: Uint8Array, { reserveBytes }: D
 /** A name has a history, a kind and a file. Deeper folders are not searched. */
 const maxDepth = 3
 
-const listFiles = async (root: string, prefix: string, after: string): Promise<ReadonlyArray<ListedObject>> => {
-  const found: ListedObject[] = []
+/** A folder is read in pieces of this many names, so a large one neither blocks the process nor fills its heap. */
+const namesPerRead = 1_024
+
+type Search = SinkCallOptions & { readonly prefix: string; readonly after: string }
+
+const findNames = async (
+  root: string,
+  { prefix, after, limit = Infinity, onProgress }: Search,
+): Promise<ReadonlyArray<{ readonly name: string }>> => {
+  const first = new FirstByName(limit)
+  let read = 0
   const visit = async (folder: string, depth: number): Promise<void> => {
     if (depth > maxDepth || folder === 'lost+found/' || !(folder.startsWith(prefix) || prefix.startsWith(folder))) return
-    for (const entry of (await readdir(join(root, folder), { withFileTypes: true }).catch(ignoreMissing)) ?? []) {
+    if (folder < after && !after.startsWith(folder)) return
+    const folders: string[] = []
+    for await (const entry of (await opendir(join(root, folder), { bufferSize: namesPerRead }).catch(ignoreMissing)) ?? []) {
       const name = folder + entry.name
-      if (entry.isDirectory()) await visit(`${name}/`, depth + 1)
-      else if (name.startsWith(prefix) && name > after) await add(name)
+      if (entry.isDirectory()) folders.push(`${name}/`)
+      else if (name > after && name.startsWith(prefix)) first.add({ name })
+      if (++read % namesPerRead === 0) onProgress?.(0)
     }
-  }
-  const add = async (name: string): Promise<void> => {
-    const file = await stat(join(root, name)).catch(ignoreMissing)
-    if (file !== null) found.push({ name, bytes: file.size })
+    for (const child of folders.sort()) if (first.hasRoomFor(child)) await visit(child, depth + 1)
   }
   await visit('', 1)
-  return found
+  return first.sorted()
+}
+
+const listFiles = async (root: string, statFile: StatFile, search: Search): Promise<ReadonlyArray<ListedObject>> => {
+  const names = await findNames(root, search)
+  const found: ListedObject[] = []
+  for (const { name } of names) {
+    const file = await statFile(`${root}/${name}`)
+    if (file !== null && found.push({ name, bytes: file.size }) % namesPerRead === 0) search.onProgress?.(found.length)
+  }
+  if (names.length !== search.limit || found.length === names.length) return found
+  // Files were deleted meanwhile, and a short listing would say that no others follow.
+  return found.concat(await listFiles(root, statFile, { ...search, after: names.at(-1)!.name, limit: names.length - found.length }))
 }
 
 /** The first upload makes the directory, and another replica may delete a file during a listing. */

@@ -6,6 +6,8 @@ import { positionText } from '../../raft/server/position.js'
 
 /** The condition of a store's archive, as one replica knows it. */
 export interface ArchiveHealth {
+  /** The history that this replica writes. It is missing until the replica has a cluster. */
+  readonly history?: string
   /** The archive can restore the state up to this position of `changes`. Null until that is known. */
   readonly position: string | null
   /** The age of the oldest change that the archive may lack; 0 if it has all. */

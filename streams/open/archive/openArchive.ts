@@ -12,9 +12,10 @@ import { defaultClock } from '../../base/time/defaultClock.js'
 import { positionText, statePosition } from '../../raft/server/position.js'
 import { prepareSnapshot } from '../backup/contents.js'
 import { type BackupSource, backupStream } from '../backup/format.js'
+import { listObjects, type SinkAccess } from './access.js'
 import { type ArchiveChangesOptions, type ArchivedChange, parseSelection, replayChanges } from './changes.js'
 import { type Reached, reachMoment } from './moments.js'
-import { ArchiveReader, askSink, type SinkAccess } from './reader.js'
+import { ArchiveReader } from './reader.js'
 import { type ArchiveSink, checkSink } from './sink.js'
 import { isTimeApproximate } from './untimed.js'
 import { type ArchiveFinding, verifyHistory } from './verify.js'
@@ -71,24 +72,25 @@ const accessTo = (sink: ArchiveSink, options: OpenArchiveOptions): SinkAccess =>
   return { sink, signal, scheduler: options.scheduler ?? defaultClock }
 }
 
-const listInventories = async (access: SinkAccess, prefix = ''): Promise<ReadonlyArray<Inventory>> =>
-  takeInventories(await askSink(access, 'The archive cannot be listed', (options) => access.sink.list(prefix, '', options)))
-
 /** Lists the histories in a sink, with the moments that they reach. The one that ends last comes last. */
 export const listHistories = async (
   sink: ArchiveSink,
   options: Omit<OpenArchiveOptions, 'history'> = {},
-): Promise<ReadonlyArray<ArchiveHistory>> => {
+): Promise<ReadonlyArray<ArchiveHistory>> => summarizeHistories(accessTo(sink, options))
+
+export const summarizeHistories = async (access: SinkAccess): Promise<ReadonlyArray<ArchiveHistory>> => {
   const endOf = ({ ranges }: ArchiveHistory): number => ranges.at(-1)?.last.timeMs ?? 0
-  return (await listInventories(accessTo(sink, options))).map(summarize).sort((a, b) => endOf(a) - endOf(b))
+  return takeInventories(await listObjects(access, ''))
+    .map(summarize)
+    .sort((a, b) => endOf(a) - endOf(b))
 }
 
 export const noArchive =
   'There is no archive in this place. Give the path or the URL that the replicas write to, which has a folder for each history.'
 
 /** The name of the history may end with the slash that a shell adds to a folder. */
-export const chooseInventory = async (access: SinkAccess, history: string | undefined): Promise<Inventory> => {
-  const found = await listInventories(access, history === undefined ? '' : history.replace(/\/?$/, '/'))
+export const chooseInventory = async (access: SinkAccess, history: string | undefined, list = listObjects): Promise<Inventory> => {
+  const found = takeInventories(await list(access, history === undefined ? '' : history.replace(/\/?$/, '/')))
   const [only] = found
   if (only === undefined) throw new ArchiveError('NoHistory', history === undefined ? noArchive : `There is no history ${history}.`)
   if (found.length === 1) return only
@@ -103,8 +105,11 @@ export const chooseInventory = async (access: SinkAccess, history: string | unde
 export function openArchive<S = Readonly<Record<string, unknown>>>(sink: ArchiveSink, options?: OpenArchiveOptions): Promise<Archive<S>>
 export async function openArchive(sink: ArchiveSink, options: OpenArchiveOptions = {}): Promise<Archive<State>> {
   const access = accessTo(sink, options)
+  return archiveOf(access, await chooseInventory(access, options.history))
+}
+
+export const archiveOf = (access: SinkAccess, inventory: Inventory): Archive<State> => {
   const { scheduler } = access
-  const inventory = await chooseInventory(access, options.history)
   const progress$ = new Subject<number>()
   const createReader = (signal: Signal | undefined): ArchiveReader =>
     new ArchiveReader(inventory, { ...access, signal }, (index) => progress$.next(index))

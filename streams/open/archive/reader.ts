@@ -1,4 +1,4 @@
-import { firstValueFrom, mergeMap, Observable, race, retry, type SchedulerLike, throwError, timeout, timer } from 'rxjs'
+import { firstValueFrom, timer } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { ArchiveError } from '../../../src/store/archive/archiveError.js'
@@ -13,61 +13,41 @@ import {
   type Replayed,
   replayEntry,
 } from '../../../src/store/archive/replay.js'
-import { type Signal, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { messageOf } from '../../raft/storage/disk/errors.js'
 import { restoreReplica } from '../../store/log/snapshots.js'
+import { getObject, type SinkAccess, SinkFailure } from './access.js'
 import { unpackBase, unpackSegment } from './objects.js'
-import type { ArchiveSink } from './sink.js'
 
-export interface SinkAccess {
-  readonly sink: ArchiveSink
-  readonly scheduler: SchedulerLike
-  readonly signal?: Signal | undefined
-}
-
-const callTimeoutMs = 600_000
-const retries = 2
-const retryMs = 200
 const timeSliceMs = 8
 
 /** A sink with a long round trip would slow a replay down. So this many small segments are requested ahead. */
 const readAhead = 8
 const maxReadAheadBytes = 1 << 20
 
-/** Calls the sink, with retries and a time limit. `failure` begins the message of the error. */
-export const askSink = <T>({ scheduler, signal }: SinkAccess, failure: string, call: (options: WaitOptions) => Promise<T>): Promise<T> => {
-  const attempt$ = new Observable<T>((subscriber) => {
-    const attempt = new AbortController()
-    Promise.resolve(call({ signal: attempt.signal })).then(
-      (value) => subscriber.next(value),
-      (error: unknown) => subscriber.error(error),
-    )
-    return () => attempt.abort()
-  })
-  const answer$ = attempt$.pipe(
-    retry({ count: retries, delay: () => timer(retryMs, scheduler) }),
-    timeout({ first: callTimeoutMs, scheduler }),
-  )
-  const aborted$ = whenAborted(signal).pipe(mergeMap((reason) => throwError(() => reason)))
-  return firstValueFrom(race(aborted$, answer$)).catch((error: unknown) => {
-    throw signal?.aborted === true ? error : new ArchiveError('Unreadable', `${failure}: ${messageOf(error)}`)
-  })
-}
+/** True if the archive itself is at fault, and not its sink. */
+export const isArchiveFault = (error: unknown): error is ArchiveError => error instanceof ArchiveError && !(error instanceof SinkFailure)
 
-export const isUnreadable = (error: unknown): error is ArchiveError => error instanceof ArchiveError && error.reason === 'Unreadable'
+/** True for an object that is damaged or missing. */
+export const isUnreadable = (error: unknown): error is ArchiveError => isArchiveFault(error) && error.reason === 'Unreadable'
 
-/** Uses the first readable one of some objects. Returns null without objects, and throws if all are unreadable. */
+/**
+ * Uses the first readable one of some objects. Returns null without objects, and throws if all are unreadable. A sink
+ * may fail for a single object, so only its second failure ends the search.
+ */
 export const readAny = async <Stored, T>(objects: Iterable<Stored>, read: (object: Stored) => Promise<T>): Promise<T | null> => {
   let failure: ArchiveError | undefined
+  let sinkFailure: SinkFailure | undefined
   for (const object of objects) {
     try {
       return await read(object)
     } catch (error) {
-      if (!isUnreadable(error)) throw error
-      failure ??= error
+      if (isUnreadable(error)) failure ??= error
+      else if (error instanceof SinkFailure && sinkFailure === undefined) sinkFailure = error
+      else throw error
     }
   }
+  if (sinkFailure !== undefined) throw sinkFailure
   if (failure !== undefined) throw failure
   return null
 }
@@ -82,7 +62,7 @@ export class ArchiveReader {
 
   constructor(
     readonly inventory: Inventory,
-    private readonly access: SinkAccess,
+    readonly access: SinkAccess,
     private readonly onProgress: (index: number) => void,
   ) {
     this.sliceBegunAt = wallNowOf(access.scheduler)()
@@ -160,11 +140,7 @@ export class ArchiveReader {
   }
 
   private request(object: ArchiveObject): Promise<Uint8Array> {
-    const { name } = object
-    return (
-      this.requested.get(object) ??
-      askSink(this.access, `The object ${name} cannot be read`, (options) => this.access.sink.get(name, options))
-    )
+    return this.requested.get(object) ?? getObject(this.access, object.name)
   }
 
   private requestAhead(index: number, lastIndex: number): void {

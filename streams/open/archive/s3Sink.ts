@@ -3,9 +3,10 @@ import { optional, record, text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import type { ListedObject } from '../../../src/store/archive/names.js'
-import { type WaitOptions, whenAborted } from '../../base/abort.js'
-import { messageOf } from '../../raft/storage/disk/errors.js'
-import type { ArchiveSink } from './sink.js'
+import { realClock } from '../../base/time/clock.js'
+import { callPatiently, SinkRefusal } from './calls.js'
+import type { ArchiveSink, SinkCallOptions } from './sink.js'
+import { checksumHeaderOf, transfer } from './transfer.js'
 
 /** The keys that sign requests to S3. A key that is undefined, as from `process.env`, is refused. */
 export interface S3Credentials {
@@ -19,15 +20,15 @@ export interface S3Credentials {
 
 /** The options of `s3Sink`. */
 export interface S3SinkOptions {
-  /** `https://HOST/BUCKET/FOLDER`, or `https://BUCKET.s3.REGION.amazonaws.com/FOLDER`. The folder is optional. */
+  /** `https://HOST/BUCKET/FOLDER`, or `https://BUCKET.HOST/FOLDER`. The folder is optional. */
   readonly url: string | undefined
-  /** Default: the region in the name of the host, or `us-east-1`. */
+  /** Default: the region in the name of the host, or `us-east-1`. If the service refuses that, `AWS_REGION`. */
   readonly region?: string | undefined
   /** The keys, or a function that is asked before each request, such as a provider of the AWS SDK. */
   readonly credentials: S3Credentials | (() => S3Credentials | Promise<S3Credentials>)
 }
 
-/** A page has up to 1,000 objects. */
+const maxPageLength = 1_000
 const maxPages = 10_000
 
 /**
@@ -38,58 +39,121 @@ export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
   record('options', options)
   checkSpelling(options, ['url', 'region', 'credentials'])
   const { url, region, credentials } = options
-  const { bucket, folder } = parseUrl(url)
+  const addresses = parseUrl(url)
+  const [{ bucket, folder }] = addresses
   optional(text)('region', region)
   if (typeof credentials !== 'function') checkCredentials(credentials)
 
-  const request = async (method: string, path: string, wait: WaitOptions | undefined, body?: Uint8Array): Promise<Buffer> => {
-    const keys = checkCredentials(typeof credentials === 'function' ? await credentials() : credentials)
-    const signed = await new AwsV4Signer({
-      ...keys,
-      ...(region !== undefined && { region }),
-      service: 's3',
-      method,
-      url: bucket + path,
-    }).sign()
-    const { status, bytes } = await send(signed.url, { method, headers: signed.headers, body: body?.slice() ?? null }, wait)
-    if (status < 300) return bytes
-    const errorXml = bytes.toString('utf8', 0, 4_096)
-    const code = textOf(errorXml, 'Code') ?? ''
-    const message = textOf(errorXml, 'Message') ?? ''
-    if (method === 'DELETE' && code === 'NoSuchKey') return bytes
-    throw new Error(`${bucket} answers ${method} with ${`${status} ${code}`.trim()}. ${message}`.trim())
+  const withRegion = firstAccepted([region, undefined, process.env['AWS_REGION']?.trim()], ({ status }) => status === 400 || status === 403)
+  const withAddress = firstAccepted(addresses, () => true)
+
+  const request = async (method: string, target: string, wait?: SinkCallOptions, body?: Uint8Array): Promise<Buffer> => {
+    const headers = body === undefined ? {} : await checksumHeaderOf(body)
+    return withRegion(async (tried) => {
+      const keys = checkCredentials(typeof credentials === 'function' ? await credentials() : credentials)
+      const signer = new AwsV4Signer({
+        ...keys,
+        ...(tried !== undefined && { region: tried }),
+        service: 's3',
+        method,
+        url: target,
+        headers,
+      })
+      const { status, bytes } = await transfer(await signer.sign(), body, wait)
+      if (status < 300) return bytes
+      const errorXml = bytes.toString('utf8', 0, 4_096)
+      const code = textOf(errorXml, 'Code') ?? ''
+      if (method === 'DELETE' && code === 'NoSuchKey') return bytes
+      const message = `${bucket} answers ${method} with ${`${status} ${code}`.trim()}. ${textOf(errorXml, 'Message') ?? ''}`.trim()
+      throw mayPass(status, code) ? new Error(message) : new SinkRefusal(message, status, code)
+    })
   }
-  const pathOf = (name: string): string => `/${(folder + name).split('/').map(encodeURIComponent).join('/')}`
+  const urlOf = (name: string): string => `${bucket}/${(folder + name).split('/').map(encodeURIComponent).join('/')}`
 
   return {
-    put: async (name, bytes, wait) => void (await request('PUT', pathOf(name), wait, bytes)),
-    get: (name, wait) => request('GET', pathOf(name), wait),
-    delete: async (name, wait) => void (await request('DELETE', pathOf(name), wait)),
-    list: async (prefix, after, wait) => {
-      const found: ListedObject[] = []
-      let start = after === '' ? '' : `&start-after=${encodeURIComponent(folder + after)}`
-      for (let pages = 0; pages < maxPages; pages++) {
-        const xml = await request('GET', `?list-type=2&prefix=${encodeURIComponent(folder + prefix)}${start}`, wait)
-        const { objects, next } = parsePage(xml.toString(), bucket, folder)
-        found.push(...objects.filter(({ name }) => name > after))
-        if (next === null) return found
-        start = `&continuation-token=${encodeURIComponent(next)}`
-      }
-      throw new Error(`The listing of ${bucket} has more than ${maxPages} pages. Give the archive a folder of its own.`)
-    },
+    put: async (name, bytes, wait) => void (await request('PUT', urlOf(name), wait, bytes)),
+    get: (name, wait) => request('GET', urlOf(name), wait),
+    delete: async (name, wait) => void (await request('DELETE', urlOf(name), wait)),
+    list: (prefix, after, wait) =>
+      withAddress((address) => listBucket((target, how) => request('GET', target, how), address, { ...wait, prefix, after })),
   }
 }
 
-/** The error does not repeat the URL, which may hold a password. */
-const parseUrl = (given: unknown): { readonly bucket: string; readonly folder: string } => {
-  const invalid = new InvalidOption('url', 'must have the form https://HOST/BUCKET/FOLDER, without a login or a query')
+const mayPass = (status: number, code: string): boolean => status >= 500 || [408, 409, 429].includes(status) || code === 'RequestTimeout'
+
+/** Tries the candidates until the service accepts one, and from then on uses only that. Throws the first refusal. */
+const firstAccepted = <Candidate>(
+  candidates: ReadonlyArray<Candidate>,
+  mayBeWrong: (refusal: SinkRefusal) => boolean,
+): (<T>(attempt: (candidate: Candidate) => Promise<T>) => Promise<T>) => {
+  let left = [...new Set(candidates)]
+  return async (attempt) => {
+    let refusal: unknown
+    for (const candidate of left) {
+      try {
+        const answer = await attempt(candidate)
+        left = [candidate]
+        return answer
+      } catch (error) {
+        if (!(error instanceof SinkRefusal && mayBeWrong(error))) throw error
+        refusal ??= error
+      }
+    }
+    throw refusal
+  }
+}
+
+const listBucket = async (
+  get: (url: string, options: SinkCallOptions) => Promise<Buffer>,
+  { bucket, folder }: Address,
+  { prefix, after, limit = Infinity, signal, onProgress }: SinkCallOptions & { readonly prefix: string; readonly after: string },
+): Promise<ReadonlyArray<ListedObject>> => {
+  const found: ListedObject[] = []
+  const query = `${bucket}?list-type=2&prefix=${encodeURIComponent(folder + prefix)}${limit < maxPageLength ? `&max-keys=${limit}` : ''}`
+  let xml = await get(after === '' ? query : `${query}&start-after=${encodeURIComponent(folder + after)}`, { signal })
+  for (let pages = 0; pages < maxPages; pages++) {
+    const { objects, next } = parsePage(xml.toString(), bucket, folder)
+    found.push(...objects.filter(({ name }) => name > after))
+    if (next === null || found.length >= limit) return found
+    onProgress?.(found.length)
+    // The caller could only begin anew, and among a thousand pages one is likely to fail again.
+    xml = await callPatiently({ scheduler: realClock, signal }, (options) =>
+      get(`${query}&continuation-token=${encodeURIComponent(next)}`, options),
+    )
+  }
+  throw new Error(`The listing of ${bucket} has more than ${maxPages} pages. Give the archive a folder of its own.`)
+}
+
+/** The URL of a bucket, and the start of the keys in it. */
+interface Address {
+  readonly bucket: string
+  readonly folder: string
+}
+
+/**
+ * Returns the readings of a URL, the likely one first: its bucket is in the path, or in the host. An object has the
+ * same URL in both, so only a listing must find out. The error does not repeat the URL, which may hold a password.
+ */
+const parseUrl = (given: unknown): readonly [Address, ...Address[]] => {
+  const invalid = new InvalidOption(
+    'url',
+    'must have the form https://HOST/BUCKET/FOLDER or https://BUCKET.HOST/FOLDER, without a login or a query',
+  )
   if (typeof given !== 'string' || !/^https?:\/\/[^@?#]+$/.test(given) || !URL.canParse(given)) throw invalid
   const { origin, hostname, pathname } = new URL(given)
   const parts = pathname.split('/').filter((part) => part !== '')
-  const bucket = /\.s3[.-]/.test(hostname) ? '' : parts.shift()
-  if (bucket === undefined) throw invalid
+  const inHost = /\.[a-z]/.test(hostname) ? [{ bucket: origin, folder: folderOf(parts) }] : []
+  const inPath = parts.slice(0, 1).map((name) => ({ bucket: `${origin}/${name}`, folder: folderOf(parts.slice(1)) }))
+  const [likely, ...others] = /\.s3[.-]/.test(hostname)
+    ? [...inHost, ...inPath]
+    : [...inPath, ...(hostname.startsWith('s3.') ? [] : inHost)]
+  if (likely === undefined) throw invalid
+  return [likely, ...others]
+}
+
+const folderOf = (parts: ReadonlyArray<string>): string => {
   try {
-    return { bucket: bucket === '' ? origin : `${origin}/${bucket}`, folder: parts.map((part) => `${decodeURIComponent(part)}/`).join('') }
+    return parts.map((part) => `${decodeURIComponent(part)}/`).join('')
   } catch {
     throw new InvalidOption('url', 'must be percent-encoded as UTF-8. Write a percent sign as %25')
   }
@@ -102,30 +166,16 @@ const checkCredentials = (given: S3Credentials | undefined): { accessKeyId: stri
   throw new InvalidOption('credentials', 'must have the strings accessKeyId and secretAccessKey')
 }
 
-/** It follows no redirect, so the data reaches only the given host. */
-const send = async (url: URL, init: RequestInit, wait: WaitOptions | undefined): Promise<{ status: number; bytes: Buffer }> => {
-  const sending = new AbortController()
-  const listening = whenAborted(wait?.signal).subscribe((reason) => sending.abort(reason))
-  try {
-    const response = await fetch(url, { ...init, redirect: 'manual', signal: sending.signal })
-    return { status: response.status, bytes: Buffer.from(await response.arrayBuffer()) }
-  } catch (cause) {
-    // The message of `fetch` itself says only that it has failed.
-    const detail = typeof cause === 'object' && cause !== null && 'cause' in cause ? cause.cause : cause
-    throw new Error(`${url.origin} does not answer (${messageOf(detail)}).`, { cause })
-  } finally {
-    listening.unsubscribe()
-  }
-}
-
 /** Any other document must not count as an empty bucket. */
 const parsePage = (xml: string, bucket: string, folder: string): { objects: ReadonlyArray<ListedObject>; next: string | null } => {
   const next = textOf(xml, 'IsTruncated') === 'true' ? textOf(xml, 'NextContinuationToken') : null
   if (next === undefined || !xml.includes('</ListBucketResult>'))
-    throw new Error(`${bucket} does not answer with the listing of a bucket. Check the URL.`)
+    throw new SinkRefusal(`${bucket} does not answer with the listing of a bucket. Check the URL.`, 200)
   const items = xml.split('<Contents>').slice(1)
+  // A name is copied, because a part of a string keeps the whole page in memory.
+  const nameOf = (item: string): string => Buffer.from(textOf(item, 'Key')?.slice(folder.length) ?? '').toString()
   return {
-    objects: items.map((item) => ({ name: textOf(item, 'Key')?.slice(folder.length) ?? '', bytes: Number(textOf(item, 'Size')) })),
+    objects: items.map((item) => ({ name: nameOf(item), bytes: Number(textOf(item, 'Size')) })),
     next,
   }
 }

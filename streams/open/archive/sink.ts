@@ -2,19 +2,27 @@ import type { ListedObject } from '../../../src/store/archive/names.js'
 import { having } from '../../../src/options/checks.js'
 import type { WaitOptions } from '../../base/abort.js'
 
+/** The options of a call to a sink. A sink may ignore them. */
+export interface SinkCallOptions extends WaitOptions {
+  /** Takes the number of bytes that were moved, or of objects that were listed. Each report renews the time limit. */
+  readonly onProgress?: ((done: number) => void) | undefined
+  /** `list` may leave out all but this number of objects, those whose names sort first. */
+  readonly limit?: number | undefined
+}
+
 /**
  * The place where an archive keeps its objects, such as a directory or a bucket. Names have `/` between their parts. A
  * call that fails rejects, and is retried by its caller. Its signal is aborted when the caller stops waiting.
  */
 export interface ArchiveSink {
   /** Stores an object, and resolves when it is durable. No name is written twice, and the write need not be atomic. */
-  put(name: string, bytes: Uint8Array, options?: WaitOptions): Promise<void>
+  put(name: string, bytes: Uint8Array, options?: SinkCallOptions): Promise<void>
   /** Reads an object. Rejects if it is missing. */
-  get(name: string, options?: WaitOptions): Promise<Uint8Array>
+  get(name: string, options?: SinkCallOptions): Promise<Uint8Array>
   /** Lists all objects whose names begin with `prefix` and sort after `after`, in any order. Both may be empty. */
-  list(prefix: string, after: string, options?: WaitOptions): Promise<ReadonlyArray<ListedObject>>
+  list(prefix: string, after: string, options?: SinkCallOptions): Promise<ReadonlyArray<ListedObject>>
   /** Deletes an object. Resolves also if it is missing. */
-  delete(name: string, options?: WaitOptions): Promise<void>
+  delete(name: string, options?: SinkCallOptions): Promise<void>
 }
 
 /** Throws `InvalidOption` if the value is not a sink. */

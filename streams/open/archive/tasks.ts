@@ -1,22 +1,6 @@
-import {
-  catchError,
-  concatMap,
-  defer,
-  EMPTY,
-  endWith,
-  finalize,
-  ignoreElements,
-  map,
-  type Observable,
-  type ObservableInput,
-  of,
-  type SchedulerLike,
-  takeWhile,
-  throwError,
-  throwIfEmpty,
-  timeout,
-} from 'rxjs'
+import { catchError, concatMap, defer, EMPTY, map, type Observable, type ObservableInput, of, type SchedulerLike } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { FirstByName } from '../../../src/store/archive/firstByName.js'
 import {
   type ArchiveObject,
   type Base,
@@ -26,19 +10,20 @@ import {
   isSegment,
   type ListedObject,
   parseListing,
+  parseName,
   segmentPrefix,
   segmentsAfter,
+  splitListing,
 } from '../../../src/store/archive/names.js'
-import { type ClockReading, findExpired, findOldestKept, findWindow, type RetentionWindow } from '../../../src/store/archive/retention.js'
 import { checksumOf } from '../../../src/store/archive/tail.js'
 import type { WriterEffect, WriterEvent } from '../../../src/store/archive/writer.js'
-import type { WaitOptions } from '../../base/abort.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
-import { isIntact, packBase, type Packed, packSegment } from './objects.js'
-import type { ArchiveSink } from './sink.js'
+import { callSink } from './calls.js'
+import { packBase, type Packed, packSegment } from './objects.js'
+import type { ArchiveSink, SinkCallOptions } from './sink.js'
 
 /* Performs the writer's effects on a sink. Each task ends with one event, whatever the sink does. */
 
@@ -60,24 +45,13 @@ export interface TaskContext {
   readonly scheduler: SchedulerLike
 }
 
-/** A call gets a minute, and the time that its bytes take at 100 kB a second. */
+/** A call gets a minute, and the time that its bytes take at 100 kB a second. Progress renews that time. */
 const timeoutMsFor = (bytes: number): number => 60_000 + Math.floor(bytes / 100)
 
-/** The listing of a whole history counts as a transfer of this size. */
-const wholeListingBytes = 64 << 20
+export const call = <T>({ scheduler }: TaskContext, request: (options: SinkCallOptions) => ObservableInput<T>, bytes = 0): Observable<T> =>
+  callSink(scheduler, timeoutMsFor(bytes), request)
 
-const call = <T>({ scheduler }: TaskContext, request: (options: WaitOptions) => ObservableInput<T>, bytes = 0): Observable<T> =>
-  defer(() => {
-    const controller = new AbortController()
-    const first = timeoutMsFor(bytes)
-    return defer(() => request({ signal: controller.signal })).pipe(
-      timeout({ first, scheduler, with: () => throwError(() => new Error(`The sink has not answered within ${first} ms.`)) }),
-      throwIfEmpty(() => new Error('Each function of the sink must return a promise.')),
-      finalize(() => controller.abort()),
-    )
-  })
-
-const compute = <T>({ scheduler }: TaskContext, work: () => TimeSliced<T>): Observable<T> =>
+export const compute = <T>({ scheduler }: TaskContext, work: () => TimeSliced<T>): Observable<T> =>
   inTimeSlices(scheduler, () => byTime(scheduler, work()))
 
 const upload = <Described extends ArchiveObject>(context: TaskContext, pack: () => TimeSliced<Packed<Described>>): Observable<Described> =>
@@ -87,22 +61,49 @@ const upload = <Described extends ArchiveObject>(context: TaskContext, pack: () 
     ),
   )
 
-const listBases = (context: TaskContext, from: number): Observable<ReadonlyArray<Base>> =>
+export const listBases = (context: TaskContext, from: number): Observable<Record<'bases' | 'incomplete', ReadonlyArray<Base>>> =>
   call(context, (options) => context.sink.list(basePrefix(context.history()), basesFrom(context.history(), from), options)).pipe(
-    map((listing) => parseListing(listing).filter(isBase)),
+    concatMap((listing) => compute(context, () => splitListing(listing))),
+    map(({ complete, incomplete }) => ({ bases: complete.filter(isBase), incomplete: incomplete.filter(isBase) })),
   )
 
+/** A page usually holds all segments between two bases. */
+const pageLength = 2_000
+
+/** A sink may ignore the limit, and answer with a whole history in any order. */
+function* takePage(listing: ReadonlyArray<ListedObject>, after: string): TimeSliced<ReadonlyArray<ListedObject>> {
+  const first = new FirstByName<ListedObject>(pageLength)
+  for (const object of listing) {
+    if (object.name > after) first.add(object)
+    yield
+  }
+  return first.sorted()
+}
+
+/** Lists the first objects after a name, in order. The listing has the time limit of a transfer of `bytes`. */
+export const listPage = (context: TaskContext, prefix: string, after: string, bytes = 0): Observable<ReadonlyArray<ListedObject>> =>
+  call(context, (options) => context.sink.list(prefix, after, { ...options, limit: pageLength }), bytes).pipe(
+    concatMap((listing) => compute(context, () => takePage(listing, after))),
+  )
+
+/** A full page may end among segments with the same index, so the next page repeats that index if it can. */
+const findCut = (page: ReadonlyArray<ListedObject>, after: number): number | undefined => {
+  const last = page.length < pageLength ? undefined : page.flatMap(({ name }) => parseName(name) ?? []).at(-1)
+  return last && Math.max(after + 1, last.index - 1)
+}
+
 const attempt = (context: TaskContext, effect: WriterEffect): Observable<WriterEvent> => {
-  const { sink, cluster, history, mayWriteBase, scheduler } = context
+  const { cluster, history, mayWriteBase, scheduler } = context
   const wallNow = wallNowOf(scheduler)
   switch (effect._tag) {
     case 'ListBases':
-      return listBases(context, effect.from).pipe(map((bases) => ({ _tag: 'BasesListed', bases })))
+      return listBases(context, effect.from).pipe(map((listed) => ({ _tag: 'BasesListed', ...listed })))
     case 'ListSegments':
-      return call(context, (options) => sink.list(segmentPrefix(history()), segmentsAfter(history(), effect.after), options)).pipe(
+      return listPage(context, segmentPrefix(history()), segmentsAfter(history(), effect.after)).pipe(
         map((listing) => ({
           _tag: 'SegmentsListed',
           segments: parseListing(listing).filter(isSegment),
+          cutAfter: findCut(listing, effect.after),
           wallMs: mayWriteBase() ? wallNow() : null,
         })),
       )
@@ -126,7 +127,7 @@ const attempt = (context: TaskContext, effect: WriterEffect): Observable<WriterE
 }
 
 /** Keeps the name of an error only if it says something, as `TypeError` does. */
-const describeCause = (error: unknown): string => describeThrown(error).replace(/^Error: /, '')
+export const describeCause = (error: unknown): string => describeThrown(error).replace(/^Error: /, '')
 
 export const performEffect = (context: TaskContext, effect: WriterEffect): Observable<WriterEvent> =>
   defer(() => attempt(context, effect)).pipe(
@@ -137,29 +138,3 @@ export const performEffect = (context: TaskContext, effect: WriterEffect): Obser
       }),
     ),
   )
-
-/** Deletes what has expired in this replica's own history. First it reads back the base that replaces it. */
-export const prune = (context: TaskContext, keepMs: number, clock: ClockReading): Observable<WriterEvent> => {
-  const { sink, history, mayPrune, hasOneVoter } = context
-  const listAll = (): Observable<ReadonlyArray<ListedObject>> =>
-    call(context, (options) => sink.list(`${history()}/`, '', options), wholeListingBytes)
-  const deleteBefore = (kept: Base, window: RetentionWindow): Observable<unknown> =>
-    call(context, (options) => sink.get(kept.name, options), kept.bytes).pipe(
-      concatMap((data) => compute(context, () => isIntact(kept, data))),
-      concatMap((isWhole) => (isWhole ? listAll() : throwError(() => new Error(`${kept.name} is damaged: delete it.`)))),
-      takeWhile(mayPrune),
-      concatMap((listing) => findExpired(listing, kept, window)),
-      concatMap(({ name }) => call(context, (options) => sink.delete(name, options))),
-    )
-  return listBases(context, 0).pipe(
-    concatMap((bases) => {
-      const window = findWindow(bases, keepMs, clock, hasOneVoter())
-      const kept = findOldestKept(bases, window)
-      return kept === undefined ? EMPTY : deleteBefore(kept, window)
-    }),
-    ignoreElements(),
-    endWith(null),
-    catchError((error: unknown) => of(`The archive cannot delete expired objects: ${describeCause(error)}`)),
-    map((problem) => ({ _tag: 'Pruned', problem })),
-  )
-}

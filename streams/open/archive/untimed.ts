@@ -1,8 +1,8 @@
-import { ArchiveError, type ArchiveMoment } from '../../../src/store/archive/archiveError.js'
+import type { ArchiveMoment } from '../../../src/store/archive/archiveError.js'
 import { lacksTime, timeOfEntry } from '../../../src/store/archive/contents.js'
 import { lastIndexOf } from '../../../src/store/archive/ranges.js'
 import type { Replayed } from '../../../src/store/archive/replay.js'
-import type { ArchiveReader } from './reader.js'
+import { type ArchiveReader, isArchiveFault } from './reader.js'
 
 /* A leader of 0.4.0 gives its changes no time. Each may be as early as the last change that has one. */
 
@@ -20,14 +20,14 @@ export async function* followUntimed(reader: ArchiveReader, after: number): Asyn
       if (lacksTime(entry)) yield index
     }
   } catch (error) {
-    if (!(error instanceof ArchiveError)) throw error
+    if (!isArchiveFault(error)) throw error
   }
   return index < end ? 'Broken' : 'Whole'
 }
 
 /** The next change may precede the time that was asked for, or that of a base, unless its own time rules that out. */
 export const isTimeApproximate = async (reader: ArchiveReader, moment: ArchiveMoment, reached: Replayed): Promise<boolean> => {
-  if (reached.isApproximate === true) return true
+  if (reached.isApproximate === true || ('at' in moment && reached.isUntimed === true)) return true
   if (reached.isApproximate === false && !('at' in moment)) return false
   return (await followUntimed(reader, reached.index).next()).value !== 'Whole'
 }

@@ -1,11 +1,13 @@
+import { firstValueFrom, timer } from 'rxjs'
 import { ArchiveError } from '../../../src/store/archive/archiveError.js'
-import type { Base } from '../../../src/store/archive/names.js'
+import { type ArchiveObject, type Base, basePrefix, isBase, parseListing, segmentPrefix } from '../../../src/store/archive/names.js'
 import { describeGap, describeLostStart, findIncompleteEnd, lastIndexOf } from '../../../src/store/archive/ranges.js'
 import { matchesReplicas, type Replayed } from '../../../src/store/archive/replay.js'
 import { digestOf, hashOfDigest } from '../../../src/store/values/digest.js'
+import { findFirstName, listObjects, MissingObject } from './access.js'
 import { skipsChanges } from './changes.js'
 import { migrationError, noBaseError } from './moments.js'
-import { type ArchiveReader, linkOf } from './reader.js'
+import { type ArchiveReader, isArchiveFault, linkOf } from './reader.js'
 
 /** A result of `verify`. The archive is whole if no finding is a `Problem`. */
 export type ArchiveFinding =
@@ -19,12 +21,28 @@ type Findings<Result = void> = AsyncGenerator<ReadonlyArray<ArchiveFinding>, Res
 const problem = (message: string): ReadonlyArray<ArchiveFinding> => [{ _tag: 'Problem', message }]
 
 const problemOf = (error: unknown): ReadonlyArray<ArchiveFinding> => {
-  if (error instanceof ArchiveError) return problem(error.problem)
+  if (isArchiveFault(error)) return problem(error.problem)
   throw error
 }
 
 const judge = (isSame: boolean, index: number, witness: string): ReadonlyArray<ArchiveFinding> =>
   isSame ? [{ _tag: 'Confirmed', index }] : problem(`At entry ${index}, the replayed state differs from that of ${witness}.`)
+
+/** The index of the oldest base at present. Retention deletes bases first, and never the last one. */
+const findPresentStart = async ({ access, inventory }: ArchiveReader): Promise<number> =>
+  parseListing(await listObjects(access, basePrefix(inventory.history))).find(isBase)?.index ?? 0
+
+/** A running retention deletes at least one object in this time. */
+const deleteWithinMs = 2_000
+
+/** Segments without a base are no loss while retention is deleting them. */
+const isStartExpiring = async ({ access, inventory: { history, segments } }: ArchiveReader): Promise<boolean> => {
+  const isGone = async ({ name }: ArchiveObject): Promise<boolean> =>
+    (await findFirstName(access, segmentPrefix(history), name.slice(0, -1))) !== name
+  if (await isGone(segments[0]!)) return true
+  await firstValueFrom(timer(deleteWithinMs, access.scheduler))
+  return isGone(segments[0]!)
+}
 
 /** Replays from each base to the next, and then reads the segments that no replay has needed. */
 export async function* verifyHistory(reader: ArchiveReader): Findings {
@@ -32,18 +50,29 @@ export async function* verifyHistory(reader: ArchiveReader): Findings {
   const { bases, segments } = inventory
   if (bases.length === 0) yield problemOf(noBaseError(inventory))
   const lostStart = describeLostStart(inventory)
-  if (lostStart !== null) yield problem(lostStart)
+  if (lostStart !== null && !(await isStartExpiring(reader))) yield problem(lostStart)
+  let start = 0
+  /** A loss is no problem if retention has meanwhile passed the entry `index`. */
+  const unlessExpired = async (index: number, error: unknown): Promise<ReadonlyArray<ArchiveFinding>> => {
+    if (error instanceof MissingObject || (isArchiveFault(error) && error.reason === 'OutOfReach')) start = await findPresentStart(reader)
+    return index < start ? [] : problemOf(error)
+  }
   let hash: number | null = null
   for (const [at, base] of bases.entries()) {
+    if (base.index < start) continue
     try {
       hash = yield* verifyChain(reader, base, hash, bases[at + 1])
     } catch (error) {
       hash = null
-      yield problemOf(error)
+      yield await unlessExpired(base.index, error)
     }
   }
   for (const segment of segments.filter((one) => !reader.verified.has(one)))
-    yield await reader.readSegment(segment, { index: segment.after, checksum: null }).then(() => [], problemOf)
+    if (segment.index > start)
+      yield await reader.readSegment(segment, { index: segment.after, checksum: null }).then(
+        () => [],
+        (error: unknown) => unlessExpired(segment.index - 1, error),
+      )
   for (const name of findIncompleteEnd(inventory))
     yield problem(`The object ${name} is incomplete. If a replica is uploading it now, verify again.`)
 }

@@ -28,9 +28,10 @@ import {
 } from '../../../src/store/archive/writerState.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { performEffect, prune, type TaskContext } from './tasks.js'
+import { Pruner } from './prune.js'
+import { performEffect, type TaskContext } from './tasks.js'
 
-/** Retention runs this soon after a start or a failure. */
+/** Retention runs this soon after a start or a failure. Each further failure doubles the pause. */
 const pruneSoonMs = 60_000
 
 /**
@@ -70,12 +71,19 @@ const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskConte
   let clock: ClockReading = { wallMs: wallNow(), at: scheduler.now(), steadyMs: 0 }
   const intervalMs = checkIntervalMs(context)
   const soonMs = Math.min(pruneSoonMs, intervalMs)
+  const pruner = new Pruner(context, keepMs)
+  let failures = 0
+  const pauseMs = (): number => (failures === 0 ? intervalMs : Math.min(intervalMs, soonMs * 2 ** (failures - 1)))
   return timer(soonMs, scheduler).pipe(
     filter(() => ownsNewestBase(state$.value) && mayPrune()),
     exhaustMap(() => {
       clock = trackClock(clock, wallNow(), scheduler.now())
-      return prune(context, keepMs, clock)
+      return pruner.run(clock)
     }),
-    repeat({ delay: () => timer(state$.value.problems.retention === null ? intervalMs - soonMs : 0, scheduler) }),
+    map((problem): WriterEvent => {
+      failures = problem === null ? 0 : failures + 1
+      return { _tag: 'Pruned', problem }
+    }),
+    repeat({ delay: () => timer(pauseMs() - soonMs, scheduler) }),
   )
 }

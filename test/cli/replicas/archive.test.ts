@@ -12,6 +12,7 @@ import {
   damaged,
   deleted,
   edited,
+  entries,
   founded,
   type Packed,
   positionAt,
@@ -21,6 +22,7 @@ import {
   timeAt,
   whole,
 } from '../../open/archive/recorded.js'
+import { baseName, filler } from '../../open/archive/sortedObjects.js'
 import { Site, start, until } from './site.js'
 
 const site = new Site()
@@ -149,6 +151,29 @@ describe('rxraft archive', () => {
     expect(await several('list')).toMatchObject({ histories: [{ history: 'shop-10' }] })
   })
 
+  it('forgets a history that has changed within a week only with --force', async () => {
+    const aged = (history: string, days: number): Packed => ({
+      object: { ...base(begun).object, name: baseName(history, 1, Date.now() - days * 86_400_000) },
+      data: filler,
+    })
+    const several = await archiveOf(aged('former', 8), aged('live', 6), aged('staging', 0))
+    expect([await several('forget live'), await several('forget former')]).toMatchObject([{ reason: 'InUse' }, { deleted: 1 }])
+  })
+
+  it('reaches the latest moment from an older base if the newest is damaged', async () => {
+    const holed = await archiveOf(base(begun), segment(begun, founded), segment(founded, deleted), damaged(base(renamed)))
+    expect(await holed(`backup ${join(site.root, 'older')} --latest`)).toMatchObject({ code: 0, index: deleted })
+  })
+
+  it('prints only commands for a search that begins before the history', async () => {
+    const young = await archiveOf(base(entries[0]!.index), segment(entries[0]!.index, begun))
+    expect(await young('log --since 1969-01-01')).toMatchObject({
+      commands: 1,
+      gaps: 0,
+      out: expect.not.stringMatching(/Skipped|Replaced/),
+    })
+  })
+
   it.each([
     'log',
     'log --since soon',
@@ -192,8 +217,19 @@ describe('a typed time', () => {
     [timeWithZone(now), '2026-03-01T10:00'],
   ])('%s is %s', (typed, meant) => expect(parseTypedTime('--at', typed, now)).toBe(Date.parse(meant)))
 
-  it.each(['', '5', '1 month', '10ms', '25:00', '14:03 am', '13pm', '2026-02-30', '03/01/2026', '14:03 CET', '14:03+99'])(
-    '"%s" is refused',
-    (typed) => expect(() => parseTypedTime('--at', typed, now)).toThrow('must be a time'),
-  )
+  it.each([
+    '',
+    '5',
+    '1 month',
+    '10ms',
+    '25:00',
+    '14:03 am',
+    '13pm',
+    '2026-02-30',
+    '03/01/2026',
+    '14:03 CET',
+    '14:03+99',
+    '2026-12-24-14:03',
+    'yesterday -14',
+  ])('"%s" is refused', (typed) => expect(() => parseTypedTime('--at', typed, now)).toThrow('must be a time'))
 })

@@ -28,6 +28,7 @@ import { realDisk } from './realDisk.js'
 import { reducers } from './reducers.js'
 import { removals } from './removals.js'
 import { replicatedScan } from './replicatedScan.js'
+import { retention } from './retention.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, service } from './service.js'
 import { shardMoves } from './shardMoves.js'
@@ -94,6 +95,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageDatabases,
   dueRows,
   poisonRows,
+  retention,
   reducers,
   activation,
   commandLine,

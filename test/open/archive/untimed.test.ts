@@ -17,6 +17,12 @@ const openAll = (untimed: number[], uploadDelayMs: number) => {
   return Promise.all(subsetsOf(indexes.slice(0, -1)).map((cuts) => openArchive(sinkWith([base(begun), ...cutAt([...cuts, deleted])]))))
 }
 
+it('marks the state at a time if a slice may have been added only later', async () => {
+  const extend = JSON.stringify({ _tag: 'Extend', version: 1, paths: ['prices'], initial: { prices: 9 }, tables: [] })
+  const archive = await openArchive(sinkWith([base(begun), segment(begun, renamed, edited(founded, /.*/s, extend))]))
+  expect(await archive.stateAt({ at: timeAt(begun) + 1 })).toMatchObject({ state: { prices: 9 }, isApproximate: true })
+})
+
 describe.each(subsetsOf(indexes).map((untimed) => [untimed]))('an archive whose entries %j have no time', (untimed) => {
   it.each([0, 5_000])('gives no later state, and marks an earlier one, if uploads take %i ms', async (delayMs) => {
     for (const archive of await openAll(untimed, delayMs))

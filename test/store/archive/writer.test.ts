@@ -90,7 +90,7 @@ describe('the archive of a cluster', () => {
     store('n1').patches$.subscribe((change) => (position = change.position))
     write(12)
     run(2_000)
-    for (const id of ids) expect(health(id)).toEqual({ position, lagMs: 0, problem: null })
+    for (const id of ids) expect(health(id)).toEqual({ history: 'h', position, lagMs: 0, problem: null })
     const { calls } = world
     run(10_000)
     expect([bases().length, commands(), world.calls, notices]).toEqual([1, 12, calls, []])
@@ -327,13 +327,14 @@ describe('retention', () => {
 
   it.each([
     [[], undefined],
-    [[1], undefined],
-    [[1, 20], undefined],
+    [[1], 0],
+    [[1, 20], 0],
     [[1, 2, 20], 1],
     [[1, 2, 3], 2],
-    [[1, 20, 2, 30], undefined],
+    [[1, 20, 2, 30], 0],
     [[99, 2, 20], 1],
-    [[1, 99], undefined],
+    [[1, 99], 0],
+    [[20, 2], undefined],
   ])('with bases at the times %j and a window from 10 to 30, deletes before base %s', (times, index) => {
     expect(
       findOldestKept(

@@ -1,0 +1,73 @@
+import { ArchiveError } from '../../../src/store/archive/archiveError.js'
+import { basePrefix, isBase, type ListedObject, parseListing, segmentPrefix, segmentsAfter } from '../../../src/store/archive/names.js'
+import { messageOf } from '../../raft/storage/disk/errors.js'
+import { callPatiently, hasCode, type Patience } from './calls.js'
+import type { ArchiveSink, SinkCallOptions } from './sink.js'
+
+/* How a reader lists and gets objects. It tells a sink that fails from an object that is missing. */
+
+export interface SinkAccess extends Patience {
+  readonly sink: ArchiveSink
+  /** Receives the number of objects that a running listing has found. */
+  readonly onListed?: (count: number) => void
+}
+
+/** The sink has failed, which says nothing about the objects in it. */
+export class SinkFailure extends ArchiveError {}
+
+/** An object has left the sink since it was listed. */
+export class MissingObject extends ArchiveError {}
+
+/** Calls the sink, with retries and a time limit. `failure` begins the message of the error. */
+export const askSink = <T>(access: SinkAccess, failure: string, call: (options: SinkCallOptions) => Promise<T>): Promise<T> =>
+  callPatiently(access, call).catch((error: unknown) => {
+    throw access.signal?.aborted === true ? error : new SinkFailure('Unreadable', `${failure}: ${messageOf(error)}`)
+  })
+
+export const listObjects = (access: SinkAccess, prefix: string, after = '', limit?: number): Promise<ReadonlyArray<ListedObject>> =>
+  askSink(access, 'The archive cannot be listed', (options) => {
+    const onProgress = (count: number): void => {
+      options.onProgress?.(count)
+      if (count > 0) access.onListed?.(count)
+    }
+    return access.sink.list(prefix, after, { ...options, onProgress, ...(limit !== undefined && { limit }) })
+  })
+
+/** Returns the first name after another one. */
+export const findFirstName = async (access: SinkAccess, prefix: string, after = ''): Promise<string | undefined> =>
+  (await listObjects(access, prefix, after, 1)).map(({ name }) => name).sort()[0]
+
+/** Lists the newest base of each history under a prefix, and the segments from its entry on. */
+export const listNewestChains = async (access: SinkAccess, prefix: string): Promise<ReadonlyArray<ListedObject>> => {
+  const listings: ReadonlyArray<ListedObject>[] = []
+  for (let name = await findFirstName(access, prefix); name !== undefined;) {
+    const [history = ''] = name.split('/')
+    const bases = await listObjects(access, basePrefix(history))
+    const newest = parseListing(bases).filter(isBase).at(-1)
+    const after = newest === undefined ? '' : segmentsAfter(history, newest.index - 1)
+    listings.push(
+      bases.filter((base) => base.name >= (newest?.name ?? '')),
+      await listObjects(access, segmentPrefix(history), after),
+    )
+    // The digit 0 follows the slash, so this skips the rest of the folder.
+    name = await findFirstName(access, prefix, name === history ? name : `${history}0`)
+  }
+  return listings.flat()
+}
+
+/** A sink may reject in any words, so a listing decides whether the object is missing. */
+export const getObject = async (access: SinkAccess, name: string): Promise<Uint8Array> => {
+  const { sink } = access
+  const isListed = async (options: SinkCallOptions): Promise<boolean> =>
+    (await sink.list(name.replace(/[^/]*$/, ''), name.slice(0, -1), { ...options, limit: 1 })).some((object) => object.name === name)
+  const data = await askSink(access, `The sink fails to deliver ${name}. Try again when the sink works. Its error`, async (options) => {
+    try {
+      return await sink.get(name, options)
+    } catch (error) {
+      if (hasCode(error, 'ENOENT', 'NoSuchKey') || !(await isListed(options).catch(() => true))) return null
+      throw error
+    }
+  })
+  if (data === null) throw new MissingObject('Unreadable', `The object ${name} cannot be read: it is no longer in the archive.`)
+  return data
+}

@@ -1,0 +1,161 @@
+import {
+  catchError,
+  concat,
+  concatMap,
+  defer,
+  EMPTY,
+  every,
+  filter,
+  from,
+  ignoreElements,
+  isEmpty,
+  map,
+  type Observable,
+  of,
+  repeat,
+  subscribeOn,
+  take,
+  takeWhile,
+  tap,
+  toArray,
+} from 'rxjs'
+import { type ArchiveObject, type Base, basePrefix, parseName, segmentPrefix, segmentsAfter } from '../../../src/store/archive/names.js'
+import {
+  type ClockReading,
+  findOldestKept,
+  findWindow,
+  hasRecentChange,
+  isReplacedBy,
+  type RetentionWindow,
+} from '../../../src/store/archive/retention.js'
+import { isIntact } from './objects.js'
+import { call, compute, describeCause, listBases, listPage, type TaskContext } from './tasks.js'
+
+/** A sweep ends after this many refusals, so keys that may not delete cost the same requests at any age. */
+const maxRefusals = 100
+
+/** A sink that ignores `limit` lists a whole history, which counts as a transfer of this size. */
+const wholeListingBytes = 64 << 20
+
+interface Refusal {
+  readonly name: string
+  readonly error: unknown
+}
+
+/**
+ * Deletes what has expired in this replica's own history. Guarantees:
+ *
+ *  1. it deletes nothing before it has read back the base that stays, and has found no recent change before that base;
+ *  2. it holds one page of segments at a time, and lists at most one page beyond the expired ones;
+ *  3. bases go before segments, and old objects before new ones, so an interrupted run leaves no gap;
+ *  4. a refused delete stops no other one for good, and causes no second download.
+ */
+export class Pruner {
+  /** The last base that has passed the checks of guarantee 1. */
+  private approved: Base | null = null
+  /** The name of the base before which the last run has found nothing. */
+  private cleared: string | null = null
+  /** For each prefix, the name at which refusals have ended the last sweep. */
+  private readonly stoppedAt = new Map<string, string>()
+
+  constructor(
+    private readonly context: TaskContext,
+    private readonly keepMs: number,
+  ) {}
+
+  /** Emits the problem of this run, or null. */
+  run(clock: ClockReading): Observable<string | null> {
+    const { context } = this
+    return listBases(context, 0).pipe(
+      concatMap(({ bases }) => {
+        const window = findWindow(bases, this.keepMs, clock, context.hasOneVoter())
+        const kept = findOldestKept(bases, window)
+        if (kept === undefined || (kept.name === this.cleared && kept.index === bases[0]?.index)) return EMPTY
+        return this.deleteBefore(kept, window)
+      }),
+      catchError((error: unknown) => of({ error })),
+      toArray(),
+      map(([first]) => (first === undefined ? null : `The archive cannot delete expired objects: ${describeCause(first.error)}`)),
+    )
+  }
+
+  private deleteBefore(kept: Base, window: RetentionWindow): Observable<Refusal> {
+    const prefixes = [basePrefix(kept.history), segmentPrefix(kept.history)]
+    return concat(...prefixes.map((prefix) => this.visitReplaced(kept, prefix, '', () => of(true)))).pipe(
+      isEmpty(),
+      tap((isCleared) => (this.cleared = isCleared ? kept.name : null)),
+      filter((isCleared) => !isCleared),
+      concatMap(() => this.approve(kept, window)),
+      concatMap(() => prefixes),
+      concatMap((prefix) => this.sweepTwice(kept, prefix)),
+    )
+  }
+
+  /** Emits if the objects before `kept` may go. */
+  private approve(kept: Base, window: RetentionWindow): Observable<unknown> {
+    const { context, approved } = this
+    const { history, name, index, bytes } = kept
+    if (approved?.name === name) return of(true)
+    const after = approved !== null && approved.index < index ? segmentsAfter(history, approved.index) : ''
+    return this.visitReplaced(kept, segmentPrefix(history), after, (segment) => of(segment)).pipe(
+      every((segment) => !hasRecentChange(segment, window)),
+      filter(Boolean),
+      concatMap(() => call(context, (options) => context.sink.get(name, options), bytes)),
+      concatMap((data) => compute(context, () => isIntact(kept, data))),
+      tap((isWhole) => {
+        if (!isWhole) throw new Error(`${name} is damaged: delete it.`)
+        this.approved = kept
+      }),
+    )
+  }
+
+  /** Locks end for the oldest objects first. But some never end, so a second sweep goes on behind them. */
+  private sweepTwice(kept: Base, prefix: string): Observable<Refusal> {
+    return this.sweep(kept, prefix, '').pipe(
+      concatMap((refusals) => {
+        const stop = refusals[maxRefusals - 1]?.name
+        if (stop === undefined) return refusals
+        const formerStop = this.stoppedAt.get(prefix) ?? ''
+        return this.sweep(kept, prefix, formerStop > stop ? formerStop : stop).pipe(
+          tap((more) => this.stoppedAt.set(prefix, more[maxRefusals - 1]?.name ?? '')),
+          concatMap(() => refusals),
+        )
+      }),
+    )
+  }
+
+  private sweep(kept: Base, prefix: string, after: string): Observable<ReadonlyArray<Refusal>> {
+    const { context } = this
+    const remove = ({ name }: ArchiveObject): Observable<Refusal> =>
+      call(context, (options) => context.sink.delete(name, options)).pipe(
+        ignoreElements(),
+        catchError((error: unknown) => of({ name, error })),
+        subscribeOn(context.scheduler),
+      )
+    return this.visitReplaced(kept, prefix, after, (object): Observable<Refusal | null> =>
+      context.mayPrune() ? remove(object) : of(null),
+    ).pipe(
+      takeWhile((refusal) => refusal !== null),
+      take(maxRefusals),
+      toArray(),
+    )
+  }
+
+  /** Visits the objects that `kept` replaces, in order. It lists the next page only when it has visited the last. */
+  private visitReplaced<T>(kept: Base, prefix: string, start: string, visit: (object: ArchiveObject) => Observable<T>): Observable<T> {
+    return defer(() => {
+      let after = start
+      let hasMore = true
+      return defer(() => listPage(this.context, prefix, after, wholeListingBytes)).pipe(
+        concatMap((page) => {
+          const objects = page.flatMap(({ name }) => parseName(name) ?? [])
+          const replaced = objects.filter((object) => isReplacedBy(kept, object))
+          hasMore = page.length > 0 && replaced.length === objects.length
+          after = page.at(-1)?.name ?? after
+          return from(replaced).pipe(concatMap(visit))
+        }),
+        repeat({ delay: () => (hasMore ? of(true) : EMPTY) }),
+      )
+    })
+  }
+}

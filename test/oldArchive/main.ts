@@ -1,0 +1,24 @@
+import { count, tool } from '../../bench/tool.js'
+import { dayMs } from '../../src/store/archive/writerState.js'
+import { runOldArchive } from './run.js'
+
+const { objects } = tool(
+  'old-archive',
+  'Three replicas expire a day of a large archive, with each sink. Exits with 1 after an election or a wrong deletion.',
+)
+  .option('--objects <N>', 'the size of the archive, from 13,000 on. Thirty days leave 345,600', count, 1_000_000)
+  .parse()
+  .opts<{ objects: number }>()
+
+for (const sink of ['bucket', 'directory'] as const) {
+  const figures = await runOldArchive({
+    sink,
+    objects: Math.max(objects, 13_000),
+    expiredSegments: 12_000,
+    writeEveryMs: 20,
+    everyMs: 10_000,
+    keepMs: 30 * dayMs,
+  })
+  console.log(sink, figures)
+  if (figures.elections + figures.wronglyKeptOrDeleted > 0) process.exitCode = 1
+}
