@@ -96,6 +96,7 @@ const notesOf = (one: Asked): ReadonlyArray<string> => {
     activation?.message,
     formerCode?.message,
     store?.hashAlarm,
+    archive?.history && `The archive's history is ${archive.history}.`,
     archive?.problem && `${id}: ${archive.problem}`,
   ].flatMap((note) => note ?? [])
 }

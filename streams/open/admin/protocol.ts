@@ -107,7 +107,7 @@ export const Status = t.intersection([
   // Older releases may lack these.
   t.partial({
     formerCode: orNull(t.type({ message: t.string })),
-    archive: orNull(t.type({ problem: orNull(t.string) })),
+    archive: orNull(t.intersection([t.type({ problem: orNull(t.string) }), t.partial({ history: t.string })])),
     voters: t.readonlyArray(NodeId),
     /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
     options: orNull(

@@ -195,7 +195,7 @@ it('rxraft status names the problem of an archive', async () => {
   const store = await openStore({ ...options, peers: 'local', slices: { teams }, archive })
   site.opened.push(store)
   await until(() => store.health().archive?.problem?.includes('ENOTDIR') === true)
-  expect((await start({}, `status --data ${options.data}`).ended).out).toMatch(/n1: The archive .*ENOTDIR/)
+  expect((await start({}, `status --data ${options.data}`).ended).out).toMatch(/history is rxraft-\w+\.\nn1: The archive .*ENOTDIR/)
 }, 30_000)
 
 describe('a typed time', () => {
