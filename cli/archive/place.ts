@@ -69,7 +69,7 @@ export const withArchive = async (call: CommandCall, use: Use): Promise<Outcome>
   })
 }
 
-/** Opens only the newest chain, which is quick at any age. If that chain has a fault, an older one may stand in. */
+/** Opens only the newest chain, which spares a long listing. If that chain has a fault, an older one may stand in. */
 export const withNewestChain = async (call: CommandCall, use: Use): Promise<Outcome> =>
   use(await open(call, listNewestChains)).catch((error: unknown) => {
     if (isArchiveFault(error)) return withArchive(call, use)

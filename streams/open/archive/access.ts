@@ -1,8 +1,8 @@
 import { ArchiveError } from '../../../src/store/archive/archiveError.js'
 import { basePrefix, isBase, type ListedObject, parseListing, segmentPrefix, segmentsAfter } from '../../../src/store/archive/names.js'
 import { messageOf } from '../../raft/storage/disk/errors.js'
-import { callPatiently, hasCode, type Patience } from './calls.js'
-import type { ArchiveSink, SinkCallOptions } from './sink.js'
+import { callOnce, callPatiently, hasCode, type Patience } from './calls.js'
+import { type ArchiveSink, type SinkCallOptions, withLimit } from './sink.js'
 
 /* How a reader lists and gets objects. It tells a sink that fails from an object that is missing. */
 
@@ -18,6 +18,9 @@ export class SinkFailure extends ArchiveError {}
 /** An object has left the sink since it was listed. */
 export class MissingObject extends ArchiveError {}
 
+/** The sink keeps failing for this object, and delivers others. It may be unable to decrypt it, or lack a right. */
+export class WithheldObject extends ArchiveError {}
+
 /** Calls the sink, with retries and a time limit. `failure` begins the message of the error. */
 export const askSink = <T>(access: SinkAccess, failure: string, call: (options: SinkCallOptions) => Promise<T>): Promise<T> =>
   callPatiently(access, call).catch((error: unknown) => {
@@ -30,7 +33,7 @@ export const listObjects = (access: SinkAccess, prefix: string, after = '', limi
       options.onProgress?.(count)
       if (count > 0) access.onListed?.(count)
     }
-    return access.sink.list(prefix, after, { ...options, onProgress, ...(limit !== undefined && { limit }) })
+    return access.sink.list(prefix, after, withLimit(access.sink, { ...options, onProgress }, limit))
   })
 
 /** Returns the first name after another one. */
@@ -55,18 +58,34 @@ export const listNewestChains = async (access: SinkAccess, prefix: string): Prom
   return listings.flat()
 }
 
-/** A sink may reject in any words, so a listing decides whether the object is missing. */
-export const getObject = async (access: SinkAccess, name: string): Promise<Uint8Array> => {
+const deliversAny = async (access: SinkAccess, objects: ReadonlyArray<ListedObject>): Promise<boolean> => {
+  for (const { name } of objects) {
+    const data = await callOnce(access, (options) => access.sink.get(name, options)).catch(() => null)
+    if (data !== null) return true
+  }
+  return false
+}
+
+/**
+ * A sink may reject in any words. So a listing decides whether the object is missing, and after the last retry the
+ * `others` decide whether the whole sink fails.
+ */
+export const getObject = async (access: SinkAccess, name: string, others: ReadonlyArray<ListedObject>): Promise<Uint8Array> => {
   const { sink } = access
   const isListed = async (options: SinkCallOptions): Promise<boolean> =>
-    (await sink.list(name.replace(/[^/]*$/, ''), name.slice(0, -1), { ...options, limit: 1 })).some((object) => object.name === name)
-  const data = await askSink(access, `The sink fails to deliver ${name}. Try again when the sink works. Its error`, async (options) => {
+    (await sink.list(name.replace(/[^/]*$/, ''), name.slice(0, -1), withLimit(sink, options, 1))).some((object) => object.name === name)
+  const getIfPresent = async (options: SinkCallOptions): Promise<Uint8Array | null> => {
     try {
       return await sink.get(name, options)
     } catch (error) {
-      if (hasCode(error, 'ENOENT', 'NoSuchKey') || !(await isListed(options).catch(() => true))) return null
+      if (hasCode(error, 'NoSuchKey') || !(await isListed(options).catch(() => true))) return null
       throw error
     }
+  }
+  const data = await callPatiently(access, getIfPresent).catch(async (error: unknown) => {
+    if (await deliversAny(access, others)) throw new WithheldObject('Unreadable', `The object ${name} cannot be read: ${messageOf(error)}`)
+    if (access.signal?.aborted === true) throw access.signal.reason
+    throw new SinkFailure('Unreadable', `The sink fails to deliver ${name}. Try again when the sink works. Its error: ${messageOf(error)}`)
   })
   if (data === null) throw new MissingObject('Unreadable', `The object ${name} cannot be read: it is no longer in the archive.`)
   return data

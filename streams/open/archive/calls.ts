@@ -70,11 +70,19 @@ const retryForMs = 60_000
 const pauseMs = { min: 200, max: 10_000 }
 const retriesOfLasting = 2
 
+type Request<T> = (options: SinkCallOptions) => Promise<T>
+
+const attempt = <T>(scheduler: SchedulerLike, request: Request<T>): Observable<T> =>
+  callSink(scheduler, silenceLimitMs, (options) => Promise.resolve(request(options)))
+
+const unlessAborted = <T>(signal: Signal | undefined, answer$: Observable<T>): Promise<T> =>
+  firstValueFrom(race(whenAborted(signal).pipe(mergeMap((reason) => throwError(() => reason))), answer$))
+
+export const callOnce = <T>({ scheduler, signal }: Patience, request: Request<T>): Promise<T> =>
+  unlessAborted(signal, attempt(scheduler, request))
+
 /** Calls a sink, and retries with backoff for a minute after its first error. A lasting error gets two retries. */
-export const callPatiently = <T>(
-  { scheduler, signal, onRetry }: Patience,
-  request: (options: SinkCallOptions) => Promise<T>,
-): Promise<T> => {
+export const callPatiently = <T>({ scheduler, signal, onRetry }: Patience, request: Request<T>): Promise<T> => {
   let failedAt: number | undefined
   const delay = (error: unknown, count: number): Observable<unknown> => {
     failedAt ??= scheduler.now()
@@ -82,7 +90,5 @@ export const callPatiently = <T>(
     onRetry?.(error)
     return timer(Math.min(pauseMs.max, pauseMs.min * 2 ** (count - 1)), scheduler)
   }
-  const answer$ = callSink(scheduler, silenceLimitMs, (options) => Promise.resolve(request(options))).pipe(retry({ delay }))
-  const aborted$ = whenAborted(signal).pipe(mergeMap((reason) => throwError(() => reason)))
-  return firstValueFrom(race(aborted$, answer$))
+  return unlessAborted(signal, attempt(scheduler, request).pipe(retry({ delay })))
 }

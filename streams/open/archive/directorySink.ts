@@ -8,7 +8,7 @@ import type { ListedObject } from '../../../src/store/archive/names.js'
 import { inMiB } from '../../../src/store/format/size.js'
 import { type WaitOptions, whenAborted } from '../../base/abort.js'
 import { syncDirectory } from '../../raft/storage/disk/sync.js'
-import type { ArchiveSink, SinkCallOptions } from './sink.js'
+import { type ArchiveSink, type SinkCallOptions, takingLimit } from './sink.js'
 
 /** The options of `directorySink`. */
 export interface DirectorySinkOptions {
@@ -46,7 +46,9 @@ const createSink = (path: string, options: DirectorySinkOptions, statFile: StatF
   return {
     put: (name, bytes, wait) => enqueue(() => writeDurably(fileOf(name), bytes, options), wait),
     get: (name, wait) => enqueue(() => readFile(fileOf(name)), wait),
-    list: (prefix, after, wait) => enqueue(() => listFiles(root, statFile, { ...wait, prefix, after }), wait),
+    list: takingLimit<ArchiveSink['list']>((prefix, after, wait) =>
+      enqueue(() => listFiles(root, statFile, { ...wait, prefix, after }), wait),
+    ),
     delete: (name, wait) => enqueue(() => rm(fileOf(name), { force: true }), wait),
   }
 }

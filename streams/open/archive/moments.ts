@@ -15,6 +15,7 @@ import {
 import { type ArchivedEntry, type Link, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
 import type { ReplicaChange } from '../../../src/store/log/replica.js'
 import { type Position, positionIn, positionText } from '../../raft/server/position.js'
+import { WithheldObject } from './access.js'
 import { type ArchiveReader, isUnreadable, linkOf, readAny } from './reader.js'
 
 /* Finds a moment in an archive, and replays up to it. */
@@ -117,6 +118,8 @@ const replayTo = async (reader: ArchiveReader, index: number): Promise<Replayed>
       replayed = next
     }
   } catch (error) {
+    // The sink may deliver that object later, so no earlier moment is offered in its place.
+    if (error instanceof WithheldObject) throw error
     throw isUnreadable(error) ? new ArchiveError('Unreadable', error.problem, [{ index: replayed.index }]) : error
   }
   if (lastRead < index) throw gapError(reader.inventory, lastRead)

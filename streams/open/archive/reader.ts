@@ -28,7 +28,7 @@ const maxReadAheadBytes = 1 << 20
 /** True if the archive itself is at fault, and not its sink. */
 export const isArchiveFault = (error: unknown): error is ArchiveError => error instanceof ArchiveError && !(error instanceof SinkFailure)
 
-/** True for an object that is damaged or missing. */
+/** True for an object that is damaged, missing or withheld. */
 export const isUnreadable = (error: unknown): error is ArchiveError => isArchiveFault(error) && error.reason === 'Unreadable'
 
 /**
@@ -50,6 +50,13 @@ export const readAny = async <Stored, T>(objects: Iterable<Stored>, read: (objec
   if (sinkFailure !== undefined) throw sinkFailure
   if (failure !== undefined) throw failure
   return null
+}
+
+/** Picks a few objects that show whether the sink works. They are of the same kind, if there are any. */
+const findOthers = ({ bases, segments }: Inventory, object: ArchiveObject): ReadonlyArray<ArchiveObject> => {
+  const others = [...new Set([segments.at(-1), segments[0], bases.at(-1), bases[0]])].flatMap((one) => (one === object ? [] : (one ?? [])))
+  const alike = others.filter(({ _tag }) => _tag === object._tag)
+  return alike.length > 0 ? alike : others
 }
 
 /** Reads and replays the objects of one history, for one question. */
@@ -140,7 +147,7 @@ export class ArchiveReader {
   }
 
   private request(object: ArchiveObject): Promise<Uint8Array> {
-    return this.requested.get(object) ?? getObject(this.access, object.name)
+    return this.requested.get(object) ?? getObject(this.access, object.name, findOthers(this.inventory, object))
   }
 
   private requestAhead(index: number, lastIndex: number): void {

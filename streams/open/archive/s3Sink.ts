@@ -5,7 +5,7 @@ import { checkSpelling } from '../../../src/options/misspelt.js'
 import type { ListedObject } from '../../../src/store/archive/names.js'
 import { realClock } from '../../base/time/clock.js'
 import { callPatiently, SinkRefusal } from './calls.js'
-import type { ArchiveSink, SinkCallOptions } from './sink.js'
+import { type ArchiveSink, type SinkCallOptions, takingLimit } from './sink.js'
 import { checksumHeaderOf, transfer } from './transfer.js'
 
 /** The keys that sign requests to S3. A key that is undefined, as from `process.env`, is refused. */
@@ -74,8 +74,9 @@ export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
     put: async (name, bytes, wait) => void (await request('PUT', urlOf(name), wait, bytes)),
     get: (name, wait) => request('GET', urlOf(name), wait),
     delete: async (name, wait) => void (await request('DELETE', urlOf(name), wait)),
-    list: (prefix, after, wait) =>
+    list: takingLimit<ArchiveSink['list']>((prefix, after, wait) =>
       withAddress((address) => listBucket((target, how) => request('GET', target, how), address, { ...wait, prefix, after })),
+    ),
   }
 }
 

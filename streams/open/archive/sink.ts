@@ -6,7 +6,7 @@ import type { WaitOptions } from '../../base/abort.js'
 export interface SinkCallOptions extends WaitOptions {
   /** Takes the number of bytes that were moved, or of objects that were listed. Each report renews the time limit. */
   readonly onProgress?: ((done: number) => void) | undefined
-  /** `list` may leave out all but this number of objects, those whose names sort first. */
+  /** A `list` with the property `takesLimit` may return only this many objects, those whose names sort first. */
   readonly limit?: number | undefined
 }
 
@@ -24,6 +24,13 @@ export interface ArchiveSink {
   /** Deletes an object. Resolves also if it is missing. */
   delete(name: string, options?: SinkCallOptions): Promise<void>
 }
+
+/** Marks a `list` that asks for the option `limit`. */
+export const takingLimit = <List extends object>(list: List): List => Object.assign(list, { takesLimit: true })
+
+/** Any other `list` might pass its options to an inner sink and filter the answer, so a limit would hide objects. */
+export const withLimit = ({ list }: { readonly list: object }, options: SinkCallOptions, limit: number | undefined): SinkCallOptions =>
+  'takesLimit' in list && list.takesLimit === true ? { ...options, limit } : options
 
 /** Throws `InvalidOption` if the value is not a sink. */
 export const checkSink = having('put', 'get', 'list', 'delete')

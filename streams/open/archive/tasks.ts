@@ -23,7 +23,7 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { callSink } from './calls.js'
 import { packBase, type Packed, packSegment } from './objects.js'
-import type { ArchiveSink, SinkCallOptions } from './sink.js'
+import { type ArchiveSink, type SinkCallOptions, withLimit } from './sink.js'
 
 /* Performs the writer's effects on a sink. Each task ends with one event, whatever the sink does. */
 
@@ -82,7 +82,7 @@ function* takePage(listing: ReadonlyArray<ListedObject>, after: string): TimeSli
 
 /** Lists the first objects after a name, in order. The listing has the time limit of a transfer of `bytes`. */
 export const listPage = (context: TaskContext, prefix: string, after: string, bytes = 0): Observable<ReadonlyArray<ListedObject>> =>
-  call(context, (options) => context.sink.list(prefix, after, { ...options, limit: pageLength }), bytes).pipe(
+  call(context, (options) => context.sink.list(prefix, after, withLimit(context.sink, options, pageLength)), bytes).pipe(
     concatMap((listing) => compute(context, () => takePage(listing, after))),
   )
 

@@ -58,6 +58,41 @@ describe('a sink that fails to deliver segments', () => {
     }))
 })
 
+describe('a sink that withholds one segment', () => {
+  const withheld = segment(founded, renamed)
+  const chain = [base(begun), segment(begun, founded), withheld]
+  const withholding = (sink: ArchiveSink): ArchiveSink => ({
+    ...sink,
+    get: (name) => (name === withheld.object.name ? Promise.reject(new Error('bad decrypt')) : sink.get(name)),
+  })
+  const named = { message: expect.stringContaining(`${withheld.object.name} cannot be read: bad decrypt`) }
+
+  it('ends neither verify nor a search with onUnreadable, and causes no offer of an earlier moment', () =>
+    inVirtualTime(async (scheduler) => {
+      const sink = withholding(sinkWith([...chain, segment(renamed, deleted), base(deleted), segment(deleted, declined)]))
+      expect(await problemsOf(sink, scheduler)).toMatchObject([named])
+      const archive = await openArchive(sink, { scheduler })
+      const errors: unknown[] = []
+      const changes = await all(archive.changes({ onUnreadable: (error) => errors.push(error) }))
+      expect([errors, changes.at(-1)]).toMatchObject([[named], { index: declined }])
+      await expect(archive.stateAt({ index: renamed })).rejects.toMatchObject({ ...named, candidates: [] })
+    }))
+
+  it('stops no restore that can do without it', () =>
+    inVirtualTime(async (scheduler) => {
+      const archive = await openArchive(withholding(sinkWith([...chain, base(renamed)])), { scheduler })
+      expect(await archive.stateAt({ latest: true })).toMatchObject({ index: renamed })
+    }))
+})
+
+it('a sink that misses its file of keys for a moment has lost no object', () =>
+  inVirtualTime(async (scheduler) => {
+    const sink = sinkWith(whole)
+    const noKeys = Object.assign(new Error('no such file'), { code: 'ENOENT' })
+    const get: ArchiveSink['get'] = (name) => (scheduler.now() < 100 ? Promise.reject(noKeys) : sink.get(name))
+    expect(await problemsOf({ ...sink, get }, scheduler)).toEqual([])
+  }))
+
 describe('verify', () => {
   const expired = [base(begun), base(renamed), segment(begun, founded), segment(founded, renamed), segment(renamed, deleted)]
   const kept = [base(deleted), segment(deleted, declined)]

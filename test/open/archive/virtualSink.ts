@@ -1,6 +1,7 @@
 import { of } from 'rxjs'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import type { Pruner } from '../../../streams/open/archive/prune.js'
+import { takingLimit } from '../../../streams/open/archive/sink.js'
 import type { TaskContext } from '../../../streams/open/archive/tasks.js'
 import { SortedObjects } from './sortedObjects.js'
 
@@ -21,13 +22,13 @@ export const virtualSink = (names: Iterable<string> = [], history = 'h') => {
       counts.gets++
       return of(objects.get(name))
     },
-    list: (prefix, after, options) => {
+    list: takingLimit<TaskContext['sink']['list']>((prefix, after, options) => {
       const listing = objects.list(prefix, after, world.heedsLimit ? options?.limit : undefined)
       counts.lists++
       counts.listed += listing.length
       counts.longest = Math.max(counts.longest, listing.length)
       return of(listing.reverse())
-    },
+    }),
     delete: (name) => {
       counts.deletes++
       if (world.isLocked(name)) throw new Error('The object is locked.')

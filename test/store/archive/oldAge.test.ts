@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { BehaviorSubject, Subject } from 'rxjs'
+import { BehaviorSubject, from, map, Subject } from 'rxjs'
 import { isBase, parseListing } from '../../../src/store/archive/names.js'
 import { findRanges, takeInventories } from '../../../src/store/archive/ranges.js'
 import type { WriterEvent } from '../../../src/store/archive/writer.js'
@@ -82,6 +82,16 @@ describe('a writer', () => {
     sink.world.addedBytes = 0
     write(hourMs)
     expect([failureOf(state$.value), state$.value.baseMissingAt]).toEqual([null, null])
+  })
+
+  it('sees all objects through a sink that passes its options on, and filters the answer', () => {
+    const inner = steady(2_500)
+    const { sink } = inner.context
+    const list: typeof sink.list = (prefix, after, options) =>
+      from(sink.list(prefix, '', options)).pipe(map((listing) => listing.filter(({ name }) => name > after)))
+    lead({ ...inner, context: { ...inner.context, sink: { ...sink, list } } }, 10_000).apply(2_500)
+    inner.scheduler.runUntil(30_000)
+    expect([inner.counts.puts, inner.warnings]).toEqual([0, []])
   })
 
   it('retries refused deletes ever less often', () => {
