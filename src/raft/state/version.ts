@@ -27,7 +27,8 @@ export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
  * A feature that came with a cluster version. `stateMachineVersion` and `expelled` are fields of configurations.
  * `storeFormat3` to `storeFormat5` are formats of a store's log, and `images` are snapshots of the key/value store.
  * `notices` are messages of a hand-over, which a member reads or drops. Older leaders would promote `nonVoters`.
- * `outcomes` are what the leader of a `scanMachine` appends with each command.
+ * `outcomes` are what the leader of a `scanMachine` appends with each command. `resumes` is a field of a store's
+ * attempt markers: older releases ignore it, so their snapshots would differ.
  */
 const cameWith = {
   command: 1,
@@ -42,6 +43,7 @@ const cameWith = {
   storeFormat5: 5,
   nonVoters: 5,
   outcomes: 6,
+  resumes: 6,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith

@@ -1,3 +1,4 @@
+import { firstGraceMs, type Grace, maxGraceMs } from '../../service/grace.js'
 import * as t from '../format/shape.js'
 import type { Jobs } from './jobs.js'
 
@@ -58,9 +59,6 @@ export const blockingMs = 150
 /** The followers learn that a marker is committed from the next message, which must leave before the work blocks. */
 export const commitNoticeMs = 5
 
-const firstGraceMs = 10_000
-export const maxGraceMs = 80_000
-
 /** The wait for a leader whose work was marked in this many terms. It doubles with each. */
 export const graceAfter = (terms: number): number => Math.min(firstGraceMs * 2 ** (terms - 1), maxGraceMs)
 
@@ -115,14 +113,6 @@ export const poisonProblem =
 export interface Marked {
   readonly attemptMarkers: ReadonlyArray<AttemptMarker>
   readonly jobs: Jobs
-}
-
-/** Followers put off an election for the leader of `term`, for `ms` after they have applied `marker`. */
-export interface Grace {
-  /** It keeps its identity until the leader writes it anew. */
-  readonly marker: object
-  readonly term: number
-  readonly ms: number
 }
 
 export const gracesOf = ({ attemptMarkers, jobs: { runs = [] } }: Marked): ReadonlyArray<Grace> => [

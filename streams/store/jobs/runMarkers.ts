@@ -1,5 +1,6 @@
 import { concatMap, defer, delay, finalize, interval, NEVER, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
-import { blockingMs, commitNoticeMs, graceAfter, maxGraceMs } from '../../../src/store/log/attempts.js'
+import { maxGraceMs } from '../../../src/service/grace.js'
+import { blockingMs, commitNoticeMs, graceAfter } from '../../../src/store/log/attempts.js'
 import { preciseNow } from '../../base/time/defaultClock.js'
 import type { RunLog } from './log.js'
 
