@@ -29,7 +29,7 @@ export interface LeadingPorts {
   readonly giveBack: (batch: Proposed, mayResend: boolean) => void
 }
 
-/** The first leader may still be blocked, so no server knows how long a resent command takes. It has no third chance. */
+/** The first leader may still be blocked, so no server knows how long a resent command takes. */
 const resentGraceMs = 30_000
 
 const maxDoublings = 4

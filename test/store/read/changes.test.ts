@@ -41,7 +41,7 @@ describe('the changes of a store', () => {
     const dispatchedAt = scheduler.now()
     store('n1').dispatch(list.added(1))
     run(100)
-    const times = ids.flatMap((id) => read(id).flatMap((change) => (change._tag === 'Command' ? [change.now] : [])))
+    const times = ids.flatMap((id) => read(id).flatMap((change) => (change._tag === 'Command' ? [change.now as number] : [])))
     expect(times).toEqual(ids.map(() => times[0]))
     expect(times[0]).toBeGreaterThanOrEqual(dispatchedAt)
     expect(times[0]).toBeLessThan(dispatchedAt + 100)
