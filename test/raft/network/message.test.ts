@@ -280,13 +280,17 @@ describe('bytes are refused', () => {
   })
 
   it.each([
-    { that: 'says nothing', firstIndex: 0, count: 0 },
     { that: 'names an index and no command', firstIndex: 4, count: 0 },
     { that: 'names a command and no index', firstIndex: 0, count: 1 },
     { that: 'ends beyond all indexes', firstIndex: Number.MAX_SAFE_INTEGER, count: 1 },
   ])('with an answer to proposals that $that', ({ firstIndex, count }) => {
     const reply = { _tag: 'ProposeReply', ...ends, re: messageSeq(1), term: term(1), refusal: null } as const
     expect(admit(encodeMessage({ ...reply, firstIndex: logIndex(firstIndex), count }))._tag).toBe('Rejected')
+  })
+
+  it('but not with the empty answer by which a leader says that it still holds the proposals', () => {
+    const reply = { _tag: 'ProposeReply', ...ends, re: messageSeq(1), term: term(1), refusal: null } as const
+    expect(admit(encodeMessage({ ...reply, firstIndex: logIndex(0), count: 0 }))._tag).toBe('Received')
   })
 
   it('with a snapshot whose configuration has other fields', () => {
