@@ -60,7 +60,7 @@ const isOfNamespace = (name) => name.includes('.')
 const histories = new Set()
 
 /** A browser gets `rxraft/testing` without these. */
-const onlyInNode = ['SimulationError', 'simulateStore']
+const onlyInNode = ['SimulationError', 'marblesAsync', 'searchMarblesAsync', 'simulateStore']
 
 /** Compares the names that a consumer printed, `{ entry: names }`, with the recorded public names. */
 const expectNames = (printed, absent = []) => {
