@@ -168,7 +168,9 @@ export class DraftedTable extends Searchable {
     if (open?._tag === 'Given' && this.#isPlain && isSource(open.row)) {
       const draft = isBytes(open.row)
         ? draftWithBytes(immer, copyOfBytes(open.row), onAccess)
-        : this.#runs.openGiven().draft(open.row, { immer, jsonOf: (row) => this.#jsonOf(head, row), onAccess })
+        : this.#runs
+            .openGiven()
+            .draft(open.row, { immer, jsonOf: (row) => this.#jsonOf(head, row), onAccess, onMiss: this.#runs.onMissedSource })
       return this.#hold(head, { _tag: 'Drafted', row: draft.row, draft, source: open.row }).row
     }
     if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row

@@ -1,5 +1,7 @@
 import { current, freeze, type Immer, isDraft, original } from 'immer'
 import { fromJson, stateToJson } from '../values/json.js'
+import { isRecord } from '../values/state.js'
+import { isLarge, LargeField } from './largeField.js'
 import { type Access, type AccessListener, draftWithBytes, type RowDraft } from './rowDraft.js'
 import { type FieldListener, WatchedObject } from './watchedObject.js'
 
@@ -21,6 +23,8 @@ export interface GivenRowOptions {
   /** Throws for a value that no row may have. */
   readonly jsonOf: (row: unknown) => string
   readonly onAccess: () => void
+  /** Asks for another run. Without it, large fields are compared as a whole too. */
+  readonly onMiss: (() => void) | undefined
 }
 
 /** The draft of a row that the running reducer has set. */
@@ -31,7 +35,8 @@ export class GivenRow implements RowDraft {
   readonly #base: object
   readonly #draft: RowDraft
   readonly #watched: WatchedObject
-  readonly #jsonOf: GivenRowOptions['jsonOf']
+  readonly #options: GivenRowOptions
+  readonly #large = new Map<PropertyKey, LargeField>()
   /** The JSON of each used field, when the source and the draft last agreed. */
   readonly #agreed = new Map<string, string | undefined>()
   /** The fields of the source that were assigned since. */
@@ -46,15 +51,17 @@ export class GivenRow implements RowDraft {
   /** Without `onForward`, no read is forwarded. */
   constructor(
     readonly source: object,
-    { immer, jsonOf, onAccess }: GivenRowOptions,
+    options: GivenRowOptions,
     onForward?: () => void,
   ) {
-    this.#jsonOf = jsonOf
+    const { immer, jsonOf, onAccess } = options
+    this.#options = options
     this.#base = fromJson(jsonOf(source)) as object
-    this.#draft = draftWithBytes(immer, this.#base, (key, access) => {
+    const onUse: AccessListener = (key, access) => {
       onAccess()
       this.#onUse?.(key, access)
-    })
+    }
+    this.#draft = draftWithBytes(immer, this.#base, onUse, (key, value) => this.#show(key, value))
     this.row = this.#draft.row
     this.given = this.#draft.given
     this.#watched = new WatchedObject(source, onForward === undefined ? null : this.#listen(onForward))
@@ -68,9 +75,10 @@ export class GivenRow implements RowDraft {
   }
 
   readonly changed = (isLast = false): unknown => {
-    this.#followAll()
+    for (const key of this.#keys()) this.#follow(key)
     if (!isLast) return this.#draft.changed()
     this.#onUse = null
+    for (const field of this.#large.values()) field.end()
     for (const [key, part, json] of this.#replaced) if (stateToJson(part) !== json) throw changedBothWays(key)
     return this.#draft.changed(true)
   }
@@ -119,9 +127,9 @@ export class GivenRow implements RowDraft {
   }
 
   #prepare(key: PropertyKey | null, access: Access): void {
-    if (key === null) return this.#followAll()
+    if (key === null) for (const one of this.#keys()) this.#followInUse(one)
     if (typeof key !== 'string') return
-    this.#follow(key)
+    this.#followInUse(key)
     if (access === 'Write' && !this.#agreed.has(key)) this.#agreed.set(key, undefined)
     if (access === 'Write' && typeof this.#watched.peek(key) === 'object') this.#forwarded.add(key)
     if (access === 'Write' || Object.hasOwn(this.source, key)) this.#watched.watch(key)
@@ -141,8 +149,23 @@ export class GivenRow implements RowDraft {
     return (!isUntouched || agreed?.includes('$bytes') === true) && stateToJson(part) !== agreed
   }
 
-  #followAll(): void {
-    for (const key of new Set([...Object.keys(this.#base), ...Object.keys(this.source), ...this.#agreed.keys()])) this.#follow(key)
+  #keys(): ReadonlySet<string> {
+    return new Set([...Object.keys(this.#base), ...Object.keys(this.source), ...this.#agreed.keys()])
+  }
+
+  #show(key: PropertyKey, value: unknown): unknown {
+    return this.#large.get(key)?.show(value) ?? value
+  }
+
+  #followInUse(key: string): void {
+    if (this.#assigned.has(key) || this.#large.get(key)?.skipsComparison(this.#watched.peek(key)) !== true) this.#follow(key)
+  }
+
+  #watchIfLarge(key: string): void {
+    const json = this.#agreed.get(key)
+    const { onMiss } = this.#options
+    if (onMiss !== undefined && isLarge(json))
+      this.#large.set(key, new LargeField(this.#draft.peek(key), this.#watched.peek(key), json, onMiss))
   }
 
   /** Brings a change of the source into the draft. */
@@ -151,20 +174,31 @@ export class GivenRow implements RowDraft {
     if (!this.#agreed.has(key)) {
       if (!Object.hasOwn(this.source, key) && !Object.hasOwn(this.#base, key)) return
       this.#agreed.set(key, stateToJson(Reflect.get(this.#base, key)))
+      this.#watchIfLarge(key)
     }
     this.#watched.noticeDeletion(key)
     const value = this.#watched.peek(key)
     const json = stateToJson(value)
     const isAssigned = this.#assigned.delete(key)
     if (!isAssigned && json === this.#agreed.get(key)) return
-    this.#jsonOf({ [key]: value })
-    const isSamePart = typeof value === 'object' && value === this.#draft.peek(key)
+    this.#large.get(key)?.check(() => isAssigned)
+    this.#large.get(key)?.end()
+    this.#options.jsonOf({ [key]: value })
+    const isSamePart = typeof value === 'object' && value === this.#show(key, this.#draft.peek(key))
     if (!isAssigned && !isSamePart) this.#retire(key)
     if (Array.isArray(this.source) && key === 'length') this.#retireItemsFrom(this.source.length)
     this.#agreed.set(key, json)
     if (value === undefined) Reflect.deleteProperty(this.row, key)
-    else if (!isSamePart) Reflect.set(this.row, key, fromJson(json))
+    else if (!isSamePart) this.#copyIn(key, json)
     this.#forwarded.delete(key)
+  }
+
+  /** A large copy is drafted, because a `LargeField` watches only drafts. `#retire` must keep each, so only a few are. */
+  #copyIn(key: string, json: string): void {
+    const copy = fromJson(json)
+    const isDrafted = this.#replaced.length < maxReplaced && isLarge(json) && (isRecord(copy) || Array.isArray(copy))
+    Reflect.set(this.row, key, isDrafted ? this.#options.immer.createDraft(copy) : copy)
+    this.#watchIfLarge(key)
   }
 
   /** A list that gets shorter loses these items with its new length. */

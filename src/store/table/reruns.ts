@@ -11,6 +11,7 @@ import { Suspects } from './looseRows.js'
  *   it read an object whose row it had changed through `get`    the next run shows whether that is a constant
  *   it added a field to such a row                              the same
  *   a search among thousands of new rows may have missed one    the next run looks at that row
+ *   it changed a large source after many reads through `get`    the next run compares whole fields at each use
  *   `structuredClone` refused a draft                           the next run clones its current value
  */
 
@@ -23,8 +24,18 @@ export class Runs {
   #doubted: ReadonlyArray<object> = []
   #suspects: Map<string, Suspects> | undefined
   #misses = 0
+  #missedSources = 0
   #purpose: RunPurpose = 'Result'
   #given: GivenRows | undefined
+
+  /** For a `LargeField` that has missed a change. Undefined from then on. */
+  get onMissedSource(): (() => void) | undefined {
+    if (this.#missedSources > 0) return undefined
+    return () => {
+      this.#missedSources++
+      this.#misses++
+    }
+  }
 
   /** The given rows of the current run. Undefined while it has none. */
   get given(): GivenRows | undefined {

@@ -22,6 +22,9 @@ export type Access = 'Read' | 'Write'
 /** Is called before the access. The key is null if the reducer lists all keys. */
 export type AccessListener = (key: PropertyKey | null, access: Access) => void
 
+/** Gives the reducer a value in place of a field's own. */
+type ShowField = (key: PropertyKey, value: unknown) => unknown
+
 type MutableRecord = Record<PropertyKey, unknown>
 
 const isScalar = (value: unknown): boolean => value === null || (typeof value !== 'object' && typeof value !== 'function')
@@ -54,6 +57,7 @@ class WatchedRow implements RowDraft, ProxyHandler<MutableRecord> {
     private readonly base: object,
     private readonly onAccess: AccessListener,
     private written?: object,
+    private readonly show?: ShowField,
   ) {
     if (Object.getPrototypeOf(base) === Object.prototype) this.#copy = { ...base }
     this.#fields = this.#copy ?? this.#createDraft()
@@ -77,7 +81,7 @@ class WatchedRow implements RowDraft, ProxyHandler<MutableRecord> {
 
   get(_: object, key: PropertyKey): unknown {
     this.onAccess(key, 'Read')
-    return this.peek(key)
+    return this.show === undefined ? this.peek(key) : this.show(key, this.peek(key))
   }
 
   set(_: object, key: PropertyKey, value: unknown): boolean {
@@ -135,7 +139,7 @@ class WatchedRow implements RowDraft, ProxyHandler<MutableRecord> {
 export const draftRow = (immer: Immer, base: object, onAccess: AccessListener): RowDraft => new WatchedRow(immer, base, onAccess)
 
 /** The same for a row that is bytes, or has some. No draft notices a write into them, so it is always written. */
-export const draftWithBytes = (immer: Immer, base: object, onAccess: AccessListener): RowDraft => {
+export const draftWithBytes = (immer: Immer, base: object, onAccess: AccessListener, show?: ShowField): RowDraft => {
   if (isBytes(base)) return { row: base, changed: () => base, given: [], peek: () => undefined, isFlat: () => true }
-  return new WatchedRow(immer, base, onAccess, base)
+  return new WatchedRow(immer, base, onAccess, base, show)
 }
