@@ -13,7 +13,7 @@ export interface Verdict {
   readonly threw?: Failure
 }
 
-/** What a leader appends beside a command, as JSON: its outcome, and the change of the state. */
+/** The JSON that a leader appends beside a command: its outcome, and the change of the state. */
 export interface Annotation extends Verdict, Partial<Delta> {
   /** The whole state, in place of a delta. */
   readonly state?: unknown
@@ -21,11 +21,15 @@ export interface Annotation extends Verdict, Partial<Delta> {
   readonly seeds?: SeedHistory
   /** The reducer has returned the very state that it got, so `value$` does not emit. */
   readonly isSame?: true
+  /** The number of the `Propose` that began with this command. Its sender can so tell the command from an equal one. */
+  readonly re?: number
 }
 
 export const writeJson = (value: unknown): Uint8Array => encodeUtf8(stateToJson(value))
 
 export const readJson = (bytes: Uint8Array): unknown => fromJson(decodeUtf8(bytes))
+
+export const readAnnotation = (bytes: Uint8Array): Annotation => readJson(bytes) as Annotation
 
 /** A longer piece would keep heartbeats waiting. */
 const maxPieceBytes = 1 << 20

@@ -1,4 +1,4 @@
-/** What the log keeps of an error. */
+/** An error as the log keeps it. */
 export interface Failure {
   /** A line such as `RangeError: overdrawn`. */
   readonly text: string
@@ -6,7 +6,7 @@ export interface Failure {
   readonly place?: string | undefined
 }
 
-/** What a reducer has made of a command. */
+/** The state and the result after a command. */
 export interface Reduced<S, R = unknown> {
   readonly state: S
   readonly result: R
@@ -33,7 +33,7 @@ export interface Code<S = unknown> {
   readonly decodeCommand: (command: Uint8Array) => unknown
   /** `complete` gets a state that the reducer has returned in place of its draft. Throws if the command fails. */
   readonly reduce: (state: S, command: unknown, complete?: (returned: S) => S) => Reduced<S>
-  /** True if a result goes into the log although it is no answer. The proposer's server computes any other again. */
+  /** True if a result goes into the log although it is not an answer. The proposer's server computes the others. */
   readonly isLogged: (result: unknown) => boolean
   readonly describe: (thrown: unknown) => Failure
   /** Logs a message, unless one with the same `key` was logged. */

@@ -19,29 +19,30 @@ export interface Decided<S> extends Followed<S> {
   readonly entry: Uint8Array
 }
 
-/** The deltas are those of this format of a store's log, also when the store gets another one. */
+/** The deltas keep this format of a store's log, even when the store gets a newer one. */
 const deltaRules = { logFormat: 5 }
 
-/** Reduces a command. Whatever the user's code throws becomes its outcome. */
-export const decide = <S>(code: Code<S>, tip: Replica<S>, command: Uint8Array): Decided<S> => {
+/** Reduces a command. Whatever the user's code throws becomes its outcome. `re` goes into its annotation. */
+export const decide = <S>(code: Code<S>, tip: Replica<S>, command: Uint8Array, re?: number): Decided<S> => {
   try {
     const previous = knownState(code, tip)
     const reduced = code.reduce(previous, code.decodeCommand(command), (returned) => keepLaterFields(code, tip, previous, returned))
     const [annotation, replica] = record(code, tip, previous, reduced, tip.origin !== 'Log')
-    return { entry: annotate(Kind.Applied, command, writeJson(annotation)), replica, verdict: { answer: { value: reduced.result } } }
+    return {
+      entry: annotate(Kind.Applied, command, writeJson({ ...annotation, re })),
+      replica,
+      verdict: { answer: { value: reduced.result } },
+    }
   } catch (thrown) {
     const verdict = verdictOf(code, thrown)
     return {
-      entry: annotate(Kind.Failed, command, writeJson(verdict)),
+      entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })),
       replica: { ...tip, pieces: noPieces, isAnnotated: true },
       verdict,
       thrown,
     }
   }
 }
-
-/** True if servers with other code may show another state, until the leader appends its own. */
-export const needsWholeState = ({ origin, fields }: Replica): boolean => origin === 'Reducer' || fields.added.length > 0
 
 /** The leader's whole state as an entry. Throws if the codec does. */
 export const decideWholeState = <S>(code: Code<S>, tip: Replica<S>): Decided<S> => {

@@ -42,7 +42,7 @@ export const historyWith = (seed: unknown, { history, added }: Fields): SeedHist
   return added.length === 0 ? history : [...history, added]
 }
 
-/** The value with those of `fields` that it lacks and `source` has. It stays identical if there is none. */
+/** Copies the missing `fields` from `source`. The value stays identical if nothing is copied. */
 export const withFields = <S>(value: S, source: unknown, fields: ReadonlyArray<string>): S => {
   if (fields.length === 0 || !isPlainRecord(source)) return value
   const missing = fields.filter((field) => lacks(value, field) && Object.hasOwn(source, field))
@@ -51,7 +51,8 @@ export const withFields = <S>(value: S, source: unknown, fields: ReadonlyArray<s
 
 /** The same for the bytes of a codec. Null unless both are the JSON of a record. */
 export const withEncodedFields = (data: Uint8Array, source: Uint8Array, fields: ReadonlyArray<string>): Uint8Array | null => {
-  const [value, from] = [data, source].map(recordIn)
+  const value = recordIn(data)
+  const from = recordIn(source)
   if (value === null || from === null) return null
   const completed = withFields(value, from, fields)
   return completed === value ? data : encodeUtf8(JSON.stringify(completed))

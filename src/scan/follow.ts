@@ -3,7 +3,7 @@ import { annotationIn, contentIn, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { concatBytes } from '../store/rows/byteLines.js'
 import { applyDelta } from '../store/values/delta.js'
-import { type Annotation, readJson, type Verdict } from './annotation.js'
+import { type Annotation, readAnnotation, type Verdict } from './annotation.js'
 import type { Code } from './code.js'
 import { compareSeed } from './fields.js'
 import { noPieces, readState, type Replica, storedOf, verdictOf } from './replica.js'
@@ -13,7 +13,7 @@ import { shareParts } from './sharing.js'
 export interface Followed<S> {
   readonly replica: Replica<S>
   readonly verdict: Verdict
-  /** What the reducer has thrown, if it ran here. */
+  /** The reducer's error, if the reducer ran at this server. */
   readonly thrown?: unknown
 }
 
@@ -31,7 +31,7 @@ export const follow = <S>(code: Code<S>, before: Replica<S>, entry: Uint8Array):
   if (kind === Kind.FirstPiece || kind === Kind.Piece)
     return { replica: { ...before, pieces: kind === Kind.Piece ? [...before.pieces, own] : [own], isAnnotated: true }, verdict: {} }
   // Each other entry drops the pieces, also those that a lost leader has left.
-  const annotation = readJson(own.length > 0 ? own : concatBytes(before.pieces)) as Annotation
+  const annotation = readAnnotation(own.length > 0 ? own : concatBytes(before.pieces))
   const replica = kind === Kind.Failed ? { ...before, pieces: noPieces, isAnnotated: true } : applyChange(code, before, annotation)
   return { replica, verdict: annotation }
 }

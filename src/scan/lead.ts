@@ -46,9 +46,11 @@ type Phase =
 export interface Lead {
   /** The term in which the batches have arrived. */
   readonly term: number
-  /** The phase is that of the first one. Each server has one batch in flight. */
+  /** `phase` belongs to the first batch. Each server has one batch in flight. */
   readonly batches: ReadonlyArray<Batch>
   readonly phase: Phase
+  /** True from the announcement of an election grace until Raft gets the next entries. */
+  readonly hasGrace: boolean
 }
 
 export type LeadEvent =
@@ -87,7 +89,7 @@ const idle: Phase = { _tag: 'Idle' }
 const wake: LeadEffect = { _tag: 'Wake' }
 const heartbeat: LeadEffect = { _tag: 'Heartbeat' }
 
-export const noLead: Lead = { term: 0, batches: [], phase: idle }
+export const noLead: Lead = { term: 0, batches: [], phase: idle, hasGrace: false }
 
 /** True once every member can read outcomes. Until then every server reduces, as in 0.5.0. */
 export const hasOutcomes = ({ log }: Server): boolean => allows(versionOf(log.configuration), 'outcomes')
@@ -95,10 +97,18 @@ export const hasOutcomes = ({ log }: Server): boolean => allows(versionOf(log.co
 /** Work of this length can let a follower time out. */
 export const blockingMs = ({ settings }: Server, heartbeatMs: number): number => settings.electionTimeoutMs.min - heartbeatMs
 
-export const stepLead = (lead: Lead, event: LeadEvent, context: LeadContext): Step => {
+export const stepLead = (lead: Lead, event: LeadEvent, context: LeadContext): Step => endGrace(takeEvent(lead, event, context), context)
+
+/** When the work is done, the grace is cut to the time that the next heartbeat needs. */
+const endGrace = ([lead, effects]: Step, { heartbeatMs }: LeadContext): Step =>
+  lead.hasGrace && effects.some(({ _tag }) => _tag === 'Submit')
+    ? [{ ...lead, hasGrace: false }, [{ _tag: 'Announce', graceMs: heartbeatMs }, ...effects]]
+    : [lead, effects]
+
+const takeEvent = (lead: Lead, event: LeadEvent, context: LeadContext): Step => {
   const { server } = context
   if (lead.batches.length > 0 && !(leads(server) && server.currentTerm === lead.term)) {
-    const [next, effects] = stepLead(noLead, event, context)
+    const [next, effects] = takeEvent(noLead, event, context)
     return [next, [deposed(lead), ...effects]]
   }
   if (!leads(server)) return [noLead, event._tag === 'Offered' ? [{ _tag: 'Submit', batch: event.batch }] : []]
@@ -108,7 +118,7 @@ export const stepLead = (lead: Lead, event: LeadEvent, context: LeadContext): St
     case 'Woken':
       return advance(lead, server, context)
     case 'UpkeepDue':
-      return advance({ term: server.currentTerm, batches: [upkeep, ...lead.batches], phase: idle }, server, context)
+      return advance({ ...lead, term: server.currentTerm, batches: [upkeep, ...lead.batches], phase: idle }, server, context)
     case 'Reduced': {
       const { run, tookMs: forMs } = event
       if (forMs < blockingMs(server, context.heartbeatMs)) return advance({ ...lead, phase: { _tag: 'Appending', run } }, server, context)
@@ -135,7 +145,7 @@ const isSurplus = ({ batches }: Lead, { from, seq }: Propose): boolean => {
 }
 
 const offer = (lead: Lead, batch: Batch, leader: LeaderDraft, context: LeadContext): Step => {
-  if (lead.batches.length === 0) return advance({ term: leader.currentTerm, batches: [batch], phase: idle }, leader, context)
+  if (lead.batches.length === 0) return advance({ ...lead, term: leader.currentTerm, batches: [batch], phase: idle }, leader, context)
   return [batch._tag === 'Received' && isSurplus(lead, batch.message) ? lead : { ...lead, batches: [...lead.batches, batch] }, []]
 }
 
@@ -151,7 +161,7 @@ const advance = (lead: Lead, leader: LeaderDraft, context: LeadContext): Step =>
     case 'Idle': {
       const graceMs = context.graceFor(batch)
       if (graceMs === 0) return enter({ _tag: 'Reducing' })
-      return [{ ...lead, phase: { _tag: 'Announcing', round } }, [{ _tag: 'Announce', graceMs }, heartbeat]]
+      return [{ ...lead, phase: { _tag: 'Announcing', round }, hasGrace: true }, [{ _tag: 'Announce', graceMs }, heartbeat]]
     }
     case 'Announcing':
       return isAnswered(phase.round, leader, context) ? enter({ _tag: 'Reducing' }) : [lead, []]
@@ -187,7 +197,7 @@ const append = (lead: Lead, batch: Batch, { pieces, entries }: Run, leader: Lead
   return [{ ...lead, phase }, [{ _tag: 'Submit', batch: withCommands(upkeep, [next]) }]]
 }
 
-const finish = ({ term, batches }: Lead, batch: Batch): Step => [
-  { term, batches: batches.slice(1), phase: idle },
+const finish = ({ term, batches, hasGrace }: Lead, batch: Batch): Step => [
+  { term, batches: batches.slice(1), phase: idle, hasGrace },
   batches.length > 1 ? [{ _tag: 'Submit', batch }, wake] : [{ _tag: 'Submit', batch }],
 ]

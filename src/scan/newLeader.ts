@@ -1,7 +1,21 @@
+import { isLeft } from '../either.js'
 import { logIndex, type NodeId } from '../raft/ids.js'
 import { answers } from '../raft/rules/checkQuorum.js'
 import { voterSets } from '../raft/state/configuration.js'
 import { leads, type Server } from '../raft/state/server.js'
+import type { Replica } from './replica.js'
+
+/**
+ * A leader's finding about its own state. `Unreadable`: its codec fails. `UpkeepDue`: servers with other code may show
+ * another state, until the leader appends its own. It tries that once, because its codec may refuse to encode it.
+ */
+export type Finding = 'Unseen' | 'Unreadable' | 'Readable' | 'UpkeepDue' | 'UpkeepTried'
+
+export const nextFinding = (finding: Finding, { value, origin, fields }: Replica, hasUpkeep: boolean): Finding => {
+  if (isLeft(value)) return 'Unreadable'
+  if (finding === 'UpkeepDue' || finding === 'UpkeepTried') return 'UpkeepTried'
+  return hasUpkeep && (origin === 'Reducer' || fields.added.length > 0) ? 'UpkeepDue' : 'Readable'
+}
 
 /**
  * The last command up to `last` that a new leader must apply before its state is current. Without

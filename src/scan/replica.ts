@@ -9,12 +9,12 @@ import { compareSeed, type Fields, withEncodedFields, withFields } from './field
 /** The state of a `scanMachine` at one server, after one entry. */
 export interface Replica<S = unknown> {
   /**
-   * What has made the state. Only a state of the `Log` is the same at all servers, whatever their code. A server's own
+   * The source of the state. Only a state of the `Log` is the same at all servers, whatever their code. A server's own
    * `Reducer` runs for a command without an outcome, which a leader of 0.5.0 or without the `scanMachine` appends.
    */
   readonly origin: 'Seed' | 'Reducer' | 'Log'
   /**
-   * What the deltas of the log apply to: a JSON value, or the bytes of a codec. So a server follows the log even if it
+   * The base for the deltas of the log: a JSON value, or the bytes of a codec. So a server follows the log even if it
    * cannot decode the state. Undefined while only `value` has the state.
    */
   readonly stored: unknown

@@ -1,12 +1,14 @@
 import { absurd } from '../absurd.js'
-import { annotate, contentIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
 import type { Propose, ProposeReply } from '../raft/messages.js'
 import { leaderOf, type Server } from '../raft/state/server.js'
 import type { Transition } from '../transition.js'
+import { readAnnotation } from './annotation.js'
 import { isResent, type Proposed } from './batch.js'
+import { lacksOutcome } from './follow.js'
 import { areEqual } from './replica.js'
 
 /*
@@ -140,10 +142,13 @@ const settle = (state: Extract<Resend, { readonly _tag: 'Awaited' }>, context: R
   return context.now < until ? [state, []] : giveUp(sent)
 }
 
-/** An equal command of another client counts too, because an entry does not name its proposer. */
-const mayBeIn = (log: Server['log'], { batch, since, term }: Sent): boolean => {
-  const first = contentIn(batch.commands[0]!)
-  return since < log.base.index || log.from(after(since)).some((entry) => entry.term === term && areEqual(contentIn(entry.command), first))
+const mayBeIn = (log: Server['log'], sent: Sent): boolean =>
+  sent.since < log.base.index || log.from(after(sent.since)).some(({ term, command }) => term === sent.term && mayBegin(sent, command))
+
+/** An entry without an annotation of its own does not say which message has brought it, so any equal one counts. */
+const mayBegin = ({ batch, seq }: Sent, entry: Uint8Array): boolean => {
+  if (!areEqual(contentIn(entry), contentIn(batch.commands[0]!))) return false
+  return lacksOutcome(entry) || annotationIn(entry).length === 0 || readAnnotation(annotationIn(entry)).re === seq
 }
 
 const send = (state: Returned, { server, now }: ResendContext): Step =>

@@ -8,7 +8,7 @@ import type { Code } from './code.js'
 import { compareSeed, type SeedHistory } from './fields.js'
 import { dataOf, firstReplica, readState, type Replica } from './replica.js'
 
-/** What a snapshot holds beside the state. */
+/** The annotation of a snapshot, which stands beside the state. */
 interface SnapshotAnnotation extends Pick<Replica, 'origin' | 'pieces'> {
   readonly seeds: SeedHistory | null
   /** True if the deltas apply to the state as a JSON value, and not to its bytes. */

@@ -1,15 +1,19 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { transformSync } from 'esbuild'
 import { defer, firstValueFrom, retry } from 'rxjs'
 import { freePorts, killAll, killEach, start } from './processes.js'
 
-const programsOf = (page: string) =>
-  [...readFileSync(page, 'utf8').matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => transformSync(code!, { loader: 'ts' }).code)
+const programsOf = (page: string, language = 'ts') =>
+  [...readFileSync(page, 'utf8').matchAll(new RegExp(`\`{3}${language}\n(.*?)\`{3}`, 'gs'))].map(
+    ([, code]) => transformSync(code!, { loader: 'ts' }).code,
+  )
 const ledger = programsOf('docs/streams.md')[0]!
+const projection = programsOf('docs/streams.md', 'mts')[0]!
 const cwd = mkdtempSync(join(tmpdir(), 'rxraft-ledger-'))
 
 beforeAll(() => {
@@ -23,17 +27,11 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true })
 })
 
+const printedBy = (input: string) =>
+  execFileSync(process.execPath, ['--input-type=module'], { cwd, input, encoding: 'utf8', stdio: 'pipe', timeout: 30_000, env: {} }).trim()
+
 it('the programs of docs/scan.md print what their comments say', () => {
-  const printed = programsOf('docs/scan.md').map((input) =>
-    execFileSync(process.execPath, ['--input-type=module'], {
-      cwd,
-      input,
-      encoding: 'utf8',
-      stdio: 'pipe',
-      timeout: 30_000,
-      env: {},
-    }).trim(),
-  )
+  const printed = programsOf('docs/scan.md').map(printedBy)
   expect(printed).toEqual(['40\noverdrawn', '500 500', '{ ann: { cents: 5 } }', '{"1":{"33":{"a":5}}}'])
 }, 120_000)
 
@@ -54,4 +52,42 @@ it('the ledger of docs/streams.md is equal on three processes after kills, snaps
   rmSync(join(cwd, 'data/n2'), { recursive: true })
   startAll()
   expect(await readAll()).toEqual(Array(3).fill({ accounts: { 'ann@example.com': 25 } }))
+}, 120_000)
+
+const withSqlite = isBuiltin('node:sqlite') ? it : it.skip
+
+withSqlite(
+  'the SQLite projection of that ledger equals its state, without declined commands and across restarts',
+  () => {
+    const program = `
+    Object.assign(process.env, { ID: 'alone', PEERS: 'local', PORT: '0' })
+    ${ledger}${projection}
+    let last
+    for (const cents of [5, -1000, 2]) last = await server.propose({ to: 'zoë@example.com', cents }).outcome()
+    for await (const { index, position } of server.changes()) {
+      if (index < last.index) continue
+      while (db.prepare('SELECT position FROM cursor').get()?.position !== position) await new Promise(setImmediate)
+      console.log(last.result, ...Object.values(db.prepare('SELECT * FROM accounts').get()))
+      process.exit()
+    }`
+    expect([printedBy(program), printedBy(program)]).toEqual(['7 zoë@example.com 7', '14 zoë@example.com 14'])
+  },
+  120_000,
+)
+
+it('a replica whose codec cannot decode the state is not ready, and says why', () => {
+  const programWith = (colours: string) => `
+    import * as t from 'io-ts'
+    import { scanMachine } from 'rxraft'
+    import { openRaft } from 'rxraft/node'
+    const stateMachine = scanMachine((_, colour) => colour, 'red', { codec: t.keyof(${colours}) })
+    const server = await openRaft({ id: 'dev', peers: 'local', data: 'colours', stateMachine })
+    await server.propose('blue').result().catch(() => undefined)
+    console.log(JSON.stringify(server.health()))
+    server.close()`
+  expect(printedBy(programWith('{ red: 1, blue: 1 }'))).not.toContain('cannot decode')
+  expect(JSON.parse(printedBy(programWith('{ red: 1 }')))).toMatchObject({
+    isReady: false,
+    reason: expect.stringContaining('cannot decode'),
+  })
 }, 120_000)

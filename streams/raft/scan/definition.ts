@@ -17,7 +17,7 @@ export interface ScanMachine<C, S, R = S, E = never> {
   readonly _E?: E
 }
 
-/** What `scanMachine` gives a server beyond the public definition. */
+/** The parts of a definition that only its server uses. */
 export interface ScanInternals<C, S, R> {
   readonly isJson: boolean
   readonly reduce: (state: S, command: C, complete?: (returned: S) => S) => Reduced<S, R>

@@ -1,16 +1,17 @@
-import { Observable, Subject, type Subscriber, type Subscription } from 'rxjs'
+import { filter, Observable, Subject, type Subscriber, type Subscription } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { type Forwarded, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
+import { isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes } from '../../../src/scan/lead.js'
 import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
+import { isWorkDone } from '../../../src/scan/slowWork.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
 import { Leading, type LeadingOptions } from './leading.js'
-import { SlowWork } from './slowWork.js'
+import { SlowNotices } from './slowNotices.js'
 
 /**
  * Stands between the commands and the loop, for which it is an ordinary sink. At a leader, commands go on as entries
@@ -26,10 +27,10 @@ export class Gate implements Beside {
   /** Null unless the server runs. */
   server: Server | null = null
   private readonly answer$ = new Subject<ClientAnswer>()
-  private readonly slowWork: SlowWork
+  private readonly notices: SlowNotices
   private readonly leading: Leading
   private resend = noResend
-  /** The number of commands that Raft has got of the clients' batch. */
+  /** The number of commands from the clients' batch that Raft has got. */
   private submitted = 0
   private out: Subscriber<RaftEvent> | null = null
   private turn: Subscription | undefined
@@ -39,9 +40,9 @@ export class Gate implements Beside {
     const { submit, wake, giveBack } = this
     const server = (): Server | null => this.server
     const send = (message: Message): void => this.message$.next(message)
-    this.slowWork = new SlowWork(server, send, options.scheduler)
-    this.isPatient = this.slowWork.grace.isPatient
-    this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.slowWork)
+    this.notices = new SlowNotices(server, send, options.scheduler)
+    this.isPatient = this.notices.grace.isPatient
+    this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices)
   }
 
   /** The sink of the clients, behind this gate. */
@@ -54,7 +55,8 @@ export class Gate implements Beside {
           subscriber.add(() => this.stop())
           subscriber.add(state$.subscribe((server) => this.moved(server)))
           subscriber.add(effect$.subscribe((answer) => this.answered(answer)))
-          subscriber.add(clients(this.answer$, state$).subscribe((batch) => this.attempt(() => this.propose(batch as Proposed))))
+          const batch$ = clients(this.answer$, state$).pipe(filter((event) => event._tag === 'Proposed'))
+          subscriber.add(batch$.subscribe((batch) => this.attempt(() => this.propose(batch))))
         }),
     )
   }
@@ -64,12 +66,12 @@ export class Gate implements Beside {
     if (event._tag !== 'Received') return false
     const { message, incarnation = null } = event
     if (message._tag === 'Propose' && this.leading.isInOffice) {
-      this.attempt(() => this.leading.offer(event as Forwarded))
+      this.attempt(() => this.leading.offer({ ...event, message }))
       return true
     }
     if (message._tag === 'ProposeReply' && this.resend._tag === 'Awaited' && isMember(this.server, message.from, incarnation))
       this.stepResend(message)
-    return this.slowWork.takes(event)
+    return this.notices.takes(event)
   }
 
   private propose(batch: Proposed): void {
@@ -114,7 +116,7 @@ export class Gate implements Beside {
   /** The loop would put off an event that a new state causes. So the gate acts in a turn of its own. */
   private moved(server: Server): void {
     this.server = server
-    this.slowWork.moved(server)
+    if (isWorkDone(this.notices.work, server)) this.notices.dispatch({ _tag: 'WorkDone' })
     this.leading.moved(server)
     if (this.leading.isBusy || this.isResending) this.wake()
   }
@@ -137,7 +139,7 @@ export class Gate implements Beside {
     } catch (error) {
       this.out?.error(error)
     }
-    if (this.server === null || !(this.leading.isBusy || this.isResending || this.slowWork.hasNews)) return
+    if (this.server === null || !(this.leading.isBusy || this.isResending || this.notices.work.repeatsLeft > 0)) return
     this.timer ??= this.options.scheduler.schedule(() => {
       this.timer = undefined
       this.beat(this.server!)
@@ -147,7 +149,7 @@ export class Gate implements Beside {
   private beat(server: Server): void {
     const copy = this.isPatient() ? null : copyOfResent(this.resend, server)
     if (copy !== null) this.message$.next(copy)
-    this.slowWork.repeatNews()
+    this.notices.dispatch({ _tag: 'HeartbeatDue' })
     this.leading.beat(server)
     this.wake()
   }

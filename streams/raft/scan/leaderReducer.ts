@@ -1,13 +1,13 @@
-import { isLeft, isRight } from '../../../src/either.js'
+import { isRight } from '../../../src/either.js'
 import { contentIn } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
 import { type Batch, commandsOf, upkeep } from '../../../src/scan/batch.js'
-import { decide, type Decided, decideWholeState, needsWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
+import { decide, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
 import { lacksOutcome } from '../../../src/scan/follow.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
-import { nextVoter } from '../../../src/scan/newLeader.js'
+import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import type { RunningScan } from './runningScan.js'
 
@@ -28,12 +28,10 @@ interface Tip {
 
 /** Performs the effect `Reduce` for the leader of one term, on the state at the end of its log. */
 export class LeaderReducer {
-  /** True once this leader's codec has failed on that state. */
-  isUnreadable = false
+  finding: Finding = 'Unseen'
   private tip: Tip | null = null
   /** The last entry that was reduced, until Raft has had it. */
   private last: Decided<unknown> | null = null
-  private hasHadUpkeep = false
 
   constructor(
     private readonly scan: RunningScan,
@@ -47,20 +45,18 @@ export class LeaderReducer {
     const deadline = begunAt + heartbeatMs / 4
     const replica = this.followLog(server, deadline)
     if (typeof replica === 'string') return replica
-    if (this.look(replica)) return { _tag: 'UpkeepDue' }
+    if (this.look(replica) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
     // Another voter gets the lead soon. If there is none, each command fails with a sentence.
-    if (this.isUnreadable && nextVoter(server) !== null) return 'Waiting'
-    const entries = batch === upkeep ? this.reduceUpkeep(replica) : this.reduceCommands(replica, commandsOf(batch), roomBytes, deadline)
+    if (this.finding === 'Unreadable' && nextVoter(server) !== null) return 'Waiting'
+    const entries = batch === upkeep ? this.reduceUpkeep(replica) : this.reduceCommands(replica, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
   }
 
-  /** Looks at the state at the end of the log. True, once, if the log needs the whole state. */
-  look(replica: Replica): boolean {
-    this.isUnreadable = isLeft(replica.value)
+  /** Looks at the state at the end of the log. */
+  look(replica: Replica): Finding {
     if (isRight(replica.value)) warnOfFieldOfClass(this.scan.code, replica.value.right)
-    const isDue = this.options.hasUpkeep && !this.hasHadUpkeep && isRight(replica.value) && needsWholeState(replica)
-    this.hasHadUpkeep ||= isDue
-    return isDue
+    this.finding = nextFinding(this.finding, replica, this.options.hasUpkeep)
+    return this.finding
   }
 
   /** Raft has had entries. If it has refused any, the next batch finds its state by following the log. */
@@ -99,21 +95,17 @@ export class LeaderReducer {
     }
   }
 
-  private reduceCommands(
-    first: Replica,
-    commands: ReadonlyArray<Uint8Array>,
-    roomBytes: number,
-    deadline: number,
-  ): ReadonlyArray<Uint8Array> {
+  private reduceCommands(first: Replica, batch: Batch, roomBytes: number, deadline: number): ReadonlyArray<Uint8Array> {
     const { now, heartbeatMs, maxEntryBytes } = this.options
     const { code, decisions } = this.scan
     const entries: Uint8Array[] = []
     let replica = first
     let room = roomBytes
     let time = now()
-    for (const command of commands) {
+    for (const command of commandsOf(batch)) {
       const begunAt = time
-      const decided = decide(code, replica, contentIn(command))
+      const re = batch._tag === 'Received' && entries.length === 0 ? batch.message.seq : undefined
+      const decided = decide(code, replica, contentIn(command), re)
       const { entry } = decided
       time = now()
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs), 'slow')

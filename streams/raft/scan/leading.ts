@@ -7,9 +7,10 @@ import { leads, type Server } from '../../../src/raft/state/server.js'
 import { type Batch, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../../src/scan/lead.js'
 import { endOfPast, nextVoter } from '../../../src/scan/newLeader.js'
+import { expectsSlowWork, graceMsOf } from '../../../src/scan/slowWork.js'
 import { LeaderReducer, type LeaderReducerOptions } from './leaderReducer.js'
 import type { RunningScan } from './runningScan.js'
-import type { SlowWork } from './slowWork.js'
+import type { SlowNotices } from './slowNotices.js'
 
 export interface LeadingOptions extends LeaderReducerOptions {
   readonly scan: RunningScan
@@ -41,15 +42,12 @@ interface Office {
   readonly begunAt: number
   /** The state is current when this index is applied. */
   readonly endOfPast: number
-  /** True once the leader has looked at that state, which it does also if no command comes. */
-  hasLooked: boolean
 }
 
 /** Runs the leader's pure step, and performs its effects. */
 export class Leading {
   private lead = noLead
   private office: Office | null = null
-  private isAnnounced = false
   /** How often this server has passed the lead on, because it could not decode the state. */
   private handOvers = 0
   private readonly events: LeadEvent[] = []
@@ -57,7 +55,7 @@ export class Leading {
   constructor(
     private readonly options: LeadingOptions,
     private readonly ports: LeadingPorts,
-    private readonly slowWork: SlowWork,
+    private readonly notices: SlowNotices,
   ) {}
 
   /** True while commands must pass the reducer before Raft gets them. */
@@ -67,11 +65,12 @@ export class Leading {
 
   /** True while it needs `woken` after each step of the server, and `beat` with each heartbeat. */
   get isBusy(): boolean {
-    const { lead, office } = this
-    return (
-      lead.batches.length > 0 ||
-      (office !== null && (office.reducer.isUnreadable || (!office.hasLooked && this.options.scan.index >= office.endOfPast)))
-    )
+    return this.lead.batches.length > 0 || this.office?.reducer.finding === 'Unreadable' || this.isLookDue
+  }
+
+  /** A new leader looks at its state as soon as that is current, even if no command comes. */
+  private get isLookDue(): boolean {
+    return this.office?.reducer.finding === 'Unseen' && this.options.scan.index >= this.office.endOfPast
   }
 
   /** Takes each state of the server. */
@@ -80,7 +79,7 @@ export class Leading {
     if (!leads(server) || !hasOutcomes(server)) this.office = null
     else if (this.office?.term !== server.currentTerm) {
       const reducer = new LeaderReducer(scan, this.options)
-      this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server), hasLooked: false }
+      this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server) }
     }
   }
 
@@ -90,17 +89,15 @@ export class Leading {
 
   woken(): void {
     this.dispatch({ _tag: 'Woken' })
-    const { office, options, lead } = this
-    if (office === null || office.hasLooked || options.scan.index < office.endOfPast || lead.batches.length > 0) return
-    office.hasLooked = true
-    if (office.reducer.look(options.scan.replica)) this.dispatch({ _tag: 'UpkeepDue' })
+    if (!this.isLookDue || this.lead.batches.length > 0) return
+    if (this.office?.reducer.look(this.options.scan.replica) === 'UpkeepDue') this.dispatch({ _tag: 'UpkeepDue' })
   }
 
   beat(server: Server): void {
     const { office } = this
     if (office === null) return
     this.reassureFollowers(server)
-    if (!office.reducer.isUnreadable) return
+    if (office.reducer.finding !== 'Unreadable') return
     // The pause grows, which bounds the rate of elections while no voter can decode the state.
     const pauseMs = server.settings.electionTimeoutMs.min * 2 ** Math.min(this.handOvers, maxDoublings)
     const to = this.options.scheduler.now() - office.begunAt >= pauseMs ? nextVoter(server) : null
@@ -130,13 +127,14 @@ export class Leading {
   }
 
   private readonly graceFor = (batch: Batch): number => {
-    if (isResent(batch)) return Math.max(resentGraceMs, this.slowWork.graceMs)
+    const { work } = this.notices
+    if (isResent(batch)) return Math.max(resentGraceMs, graceMsOf(work))
     const canBeResent = batch._tag === 'Received' || !this.options.hasWorked(this.office!.term)
-    return batch === upkeep || this.slowWork.isExpected(canBeResent) ? this.slowWork.graceMs : 0
+    return batch === upkeep || expectsSlowWork(work, canBeResent, this.options.scheduler.now()) ? graceMsOf(work) : 0
   }
 
   private perform(effect: LeadEffect): void {
-    const { ports, slowWork, options } = this
+    const { ports, notices, options } = this
     const server = ports.server()
     if (server === null) return
     switch (effect._tag) {
@@ -146,27 +144,22 @@ export class Leading {
         return reduced === 'Waiting' ? undefined : this.dispatch(reduced)
       }
       case 'Submit':
-        // The grace ends when the next heartbeat has had time to arrive.
-        if (this.isAnnounced) slowWork.announce(options.heartbeatMs)
-        this.isAnnounced = false
         ports.submit(effect.batch)
         return this.office?.reducer.submitted(ports.server() ?? server)
       case 'Announce':
-        this.isAnnounced = true
-        return slowWork.announce(effect.graceMs)
+        return notices.tellAll({ _tag: 'Grace', ms: effect.graceMs })
       case 'Heartbeat':
         this.reassureFollowers(server)
         return ports.submit({ _tag: 'HeartbeatDue', generation: server.counters.heartbeat })
       case 'Excuse': {
-        slowWork.blocked(effect.forMs)
+        notices.dispatch({ _tag: 'Blocked', forMs: effect.forMs })
         // A pause refuses the reads in flight, so Raft hears only of one that would end the lead.
         const endsLead = effect.forMs >= server.settings.electionTimeoutMs.max - 2 * options.heartbeatMs
         return endsLead ? ports.submit({ _tag: 'Paused', forMs: Math.round(effect.forMs), isAnnounced: true }) : undefined
       }
       case 'Deposed': {
         const { own, term, hasBlocked } = effect
-        this.isAnnounced = false
-        if (hasBlocked) slowWork.deposed()
+        if (hasBlocked) notices.dispatch({ _tag: 'LeadLost' })
         return own && ports.giveBack(own, hasBlocked && !isResent(own) && !options.hasWorked(term))
       }
       case 'Wake':

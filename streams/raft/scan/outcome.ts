@@ -7,7 +7,7 @@ import type { Followed } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import type { UserCode } from './userCode.js'
 
-/** What the state machine of a `scanMachine` answers for a command. */
+/** The result that the state machine of a `scanMachine` gives for a command. */
 export type Outcome<R = unknown> =
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
   | { readonly _tag: 'Declined'; readonly index: LogIndex; readonly reason: unknown }

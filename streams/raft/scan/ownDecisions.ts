@@ -11,7 +11,7 @@ interface Decision<S> {
 }
 
 /**
- * What a leader has computed for its entries in flight. It applies them without their deltas, and so its states,
+ * A leader's decisions for its entries in flight. It applies those entries without their deltas, and so its states,
  * results and errors are the very objects that its reducer has made.
  */
 export class OwnDecisions<S> {

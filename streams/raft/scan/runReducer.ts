@@ -9,8 +9,6 @@ import { isMutable } from './mutableParts.js'
 /** One run of a user's reducer. */
 export interface ReducerRun<S> {
   readonly next: S
-  /** True if the reducer has returned that state in place of its draft. */
-  readonly isReturned: boolean
   readonly answer: { readonly value: unknown } | undefined
 }
 
@@ -19,10 +17,18 @@ const usePrefix = 'Give the keys that users choose a prefix.'
 
 const immer = /* @__PURE__ */ new Immer({ autoFreeze: false })
 
-/** Runs the reducer on a draft. Throws what it throws, or a `Declination`. */
-export const runReducer = <S, C>(reducer: (draft: never, command: C) => unknown, state: S, command: C): ReducerRun<S> => {
+/**
+ * Runs the reducer on a draft. `complete` gets a state that the reducer has returned in place of its draft. Throws the
+ * reducer's error, or a `Declination`.
+ */
+export const runReducer = <S, C>(
+  reducer: (draft: never, command: C) => unknown,
+  state: S,
+  command: C,
+  complete: (returned: S) => S,
+): ReducerRun<S> => {
   let answer: ReducerRun<S>['answer']
-  let isReturned = false
+  let replacement: unknown
   const recipe = (draft: unknown): unknown => {
     let returned = withoutPollution(() => refusePromise(reducer(draft as never, command)), true, usePrefix)
     if (isReply(returned)) {
@@ -30,11 +36,11 @@ export const runReducer = <S, C>(reducer: (draft: never, command: C) => unknown,
       answer = { value: copyOfReply(returned.value) }
       returned = returned.state === undefined ? draft : returned.state
     }
-    isReturned = returned !== undefined && returned !== draft
+    if (returned !== draft) replacement = returned
     return returned
   }
   const next = produce(state, recipe)
-  return { next, isReturned, answer }
+  return { next: replacement === undefined ? next : complete(next), answer }
 }
 
 const produce = <S>(state: S, recipe: (draft: unknown) => unknown): S => {

@@ -27,7 +27,7 @@ export class RunningScan<S = unknown> {
   /** The time that a restart would spend on the entries since the last snapshot. A leader counts its reducer's. */
   replayMs = 0
   readonly decisions = new OwnDecisions<S>()
-  /** What `changes()` cannot see in an entry itself. Each start applies the whole log, and so fills these again. */
+  /** `changes()` cannot read these two from the entries. Each start applies the whole log, and so fills them again. */
   private readonly failedEntries = new WeakSet<Uint8Array>()
   private readonly wholeStates = new WeakMap<Uint8Array, Uint8Array>()
   private readonly loggedPlaces = new Set<string | undefined>()
@@ -63,7 +63,7 @@ export class RunningScan<S = unknown> {
     return this.failedEntries.has(command) ? 'skipped' : undefined
   }
 
-  /** Applies an entry to any replica. What it throws stops the server. */
+  /** Applies an entry to any replica. An error stops the server. */
   follow(before: Replica<S>, index: LogIndex, entry: Uint8Array): Followed<S> {
     try {
       return follow(this.code, before, entry)

@@ -28,7 +28,7 @@ export interface ScanOptions<C, S, R> {
 /* eslint-disable @typescript-eslint/no-invalid-void-type -- a reducer that writes to its draft returns nothing */
 /* eslint-disable @typescript-eslint/unified-signatures -- a union of reducers would infer nothing */
 
-/** What a reducer may return: the next state, nothing after it has written to its draft, or a reply. */
+/** A reducer may return the next state, nothing after it has written to its draft, or a reply. */
 type Returned<S> = S | void | Answer<unknown, S> | Decline<unknown>
 
 /**
@@ -111,9 +111,8 @@ export function scanMachine<S, C>(
   if (!isJson) enableMapSet()
 
   const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, complete = identity) => {
-    const { next, isReturned, answer } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command)
-    const produced = isReturned ? complete(next) : next
-    const state = freeze(roundTrip(produced, previous), true)
+    const { next, answer } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command, complete)
+    const state = freeze(roundTrip(next, previous), true)
     if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
     return { state, result: result === undefined ? state : result(state, command, previous) }
   }

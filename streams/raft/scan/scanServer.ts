@@ -39,7 +39,7 @@ export interface ScanRaftOptions<C, S, R = S, Input = C, E = never> extends Omit
   readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
 }
 
-/** What a `scanMachine` adds to its server. */
+/** The members that a `scanMachine` adds to its server. */
 export interface ScanMembers<S, R, Input, E = never> {
   /**
    * The state at this server, frozen, and then each new one. It may be behind: after a start it begins with the seed or
@@ -57,7 +57,7 @@ export interface ScanMembers<S, R, Input, E = never> {
 /** A server with a `scanMachine`. */
 export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & Raft<C, R, Input>
 
-/** What `propose` takes: the input of the codec, or the reducer's commands if the codec names no type. */
+/** The parameter of `propose`: the input of the codec, or the reducer's commands if the codec names no type. */
 export type InputOf<C, Input> = unknown extends Input ? C : Input
 
 /** The change of a large state may take milliseconds, so a turn ends after this time. */
@@ -69,7 +69,7 @@ export interface ScanServerFactory {
   readonly createServer: typeof createScanServer
 }
 
-/** What the tools for tests ask of a server with a `scanMachine`. */
+/** The options that only the tools for tests give to a server with a `scanMachine`. */
 export interface ScanTestHooks {
   /** True: each server computes the outcome of each command, so that they can be compared. */
   readonly isJudged?: boolean

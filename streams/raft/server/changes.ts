@@ -67,7 +67,7 @@ const sentences = {
     'This cluster has no change at that position. It belongs to another cluster, or to the time before a restore or a recovery: clear what you have kept, and begin without `after`.',
 }
 
-/** What only a server with a `scanMachine` knows of an applied entry. */
+/** Only a server with a `scanMachine` knows which applied entries have failed, or hold a whole state. */
 export interface ScanChanges {
   /** A `State` if the entry holds the whole state, or `skipped` if its command has failed in this server's reducer. */
   readonly changeOf: (index: LogIndex, entry: Entry) => Step<Change<never>> | undefined

@@ -22,7 +22,7 @@ import type { Warn } from './warnings.js'
  */
 
 const checkEveryMs = 5_000
-/** Checks are counted in place of the time, so that a pause of the whole process is no hang. */
+/** Checks are counted in place of the time, so that a pause of the whole process does not look like a hang. */
 const toleratedChecks = 5
 const noticeBytes = 9
 

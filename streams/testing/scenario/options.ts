@@ -24,7 +24,7 @@ export type MergedRows<Rows> = { readonly [Name in keyof Rows]: Observable<RowVa
   readonly role: Observable<RowValue<Role['_tag'] | 'Crashed'>>
 }
 
-// It is no interface, because an interface would not fit the pattern of keys in the last signature of `marbles`.
+// It is a type alias, because an interface would not fit the pattern of keys in the last signature of `marbles`.
 /** Your code on the servers of a diagram. `Rows` has the type of the values of each row. */
 export type MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> = {
   /**

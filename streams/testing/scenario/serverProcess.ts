@@ -14,7 +14,7 @@ export type Spawn = (name: string) => ServerProcess
 /** A synchronous test needs no processes: all its work is in subscriptions, which a crash ends. */
 export const noProcess: ServerProcess = { enter: (work) => work(), end: () => undefined }
 
-/** The same network, whose events arrive in the process of the receiver and not in that of the sender. */
+/** The same network, whose events arrive in the receiver's process and not in the sender's. */
 export const arrivingIn = ({ enter }: ServerProcess, network: Network): Network =>
   Object.assign<Network, Network>(
     (message$, user) =>

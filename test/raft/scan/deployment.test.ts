@@ -165,6 +165,35 @@ describe('a server whose codec cannot decode the state', () => {
     expect(send(1, ['red'], 3_000)).toMatchObject([{ _tag: 'Transferring' }])
     expect(leader()?.id).toBe('n1')
   })
+
+  it('passes the lead on less and less often while no voter can', () => {
+    const { servers, run, deploy } = mixed()
+    const termsIn = (ms: number) => {
+      const before = now(servers[0]!.state$)!.currentTerm
+      run(ms)
+      return now(servers[0]!.state$)!.currentTerm - before
+    }
+    deploy(older)
+    run(20_000)
+    const terms = termsIn(20_000)
+    expect(terms).toBeGreaterThan(1)
+    expect(terms).toBeLessThan(10)
+  })
+})
+
+it('a leader warns of a new field that it cannot add, because the state is an instance of a class', () => {
+  class Counter {
+    n = 0
+  }
+  const counterOf = (fields: unknown) => Object.assign(new Counter(), fields)
+  const codec = { encode: (state: object) => json().encode({ ...state }), decode: (data: Uint8Array) => counterOf(json().decode(data)) }
+  const release = (seed: object) => ({ stateMachine: scanMachine(({ n }: Counter) => counterOf({ n: n + 1 }), counterOf(seed), { codec }) })
+  const { deploy, send, warnings } = scanCluster()
+  deploy(release({}))
+  send(0, [1])
+  expect(warnings).toEqual([])
+  deploy(release({ fee: 5 }))
+  expect(warnings).toContainEqual(expect.stringContaining('lacks the field fee of the seed: let its codec add'))
 })
 
 describe('a member without the scanMachine', () => {

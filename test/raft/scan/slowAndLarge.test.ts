@@ -1,7 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { filter, NEVER } from 'rxjs'
 import { type Inspection, scanMachine, whileLeading } from 'rxraft'
+import type { Message } from '../../../src/raft/messages.js'
 import { plainSteps } from '../../../streams/raft/loop/throughImmer.js'
+import { isNotice } from '../../../streams/raft/server/notice.js'
 import { acceptsTrace } from '../../../streams/testing/trace/figure2/accepts.js'
 import { lineOf } from '../../../streams/testing/trace/lineOf.js'
 import { now, seen } from '../server/cluster.js'
@@ -9,8 +11,13 @@ import { asVersion5, type Create, scanCluster, thisRelease } from './cluster.js'
 
 const counted = (length: number, first = 1) => Array.from({ length }, (_, i) => ({ _tag: 'Applied', result: first + i }))
 
+const losing =
+  (isLost: (message: Message) => boolean): Create =>
+  ({ network, ...rest }) =>
+    thisRelease({ ...rest, network: (message$, user) => network(message$.pipe(filter((message) => !isLost(message))), user) })
+
 describe('a command that blocks the leader', () => {
-  const slowCluster = (options: object = {}, seed = 1) => {
+  const slowCluster = (options: object = {}, seed = 1, create = thisRelease) => {
     const cluster = scanCluster({ seed })
     const reducerOf = (i: number) => (count: number, ms: number | 'crash') => {
       if (ms === 'crash') cluster.servers[i]!.kill()
@@ -21,7 +28,7 @@ describe('a command that blocks the leader', () => {
     cluster.deploy(
       (i) => ({ ...options, electionPriority: 100, stateMachine: scanMachine(reducerOf(i), 0) }),
       (all) => {
-        const server = thisRelease(all)
+        const server = create(all)
         plainSteps(server.inspect$).subscribe((step) => steps.push(step))
         return server
       },
@@ -62,11 +69,7 @@ describe('a command that blocks the leader', () => {
     const cluster = scanCluster()
     const { deploy, block, send, scheduler } = cluster
     let isLostUntil = 0
-    const lossy: Create = ({ network, ...rest }) =>
-      thisRelease({
-        ...rest,
-        network: (message$, user) => network(message$.pipe(filter(({ from }) => from !== 'n1' || scheduler.now() > isLostUntil)), user),
-      })
+    const lossy = losing(({ from }) => from === 'n1' && scheduler.now() <= isLostUntil)
     deploy(
       (i) => ({
         stateMachine: scanMachine((count: number, ms: number) => {
@@ -80,8 +83,39 @@ describe('a command that blocks the leader', () => {
     expect(send(0, [2_000], 6_000)).toMatchObject(counted(1))
   })
 
-  it('delays no failover after it', () => {
-    const { send, network, leader, run, servers } = slowCluster()
+  it('commits although the leader has just appended an equal command of another server', () => {
+    const { deploy, block, send, servers, values } = scanCluster()
+    const reducerOf = (i: number) => (count: number) => {
+      if (count === 1) block(i, 1_000)
+      return count + 1
+    }
+    deploy((i) => ({ stateMachine: scanMachine(reducerOf(i), 0) }))
+    servers[0]!.propose('same')
+    expect(send(1, ['same'], 5_000)).toMatchObject(counted(1, 2))
+    expect(values()).toEqual([2, 2, 2])
+  })
+
+  it('is not resent if only the answer of the lost leader is missing', () => {
+    const { deploy, servers, network, run, values } = scanCluster()
+    deploy(
+      { stateMachine: scanMachine((count: number) => count + 1, 0) },
+      losing(({ _tag }) => _tag === 'ProposeReply'),
+    )
+    const proposal = servers[1]!.propose('once')
+    run(30)
+    network.isolate('n1')
+    run(5_000)
+    expect([now(proposal)?._tag, values()[1]]).toEqual(['Indeterminate', 1])
+  })
+
+  const endsGrace = (message: Message) =>
+    isNotice(message) && message.data.length === 21 && Buffer.from(message.data).readUint32BE(9) < 1_000
+
+  it.each([
+    ['arrives', thisRelease],
+    ['is lost', losing(endsGrace)],
+  ])('delays no failover after it, if the notice that ends the grace %s', (_, create) => {
+    const { send, network, leader, run, servers } = slowCluster({}, 1, create)
     send(1, [1_000], 4_000)
     const lost = leader()!
     network.isolate(lost.id)

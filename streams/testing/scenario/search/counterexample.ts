@@ -10,7 +10,7 @@ import type { Failing } from './shrink.js'
 /** A diagram goes on for this many columns after its failure. */
 const columnsAfter = 3
 
-/** A failing run as a test that begins with `call`: the rows of the test, those of the plan, and what happened. */
+/** A failing run as a test that begins with `call`: the test's rows, the plan's rows, and what happened. */
 export function* printCounterexample(
   rows: ReadonlyArray<Row>,
   { plan, failure }: Failing,
