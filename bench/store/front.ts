@@ -1,4 +1,5 @@
 import { createServer } from 'node:http'
+import { callCounter } from './calls.js'
 import { countTraffic, type Traffic } from './traffic.js'
 
 /** The operations of a service. Each gets the numbers at the end of its path. */
@@ -8,7 +9,12 @@ export type Operations = Readonly<Record<string, (first: number, second: number)
 export const serve = (port: number, operations: Operations): void => {
   // Counting takes time, so only the first question starts it.
   let traffic: Traffic | undefined
-  const all: Operations = { ping: () => Promise.resolve(), traffic: () => Promise.resolve((traffic ??= countTraffic(port))), ...operations }
+  const all: Operations = {
+    ping: () => Promise.resolve(),
+    traffic: () => Promise.resolve((traffic ??= countTraffic(port))),
+    ...callCounter(),
+    ...operations,
+  }
   const server = createServer(({ url = '' }, response) => {
     const [, name = '', first, second] = url.split('/')
     all[name]!(Number(first), Number(second)).then(

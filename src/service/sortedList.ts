@@ -67,7 +67,7 @@ class SortedList<K, V> implements SortedTree<K, V> {
   /** The position of the first key that is not below `key`. */
   private positionOf(key: K): number {
     let low = 0
-    let high = this.size
+    let high = this.keys.length
     while (low < high) {
       const middle = (low + high) >> 1
       if (this.compare(this.keys[middle]!, key) < 0) low = middle + 1
@@ -77,7 +77,7 @@ class SortedList<K, V> implements SortedTree<K, V> {
   }
 
   private isAt(position: number, key: K): boolean {
-    return position < this.size && this.compare(this.keys[position]!, key) === 0
+    return position < this.keys.length && this.compare(this.keys[position]!, key) === 0
   }
 }
 

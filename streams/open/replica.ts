@@ -68,6 +68,7 @@ interface Parts {
   readonly id: NodeId
   readonly network: Network
   readonly storage: Storage
+  readonly oneWayCommits: boolean
 }
 
 /** The cluster to which the data of a server belongs. */
@@ -100,7 +101,7 @@ interface Made<S> {
 /** Makes a server with an autopilot, and starts it. Resolves when its disk is read and its port is open. */
 export const openReplica = async <S extends { start(): void; readonly stopped$: Observable<StopReason> }>(
   { stall$ = realStall$, ...platform }: Platform,
-  options: ReplicaOptions,
+  options: ReplicaOptions & { readonly oneWayCommits?: boolean | undefined },
   make: (parts: Parts, events: Events, origin: Origin) => Made<S>,
 ): Promise<S & Replica> => {
   const tuned = tunedReplica(options)
@@ -114,7 +115,8 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   const disk = { notify, ...platform.disk }
   const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { network, storage, autopilot } = runtime
-  const made = make({ id, network, storage }, events, { cluster: tuned.cluster, history: () => autopilot.history() })
+  const { oneWayCommits = true } = options
+  const made = make({ id, network, storage, oneWayCommits }, events, { cluster: tuned.cluster, history: () => autopilot.history() })
   const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
   autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })
   rewordRejections(raft, autopilot)

@@ -124,6 +124,7 @@ const tables = [
     build: createKvServer,
     works: {
       ...kvTuning,
+      oneWayCommits: true,
       id: 'n1',
       group: 7,
       network: network.join('n1'),

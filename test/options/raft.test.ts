@@ -41,6 +41,7 @@ const tables = [
     build: createRaft,
     works: {
       ...defaultTuning,
+      oneWayCommits: false,
       id: 'n1',
       group: 7,
       answer: () => NEVER,

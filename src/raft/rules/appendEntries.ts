@@ -4,6 +4,7 @@ import type { AppendEntries, AppendEntriesReply, Conflict } from '../messages.js
 import type { Log } from '../state/log.js'
 import { leads, type ServerDraft } from '../state/server.js'
 import { applyCommitted } from './allServers.js'
+import { needsNoAnswer } from './commitNotice.js'
 import { becomeFollower, disbelieveLeader } from './followers.js'
 import { isStillNeeded } from './membership.js'
 import { hearLeader } from './shared.js'
@@ -49,6 +50,7 @@ export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at
   const commitIndex = minIndex(rpc.leaderCommit, lastNew)
   if (commitIndex > server.commitIndex && !isStillNeeded(server, rpc.leaderCommit)) server.commitIndex = commitIndex
 
+  if (needsNoAnswer(server, rpc)) return [armed, ...applyCommitted(server)]
   return [
     armed,
     entries.length > 0

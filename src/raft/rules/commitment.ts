@@ -4,6 +4,7 @@ import { logIndex, type LogIndex } from '../ids.js'
 import { quorumValue } from '../quorum.js'
 import type { LeaderDraft } from '../state/server.js'
 import { applyCommitted } from './allServers.js'
+import { sendCommitNotices } from './commitNotice.js'
 import { configurationCommitted } from './membership.js'
 import { scheduleFlush } from './shared.js'
 
@@ -23,12 +24,20 @@ export const advanceCommit = (leader: LeaderDraft): Decisions => {
   const ofOwnTerm = log.termAt(N) === currentTerm
   if (N > commitIndex && ofOwnTerm) {
     leader.commitIndex = N
-    // Apply first. The state machine's answers make clients propose, and those commands then leave with the new
-    // commitIndex.
-    const decisions = [...applyCommitted(leader), scheduleFlush]
+    const decisions = leader.settings.oneWayCommits === true ? notifyAndApply(leader) : applyAndFlush(leader)
     return isConfigurationCommitted(leader, commitIndex) ? [...decisions, ...configurationCommitted(leader)] : decisions
   }
   return applyCommitted(leader)
+}
+
+/** The state machine's answers make clients propose, and those commands then leave with the new commitIndex. */
+const applyAndFlush = (leader: LeaderDraft): Decisions => [...applyCommitted(leader), scheduleFlush]
+
+/** The followers apply at the same time as the leader. A flush is left for those without a notice, and for reads. */
+const notifyAndApply = (leader: LeaderDraft): Decisions => {
+  const notices = sendCommitNotices(leader)
+  const needsFlush = notices.length < leader.role.followers.length || leader.role.reads.length > 0
+  return [...notices, ...(needsFlush ? applyAndFlush(leader) : applyCommitted(leader))]
 }
 
 /**

@@ -152,9 +152,10 @@ export const receiveAppendEntriesReply = (leader: LeaderDraft, reply: AppendEntr
   // A heartbeat found that the follower's log has caught up by itself. Or it showed that an answer to the
   // last chunk would have brought.
   if (progress.flow === 'Snapshot') leader.role = leader.role.withoutSending(reply.from)
+  const { sentCommit } = leader.role.follower(reply.from) ?? next // A commit notice may have left.
   const hasMore =
     isWindowOpen(next, leader.settings) &&
-    (next.nextIndex <= log.lastIndex || next.flow === 'Probe' || next.sentCommit < minIndex(leader.commitIndex, before(next.nextIndex)))
+    (next.nextIndex <= log.lastIndex || next.flow === 'Probe' || sentCommit < minIndex(leader.commitIndex, before(next.nextIndex)))
   return hasMore && !commits.includes(scheduleFlush) ? [...commits, scheduleFlush] : commits
 }
 

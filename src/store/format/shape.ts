@@ -12,43 +12,55 @@ export type TypeOf<S> = S extends Shape<infer A> ? A : never
 
 type Fields = Readonly<Record<string, Shape<unknown>>>
 type Shapes = ReadonlyArray<Shape<unknown>>
+type TypesOf<S> = { [K in keyof S]: TypeOf<S[K]> }
 type AllOf<S> = S extends readonly [infer First, ...infer Rest] ? TypeOf<First> & AllOf<Rest> : unknown
 
-const shape = <A>(fits: (value: unknown) => boolean): Shape<A> => ({ is: (value): value is A => fits(value) })
+export const unknown: Shape<unknown> = { is: (_): _ is unknown => true }
+export const boolean: Shape<boolean> = { is: (value) => typeof value === 'boolean' }
+export const number: Shape<number> = { is: (value) => typeof value === 'number' }
+export const string: Shape<string> = { is: (value) => typeof value === 'string' }
+export const record: Shape<Record<string, unknown>> = {
+  is: (value): value is Record<string, unknown> => Object.prototype.toString.call(value) === '[object Object]',
+}
 
-export const unknown = shape<unknown>(() => true)
-export const boolean = shape<boolean>((value) => typeof value === 'boolean')
-export const number = shape<number>((value) => typeof value === 'number')
-export const string = shape<string>((value) => typeof value === 'string')
-export const record = shape<Record<string, unknown>>((value) => Object.prototype.toString.call(value) === '[object Object]')
+export const literal = <A extends string | number>(...allowed: ReadonlyArray<A>): Shape<A> => ({
+  is: (value): value is A => allowed.some((one) => one === value),
+})
 
-export const literal = <A extends string | number>(...allowed: ReadonlyArray<A>): Shape<A> =>
-  shape((value) => allowed.some((one) => one === value))
+export const nullable = <A>({ is }: Shape<A>): Shape<A | null> => ({ is: (value): value is A | null => value === null || is(value) })
+export const optional = <A>({ is }: Shape<A>): Shape<A | undefined> => ({
+  is: (value): value is A | undefined => value === undefined || is(value),
+})
 
-export const nullable = <A>({ is }: Shape<A>): Shape<A | null> => shape((value) => value === null || is(value))
-export const optional = <A>({ is }: Shape<A>): Shape<A | undefined> => shape((value) => value === undefined || is(value))
-
-export const array = <A>({ is }: Shape<A>): Shape<A[]> => shape((value) => Array.isArray(value) && value.every(is))
+export const array = <A>({ is }: Shape<A>): Shape<A[]> => ({ is: (value): value is A[] => Array.isArray(value) && value.every(is) })
 export const readonlyArray: <A>(item: Shape<A>) => Shape<ReadonlyArray<A>> = array
 
-export const tuple = <S extends Shapes>(items: readonly [...S]): Shape<{ [K in keyof S]: TypeOf<S[K]> }> =>
-  shape((value) => Array.isArray(value) && items.every((item, at) => item.is(value[at])))
+export const tuple = <S extends Shapes>(items: readonly [...S]): Shape<TypesOf<S>> => ({
+  is: (value): value is TypesOf<S> => Array.isArray(value) && items.every((item, at) => item.is(value[at])),
+})
 
-export const type = <F extends Fields>(props: F): Shape<{ [K in keyof F]: TypeOf<F[K]> }> & { readonly props: F } => {
-  const fields = Object.entries(props).map(([name, { is }]) => ({ name, is }))
-  const fits = (value: unknown): boolean => {
+export const type = <F extends Fields>(props: F): Shape<TypesOf<F>> & { readonly props: F } => ({
+  props,
+  ...withFields(Object.entries(props)),
+})
+
+export const partial = <F extends Fields>(fields: F): Shape<{ [K in keyof F]?: TypeOf<F[K]> }> =>
+  withFields(Object.entries(fields).map(([name, field]) => [name, optional(field)]))
+
+export const union = <S extends Shapes>(members: readonly [...S]): Shape<TypeOf<S[number]>> => ({
+  is: (value): value is TypeOf<S[number]> => members.some((member) => member.is(value)),
+})
+
+export const intersection = <S extends Shapes>(parts: readonly [...S]): Shape<AllOf<S>> => ({
+  is: (value): value is AllOf<S> => parts.every((part) => part.is(value)),
+})
+
+const withFields = <A>(entries: ReadonlyArray<readonly [string, Shape<unknown>]>): Shape<A> => {
+  const fields = entries.map(([name, { is }]) => ({ name, is }))
+  const fits = (value: unknown): value is A => {
     if (!record.is(value)) return false
     for (const { name, is } of fields) if (!is(value[name])) return false
     return true
   }
-  return { props, ...shape(fits) }
+  return { is: fits }
 }
-
-export const partial = <F extends Fields>(fields: F): Shape<{ [K in keyof F]?: TypeOf<F[K]> }> =>
-  shape(type(Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, optional(field)]))).is)
-
-export const union = <S extends Shapes>(members: readonly [...S]): Shape<TypeOf<S[number]>> =>
-  shape((value) => members.some((member) => member.is(value)))
-
-export const intersection = <S extends Shapes>(parts: readonly [...S]): Shape<AllOf<S>> =>
-  shape((value) => parts.every((part) => part.is(value)))

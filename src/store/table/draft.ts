@@ -4,7 +4,7 @@ import { supports } from '../format/formats.js'
 import { copyOfBytes } from '../values/json.js'
 import { isBytes, minJsonLength } from '../values/plain.js'
 import { stateIsFull } from '../format/size.js'
-import { buildIndexes, bytesOfContents, type Contents, growthBy, withoutRows, withRow } from '../rows/contents.js'
+import { buildIndexes, bytesOfContents, type Contents, growthBy, replaceLine, withoutRows, withRow } from '../rows/contents.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 import type { Runs } from './reruns.js'
 import type { TableRun } from '../values/tableInternals.js'
@@ -55,6 +55,7 @@ export class DraftedTable extends Searchable {
   /** False in a format before `plainDrafts`. */
   readonly #isPlain: boolean
   #isCleared = false
+  #found: { readonly rows: Contents['rows']; readonly head: string; readonly line: string | undefined } | undefined
 
   constructor(contents: Contents, path: string, run: TableRun, runs: Runs, room: () => number) {
     super()
@@ -70,7 +71,7 @@ export class DraftedTable extends Searchable {
   has(key: string): boolean {
     const head = headOf(key)
     const open = this.#open.get(head)
-    return open === undefined ? lineAt(this.#contents.rows, head) !== undefined : open._tag !== 'Deleted'
+    return open === undefined ? this.#lineAt(head) !== undefined : open._tag !== 'Deleted'
   }
 
   get(key: string): unknown {
@@ -175,7 +176,7 @@ export class DraftedTable extends Searchable {
     }
     if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row
     if (this.#heavy?.has(head)) this.#writeHeavy()
-    const line = lineAt(this.#contents.rows, head)
+    const line = this.#lineAt(head)
     if (line === undefined) return undefined
     const base = rowOfLine(line)
     const hasBytes = this.#isPlain && line.includes('{"$bytes":')
@@ -226,7 +227,14 @@ export class DraftedTable extends Searchable {
 
   #put(head: string, json: string | undefined): void {
     if (this.#heavy?.has(head)) this.#writeHeavy()
-    this.#contents = withRow(this.#contents, head, json)
+    this.#contents = replaceLine(this.#contents, head, this.#lineAt(head), json)
+  }
+
+  /** Most reducers check, read and write one row. That takes one search. */
+  #lineAt(head: string): string | undefined {
+    const { rows } = this.#contents
+    if (this.#found?.head !== head || this.#found.rows !== rows) this.#found = { rows, head, line: lineAt(rows, head) }
+    return this.#found.line
   }
 
   #writeHeavy(): void {

@@ -185,7 +185,7 @@ const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTa
   return {
     now: () => {
       const ms = performance.now()
-      const involvesFakes = isFake(lastTimer) || isFake(setTimeout)
+      const involvesFakes = isFake(setTimeout) || (lastTimer !== setTimeout && isFake(lastTimer))
       if (involvesFakes && ms < lastMs) offsetMs += Math.ceil(lastMs - ms)
       isDisturbed ||= involvesFakes || lastTimer !== setTimeout
       lastTimer = setTimeout

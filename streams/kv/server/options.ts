@@ -103,6 +103,7 @@ export const kvServerDefaults = {
   quotaBytes: null,
   hashCheckMs: defaultHashCheckMs,
   firstLimits: null,
+  oneWayCommits: true,
 }
 
 /** The leader notes the revision at each check, as far back as `keepMs`. */

@@ -5,9 +5,10 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import type { Inspection } from '../loop/run.js'
 import type { NetworkUser, Rejected } from '../network/network.js'
-import { changesOf, Hot, Latest } from '../../base/rx/hotInternals.js'
+import { changesOf, Hot } from '../../base/rx/hotInternals.js'
 import type { OpenStorage } from '../storage/storage.js'
 import { counting } from './metrics.js'
+import { ServerStates } from './milestones.js'
 
 /** The facts that the other servers get with each run. */
 type Known = Pick<Run, 'version' | 'stateMachineVersion' | 'answers'>
@@ -23,11 +24,11 @@ const copyReportedMs = 10_000
 
 /** The state, the refusals and the steps of a running server. */
 export class Observed {
-  readonly state$ = new Latest<Server>()
+  readonly state$ = new ServerStates()
   readonly rejected$ = new Hot<Rejected>()
   readonly inspect$ = new Hot<Inspection>()
-  readonly configuration$ = this.state$.pipe(changesOf(({ log }) => log.configuration))
-  readonly lastRuns$ = this.state$.pipe(changesOf(({ lastRuns }) => lastRuns))
+  readonly configuration$ = this.state$.milestone$.pipe(changesOf(({ log }) => log.configuration))
+  readonly lastRuns$ = this.state$.milestone$.pipe(changesOf(({ lastRuns }) => lastRuns))
   readonly counters = counting()
   private readonly copies = new Map<string, number>()
 

@@ -15,6 +15,7 @@ import { applyFrom } from './applyFrom.js'
 import { changes, type ChangesSources } from './changes.js'
 import type { Lifecycle } from './lifecycle.js'
 import { metricsOf } from './metrics.js'
+import { statesBehind } from './milestones.js'
 import type { Observed } from './observed.js'
 import type { Raft } from './raftServer.js'
 import type { StopReason } from './stopReason.js'
@@ -52,15 +53,17 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
     options.close()
     return iterable(stopped$)
   }
+  const shown$ = replaying(options.states.state$)
+  statesBehind.set(shown$, state$)
   return {
     close,
     ...disposing(close),
-    state$: replaying(options.states.state$),
-    role$: replaying(state$.pipe(changesOf(({ role }) => role._tag))),
-    leader$: replaying(state$.pipe(changesOf(leaderOf))),
+    state$: shown$,
+    role$: replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))),
+    leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),
     configuration$: replaying(observed.configuration$),
     stateMachineVersion$: replaying(
-      state$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
+      state$.milestone$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
     apply$: iterable(apply$),
     changes: (how) => changes({ ...options, state$, givenIndex: machine.givenIndex, decode }, how),

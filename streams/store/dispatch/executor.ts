@@ -1,22 +1,9 @@
-import {
-  type BehaviorSubject,
-  concatMap,
-  defer,
-  EMPTY,
-  first,
-  map,
-  mergeMap,
-  type Observable,
-  of,
-  type SchedulerLike,
-  take,
-  tap,
-} from 'rxjs'
+import { type BehaviorSubject, concatMap, defer, first, map, type Observable, of, repeat, type SchedulerLike, take, timer } from 'rxjs'
 import { encodeEntry, isReduce, type LoggedReduce, reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { isPaused } from '../../../src/store/versions/rollout.js'
-import { repeatAfter } from '../../base/rx/repeating.js'
+import { filterMap } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 
@@ -46,17 +33,20 @@ export const proposeUntilApplied = (
 ): Observable<ExecutionResult> =>
   defer(() => {
     let mayBeApplied = false
-    return defer(() => {
+    const attempt = (): Proposal<StoreResult> => {
       onAttempt?.(true)
       return propose()
-    }).pipe(
-      mergeMap((event) => {
-        if (event._tag === 'Applied') return of({ result: event.result, mayBeApplied })
+    }
+    const pause = (): Observable<unknown> => {
+      onAttempt?.(mayBeApplied)
+      return timer(retryMs, scheduler)
+    }
+    return defer(attempt).pipe(
+      filterMap((event) => {
         mayBeApplied ||= event._tag === 'Indeterminate'
-        return EMPTY
+        return event._tag === 'Applied' ? { result: event.result, mayBeApplied } : null
       }),
-      tap({ complete: () => onAttempt?.(mayBeApplied) }),
-      repeatAfter(retryMs, scheduler),
+      repeat({ delay: pause }),
       take(1),
     )
   })

@@ -1,9 +1,8 @@
-import { defer, EMPTY, map, merge, Observable, of, type SchedulerLike, type Subscriber, switchMap, take, tap } from 'rxjs'
+import { filter, Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { type BatchKey, encodeRequest, hashOfBatch } from '../../../src/store/log/entry.js'
 import type { BatchResult, StoreResult } from '../../../src/store/log/replica.js'
-import { repeatAfter } from '../../base/rx/repeating.js'
-import type { Execute, SentBatch } from './executor.js'
+import type { Execute, ExecutionResult, OnAttempt, SentBatch } from './executor.js'
 
 /** The leader that takes batches now. */
 export interface Route {
@@ -33,52 +32,73 @@ export interface SubmitOptions {
  *   sent     --a---a---a----
  *   log      -------------A-
  */
-export const createSubmitter = ({ route$, restored$, result$, send, resendMs, scheduler }: SubmitOptions): Execute<SentBatch> => {
-  const resultOf = resultsByBatch(result$)
-  return (batch, onAttempt) =>
-    defer(() => {
-      const hash = hashOfBatch(batch)
-      let firstTerm: number | null = null
-      // This replica sees every entry of the batch, and the first one answers. Only a snapshot can hide one.
-      let mayBeApplied = false
-      const sendRepeatedly = ({ leader, term }: Route): Observable<never> => {
-        let tries = 0
-        return defer(() => {
-          firstTerm ??= term
-          onAttempt?.(true)
-          send(leader, encodeRequest({ ...batch, hash, isRetry: batch.isRetry === true || term !== firstTerm }))
-          return EMPTY
-        }).pipe(repeatAfter(() => resendMs << Math.min(tries++, 3), scheduler))
-      }
-      const again$ = restored$.pipe(tap(() => (mayBeApplied ||= firstTerm !== null)))
-      const tries$ = merge(again$, of(null)).pipe(
-        switchMap(() => route$),
-        switchMap((route) => {
-          if (route === null && firstTerm === null) onAttempt?.(false)
-          return route === null ? EMPTY : sendRepeatedly(route)
-        }),
-      )
-      return merge(resultOf({ ...batch, hash }), tries$).pipe(
-        take(1),
-        map((result) => ({ result, mayBeApplied: mayBeApplied && result._tag !== 'Refused' })),
-      )
+export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
+  const { route$, restored$, result$ } = options
+  /** The batches without a result, by their names. Three subscriptions serve them all. */
+  const waiting = new Map<string, Set<Submission>>()
+  const all = (): ReadonlyArray<Submission> => [...waiting.values()].flatMap((same) => [...same])
+  let route: Route | null = null
+
+  route$.subscribe((next) => {
+    route = next
+    for (const submission of all()) submission.send(route)
+  })
+  restored$.subscribe(() => {
+    for (const submission of all()) submission.sendAfterSnapshot(route)
+  })
+  result$.pipe(filter((result) => result._tag === 'Answered')).subscribe(({ batch, result }) => {
+    for (const submission of [...(waiting.get(nameOf(batch)) ?? [])]) submission.answer(result)
+  })
+
+  return (sent, onAttempt) =>
+    new Observable((subscriber) => {
+      const batch = { ...sent, hash: hashOfBatch(sent) }
+      const name = nameOf(batch)
+      const submission = new Submission(batch, subscriber, onAttempt, options)
+      const same = (waiting.get(name) ?? new Set()).add(submission)
+      waiting.set(name, same)
+      subscriber.add(() => same.delete(submission) && same.size === 0 && waiting.delete(name))
+      submission.send(route)
     })
 }
 
 const nameOf = ({ session, serial, hash }: BatchKey): string => `${session} ${serial} ${hash}`
 
-/** Routes each result to those who wait for its batch. A `filter` for each would cost O(pages) per result. */
-const resultsByBatch = (result$: Observable<StoreResult>): ((batch: BatchKey) => Observable<BatchResult>) => {
-  const waiting = new Map<string, Set<Subscriber<BatchResult>>>()
-  result$.subscribe((answered) => {
-    if (answered._tag === 'Answered')
-      for (const subscriber of [...(waiting.get(nameOf(answered.batch)) ?? [])]) subscriber.next(answered.result)
-  })
-  return (batch) =>
-    new Observable((subscriber) => {
-      const name = nameOf(batch)
-      const all = (waiting.get(name) ?? new Set()).add(subscriber)
-      waiting.set(name, all)
-      return () => all.delete(subscriber) && all.size === 0 && waiting.delete(name)
-    })
+/** One batch on its way into the log. */
+class Submission {
+  /** The term of the first leader that was sent the batch. */
+  #firstTerm: number | null = null
+  #mayBeApplied = false
+  #timer: Subscription | undefined
+
+  constructor(
+    private readonly batch: SentBatch & BatchKey,
+    private readonly subscriber: Subscriber<ExecutionResult>,
+    private readonly onAttempt: OnAttempt | undefined,
+    private readonly options: SubmitOptions,
+  ) {}
+
+  send(route: Route | null, tries = 0): void {
+    const { batch, subscriber, onAttempt } = this
+    const { send, resendMs, scheduler } = this.options
+    this.#timer?.unsubscribe()
+    if (subscriber.closed) return
+    if (route === null) return this.#firstTerm === null ? onAttempt?.(false) : undefined
+    this.#firstTerm ??= route.term
+    this.#timer = scheduler.schedule(() => this.send(route, tries + 1), resendMs << Math.min(tries, 3))
+    subscriber.add(this.#timer)
+    onAttempt?.(true)
+    send(route.leader, encodeRequest({ ...batch, isRetry: batch.isRetry === true || route.term !== this.#firstTerm }))
+  }
+
+  /** This replica sees every entry of the batch, and the first one answers. Only a snapshot can hide one. */
+  sendAfterSnapshot(route: Route | null): void {
+    this.#mayBeApplied ||= this.#firstTerm !== null
+    this.send(route)
+  }
+
+  answer(result: BatchResult): void {
+    this.subscriber.next({ result, mayBeApplied: this.#mayBeApplied && result._tag !== 'Refused' })
+    this.subscriber.complete()
+  }
 }

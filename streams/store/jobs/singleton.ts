@@ -21,6 +21,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import type { TickClaim } from '../../../src/store/log/jobs.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { once } from '../../base/once.js'
+import { currentServer, milestonesOf } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ProposeJob } from './log.js'
 
@@ -78,13 +79,12 @@ export class Singletons {
     isStopped$: BehaviorSubject<boolean>,
   ) {
     const { term$ } = this
-    raft.state$.subscribe({
-      next: (server) => {
-        const term = this.hasResigned || isStopped$.value ? null : termOf(server)
-        if (term !== term$.value) term$.next(term)
-      },
-      complete: () => this.resign(),
-    })
+    const follow = (server: Server | null): void => {
+      const term = server === null || this.hasResigned || isStopped$.value ? null : termOf(server)
+      if (term !== term$.value) term$.next(term)
+    }
+    milestonesOf(raft.state$).subscribe({ next: follow, complete: () => this.resign() })
+    isStopped$.subscribe(() => follow(currentServer(raft.state$)))
   }
 
   /** Stops all jobs for good. */

@@ -1,18 +1,18 @@
-import { filter, type Observable, pairwise, scan, type SchedulerLike, startWith } from 'rxjs'
+import { filter, type Observable, scan, type SchedulerLike, startWith } from 'rxjs'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
+import type { Inspection } from '../../raft/loop/run.js'
 
 /** An older term counts as one whose leader was lost. So does one from before the start of this server. */
 const maxTerms = 16
 
 /** The last terms whose leaders have stepped down in good health, as far as this server has seen. Emits at once. */
-export const handedOverTerms = (state$: Observable<Server>, scheduler: SchedulerLike): Observable<ReadonlyArray<number>> =>
-  state$.pipe(
-    pairwise(),
-    filter(([before, after]) => after.currentTerm > before.currentTerm && isLeaderHealthy(before, scheduler.now())),
-    filter(([{ log, commitIndex }]) => commitIndex > 0 && allows(versionOf(log.configurationAt(commitIndex)), 'resumes')),
-    scan((terms: ReadonlyArray<number>, [{ currentTerm }]) => [...terms, currentTerm].slice(-maxTerms), []),
+export const handedOverTerms = (step$: Observable<Inspection>, scheduler: SchedulerLike): Observable<ReadonlyArray<number>> =>
+  step$.pipe(
+    filter(({ before, after }) => after.currentTerm > before.currentTerm && isLeaderHealthy(before, scheduler.now())),
+    filter(({ before: { log, commitIndex } }) => commitIndex > 0 && allows(versionOf(log.configurationAt(commitIndex)), 'resumes')),
+    scan((terms: ReadonlyArray<number>, { before: { currentTerm } }) => [...terms, currentTerm].slice(-maxTerms), []),
     startWith([]),
   )
 

@@ -30,8 +30,11 @@ import { encodeEntry } from '../../../src/store/log/entry.js'
 import { isUsable } from '../../../src/store/lead/clockVerdict.js'
 import { commitNoticeMs, type MarkerEntry, resumeAttempts } from '../../../src/store/log/attempts.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
+import { filterMap } from '../../base/rx/hotInternals.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
+import { plainSteps } from '../../raft/loop/throughImmer.js'
+import { milestonesOf } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
@@ -85,7 +88,7 @@ export const lead = ({ applied$, request$, reduce, propose, maxInflightBytes }: 
   })
 
 export interface LeaderOptions extends Pick<LeaderContext, 'rootReducer' | 'commandMigrations' | 'reduce' | 'isSlow' | 'maxCommandBytes'> {
-  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'state$' | 'propose'>
+  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'state$' | 'inspect$' | 'propose'>
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while reducers may run on the state of the replica: see `Applied` in `LeadEvent`. Replays the last. */
   readonly mayReduce$: Observable<boolean>
@@ -133,16 +136,16 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
       clock.usable$.pipe(concatMap(() => runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler)))
     return lead({ applied$, request$, reduce, propose, maxInflightBytes })
   }
-  return raft.state$.pipe(
+  return milestonesOf(raft.state$).pipe(
     map((server) => (leads(server) ? server.currentTerm : null)),
     distinctUntilChanged(),
-    withLatestFrom(handedOverTerms(raft.state$, scheduler)),
+    withLatestFrom(handedOverTerms(plainSteps(raft.inspect$), scheduler)),
     switchMap(([term, handedOver]) => (term === null ? EMPTY : leadIn(term, handedOver))),
   )
 }
 
 /** Does the work in time slices, and commits each attempt marker (src/store/log/attempts.ts) that it yields. */
-const runWithMarkers = <T>(
+const runWithMarkers = <T extends object>(
   work: MarkedWork<T>,
   commitMarker: (marker: MarkerEntry) => Observable<unknown>,
   scheduler: SchedulerLike,
@@ -156,7 +159,6 @@ const runWithMarkers = <T>(
   const step$ = inTimeSlices(scheduler, () => byTime(scheduler, untilMarker))
   return step$.pipe(
     expand((step) => (step.done === true ? EMPTY : commitMarker(step.value!).pipe(concatMap(() => step$)))),
-    filter((step) => step.done === true),
-    map((step) => step.value),
+    filterMap((step) => (step.done === true ? step.value : null)),
   )
 }

@@ -6,6 +6,7 @@ import {
   merge,
   type Observable,
   type SchedulerLike,
+  share,
   skipWhile,
   switchMap,
   take,
@@ -55,7 +56,7 @@ export const sizeWarnings = (
   heap: Heap | undefined,
   scheduler: SchedulerLike,
 ): Observable<string> => {
-  const replica$ = afterReplay(raft, store$)
+  const replica$ = afterReplay(raft, store$).pipe(share())
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
   const mismatch$ = store$.pipe(

@@ -14,6 +14,7 @@ import { type Member, membersOf } from '../../../src/raft/state/configuration.js
 import { supports } from '../../../src/store/format/formats.js'
 import { ofFormerFormat, reportOf } from '../../../src/store/versions/formerCode.js'
 import { present } from '../../base/rx/present.js'
+import { milestonesOf } from '../../raft/server/milestones.js'
 import { afterReplay } from '../log/warnings.js'
 import type { VersionContext } from './context.js'
 
@@ -60,7 +61,7 @@ const sentenceOf = (what: string, members: ReadonlyArray<string>, isFormer: bool
 
 /** Tells the log when this server's snapshot has replaced the entries that need code. Emits nothing. */
 export const reportSnapshots = ({ raft, store$, caughtUp$, execute }: VersionContext): Observable<never> => {
-  const log$ = raft.state$.pipe(
+  const log$ = milestonesOf(raft.state$).pipe(
     map(({ log }) => log),
     distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
   )

@@ -160,8 +160,8 @@ it.each([
   startAll()
   run(1_000)
   const log = { configurationAt: () => ({ ...votersOnly(ids.map(nodeId)), version }) }
-  const state$ = leader().raft.state$.pipe(map((server) => ({ ...server, log: log as never })))
-  const { values } = record(handedOverTerms(state$, scheduler))
+  const step$ = leader().raft.inspect$.pipe(map((step) => ({ ...step, before: { ...step.before, log: log as never } })))
+  const { values } = record(handedOverTerms(step$, scheduler))
   leader().raft.transferLeadership(followers()[0]!.id)
   run(1_000)
   expect(values.at(-1)).toHaveLength(count)

@@ -19,7 +19,8 @@ export const sendFrom = (outbox: Outbox, socket: Socket, counts: PeerCounts, sch
       socket.write(batch.bytes)
     }
   }
-  sending.add(outbox.filled$.subscribe(() => sending.add(scheduler.schedule(flush))))
+  // A flush that is due after the end sends nothing, so it needs no cancelling.
+  sending.add(outbox.filled$.subscribe(() => scheduler.schedule(flush)))
   socket.on('drain', flush)
   sending.add(() => socket.off('drain', flush))
   flush()

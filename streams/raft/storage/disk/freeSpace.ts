@@ -1,4 +1,4 @@
-import { defer, map, type MonoTypeOperatorFunction, type Observable, race, retry, throwError } from 'rxjs'
+import { map, type MonoTypeOperatorFunction, type Observable, race, retry, throwError } from 'rxjs'
 import { isFull } from './errors.js'
 import type { Notify } from './notice.js'
 
@@ -26,21 +26,17 @@ export const snapshotAgainMs = (tries: number): number => Math.min(writeAgainMs 
 export const waitingForSpace =
   (notify: Notify, again: (tries: number) => Observable<unknown>, closing$: Observable<unknown>): WaitForSpace =>
   (path, meanwhile = 'this server acknowledges nothing and gives no vote') =>
-  (write) =>
-    defer(() => {
-      let isReported = false
-      const onError = (error: unknown, tries: number): Observable<unknown> => {
+    retry({
+      delay: (error: unknown, tries) => {
         if (!isFull(error)) return throwError(() => error)
-        if (!isReported) notify({ _tag: 'Full', message: sentence(path, meanwhile) })
-        isReported = true
+        if (tries === 1) notify({ _tag: 'Full', message: sentence(path, meanwhile) })
         const stopped$ = closing$.pipe(
           map((): never => {
             throw error
           }),
         )
         return race(again(tries), stopped$)
-      }
-      return write.pipe(retry({ delay: onError }))
+      },
     })
 
 const sentence = (path: string, meanwhile: string): string =>

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { writeU32 } from '../../wire/bytes.js'
 
 /*
  * The log is a row of records, little-endian:
@@ -61,10 +62,10 @@ export interface Seal {
 
 /** Makes a record of the payload in `target` from `at + recordHeaderBytes` to `end`. */
 export const sealRecord = (target: Buffer, at: number, end: number, { kind, write, last, origin, targetAt }: Seal): void => {
-  target.writeUInt32LE(end - at - recordHeaderBytes, at + 4)
+  writeU32(end - at - recordHeaderBytes, target, at + 4)
   target.writeUIntLE(write, at + 8, u48Bytes)
   target[at + 14] = kinds.indexOf(kind) | (last ? endsWrite : 0)
-  target.writeUInt32LE(crc32(target.subarray(at + 4, end), begin(origin, targetAt + at)), at)
+  writeU32(crc32(target.subarray(at + 4, end), begin(origin, targetAt + at)), target, at)
 }
 
 /**

@@ -56,6 +56,7 @@ export interface ThesisSettings {
   /** The version of commands that its state machine knows. */
   readonly stateMachineVersion: number
   readonly holdsVersion: boolean
+  readonly oneWayCommits: boolean
 }
 
 /**

@@ -60,7 +60,7 @@ export const requestVoteReply = (
 /**
  * The receiver may go one of two ways, and the trace says which. A full receiver takes none of the entries, and its
  * answer says so (docs/inside/divergences.md). It may acknowledge as much of a heartbeat's match as it likes, if that
- * is on its disk.
+ * is on its disk. A commit notice has the number 0, and gets no answer.
  */
 export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEntries'>, line: TraceLine): Done => {
   const actions = ['HandleAppendEntriesRequest']
@@ -77,6 +77,10 @@ export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEn
   const matches = rpc.prevLogIndex < log.baseIndex || termAt(log, rpc.prevLogIndex) === rpc.prevLogTerm
   if (!matches) return done(actions, null, { ...refusal, conflict: conflictAt(log, rpc.prevLogIndex) })
 
+  if (server.settings.oneWayCommits && rpc.seq === 0 && rpc.entries.length === 0) {
+    learnCommit(server, null, rpc.leaderCommit, rpc.prevLogIndex, line)
+    return done(actions)
+  }
   const said = line.send.map(({ message }) => message).find(({ _tag }) => _tag === 'AppendEntriesReply')
   must(said?._tag === 'AppendEntriesReply' && said.success, 'it does not say that its log matches')
   const offered = rpc.prevLogIndex + rpc.entries.length
@@ -94,10 +98,14 @@ export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEn
   const change = first < 0 ? null : ({ _tag: 'Entries', from: rpc.prevLogIndex + 1 + first, entries: rpc.entries.slice(first) } as const)
   must(change === null || change.from > server.commitIndex, 'what is committed would be deleted')
 
-  // 5. "If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry)."
-  const waits = line.after.commitIndex === server.commitIndex && mayStayElectable(server, change, rpc.leaderCommit)
-  if (!waits) server.commitIndex = Math.max(server.commitIndex, Math.min(rpc.leaderCommit, lastNew))
+  learnCommit(server, change, rpc.leaderCommit, lastNew, line)
   return done(actions, change, { ...answer, success: true, matchIndex: said.matchIndex, conflict: null })
+}
+
+/** 5. "If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry)." */
+const learnCommit = (server: ModelServer, change: LogChange | null, leaderCommit: number, lastNew: number, line: TraceLine): void => {
+  const waits = line.after.commitIndex === server.commitIndex && mayStayElectable(server, change, leaderCommit)
+  if (!waits) server.commitIndex = Math.max(server.commitIndex, Math.min(leaderCommit, lastNew))
 }
 
 /** A server need not learn that it has lost its vote, while no entry of the last term in its log is committed. */

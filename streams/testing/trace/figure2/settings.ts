@@ -16,6 +16,7 @@ export const thesisSettings = ({
   diskStallMs,
   stateMachineVersion,
   holdsVersion,
+  oneWayCommits,
 }: TraceEventOf<'Started'>['settings']): ThesisSettings => ({
   preVote: preVote === true,
   checkQuorum: checkQuorum === true,
@@ -23,5 +24,6 @@ export const thesisSettings = ({
   diskStallMs: typeof diskStallMs === 'number' ? diskStallMs : Number.POSITIVE_INFINITY,
   stateMachineVersion: typeof stateMachineVersion === 'number' ? stateMachineVersion : 1,
   holdsVersion: holdsVersion === true,
+  oneWayCommits: oneWayCommits === true,
   ...(isSpan(electionTimeoutMs) ? electionTimeoutMs : { min: 0, max: 0 }),
 })
