@@ -8,10 +8,11 @@ import { checkSpelling } from '../../src/options/misspelt.js'
 import { defaultClock, withClock } from '../base/time/defaultClock.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
-import { warn } from '../base/warn.js'
+import { warn, warnOfMisspelling } from '../base/warn.js'
 import type { Migration } from '../../src/store/versions/migration.js'
 import type { StoreResult } from '../../src/store/log/replica.js'
 import type { CommandMigration } from '../../src/store/reduce/conversions.js'
+import { defaultForgetAfterMs } from '../../src/store/log/sweeps.js'
 import type { Heap } from '../../src/store/log/heap.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 
@@ -63,6 +64,11 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly maxHistory?: number
   /** How long a session may be unused. Then it ends. Default 600,000: ten minutes. */
   readonly sessionTtlMs?: number
+  /**
+   * How long the answers and reasons of commands are kept for a page that returns. A deleted value has left the disks
+   * of the replicas about a tenth of this time later (docs/erasure.md). At least 1,000. Default: three weeks.
+   */
+  readonly forgetAfterMs?: number
   /**
    * The interval at which the servers compare hashes of their states, if these have changed (docs/hash-checks.md).
    * Null: they do not. Default 60,000.
@@ -124,6 +130,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     drainMs: defaultDrainMs,
     maxHistory: 100,
     sessionTtlMs: 600_000,
+    forgetAfterMs: defaultForgetAfterMs,
     hashCheckMs: defaultHashCheckMs,
     stopIfOutvoted: false,
     onTrouble: warn,
@@ -133,6 +140,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   }
   const tuned = withClock(withDefaults(defaults, options))
   checkSpelling(options, ['slices', 'maxStateBytes'])
+  warnOfMisspelling(options, ['forgetAfterMs'])
   const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
   check(
     { slices, version, maxPending, maxHistory, sessionTtlMs, snapshots },
@@ -143,6 +151,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   oneOf('automatic', 'manual')('activation', tuned.activation)
   whole(0, 1_000)('lingerMs', tuned.lingerMs)
   whole(0)('drainMs', tuned.drainMs)
+  whole(1_000)('forgetAfterMs', tuned.forgetAfterMs)
   fn('onTrouble', tuned.onTrouble)
   flag('stopIfOutvoted', tuned.stopIfOutvoted)
   migrationsOf(version)('migrations', migrations)

@@ -23,12 +23,13 @@ import { defaultTuning, type Tuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { createExecutor, type Execute } from './dispatch/executor.js'
 import { createSubmitter, type Route } from './dispatch/submit.js'
-import type { StoreMachine } from './log/machine.js'
+import { compactAfterSweeps, type StoreMachine } from './log/machine.js'
 import type { TimedReducer } from './log/warnings.js'
 import { createBatchChannel } from './lead/channel.js'
 import { ClockCheck } from './lead/clockCheck.js'
 import { handleWrongClock } from './lead/wrongClock.js'
 import { reduceWhileLeading } from './lead/lead.js'
+import { proposeSweeps } from './lead/sweeping.js'
 import { createElectionGrace } from './lead/electionGrace.js'
 import { dutyTriggers, ownFieldWarnings, performDuties } from './lead/upkeep.js'
 import { bothBeside } from '../raft/loop/sources.js'
@@ -40,6 +41,7 @@ export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electi
   readonly reducedHere: Map<string, ReducedBatch>
   readonly timed: TimedReducer
   readonly sessionTtlMs: number
+  readonly forgetAfterMs: number
   readonly scheduler: SchedulerLike
   readonly onTrouble: (warning: string) => void
 }
@@ -84,6 +86,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
       // The leader listens before its own dispatchers learn that it leads.
       reduceWhileLeading({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
       performDuties({ ...leader, isCurrent$ }),
+      proposeSweeps({ ...leader, isCurrent$ }),
+      compactAfterSweeps(raft(), machine, scheduler),
       ownFieldWarnings(options, store$, scheduler),
       handleWrongClock(raft(), clock, scheduler),
       routes(state$, store$).pipe(

@@ -107,8 +107,8 @@ export interface Response {
 
 /** How a command ends. `DispatchEvent` explains each case. */
 export type Outcome =
-  | { readonly _tag: 'Reduced'; readonly index: number; readonly answer?: unknown }
-  | { readonly _tag: 'Declined'; readonly index: number; readonly reason: unknown }
+  | { readonly _tag: 'Reduced'; readonly index: number; readonly answer?: unknown; readonly isExpired?: boolean }
+  | { readonly _tag: 'Declined'; readonly index: number; readonly reason: unknown; readonly isExpired?: boolean }
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes'; readonly message?: string }
   | { readonly _tag: 'NotInForce'; readonly since: number; readonly message?: string }
@@ -357,8 +357,11 @@ const findRejection = (
 /** The outcome of the command at position `i` of an applied batch. */
 const outcomeAt = ({ index, problems, replies }: Reduced, i: number, { since }: QueuedCommand): Outcome => {
   const reply = replies?.[i] ?? null
-  if (reply !== null)
-    return reply.isDeclined ? { _tag: 'Declined', index, reason: reply.value } : { _tag: 'Reduced', index, answer: reply.value }
+  if (reply !== null) {
+    const { isDeclined, value, ...expiry } = reply
+    if (isDeclined) return { _tag: 'Declined', index, reason: value, ...expiry }
+    return { _tag: 'Reduced', index, answer: value, ...expiry }
+  }
   const message = problems[i] ?? null
   if (message === stateIsFull) return { _tag: 'Overloaded', limit: 'maxStateBytes' }
   if (message === outdatedProblem) return refusal(message)

@@ -6,7 +6,7 @@
 export const firstLogFormat = 1
 
 /** The newest format that this release knows. */
-export const newestLogFormat = 5
+export const newestLogFormat = 6
 
 const introducedIn = {
   users: 2,
@@ -49,6 +49,8 @@ const introducedIn = {
   scaledAnswers: 5,
   /** The splice of a long text may copy stretches of the former one. */
   spliceCopies: 5,
+  /** Replies expire, and replicas replace their logs and snapshots by age. */
+  sweeps: 6,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

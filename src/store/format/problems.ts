@@ -17,6 +17,9 @@ export const isNotInForce = (problem: string): boolean => problem.startsWith(not
 
 export const changesTooLarge = 'The changes of its batch would be more than twice maxStateBytes: dispatch it again, or change less at once.'
 
+/** Replaces an old problem that may quote the state. */
+export const expiredProblem = 'The message has expired.'
+
 /** True for a problem of the store itself. It quotes nothing of the state, so any page may see it. */
 export const isBuiltInProblem = (problem: string): boolean =>
   [outdatedProblem, stateIsFull, changesTooLarge].includes(problem) || isNotInForce(problem)

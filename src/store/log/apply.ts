@@ -15,8 +15,10 @@ import { withCountedIndexes } from '../table/counted.js'
 import { fromJson, toJsonChunks, withoutBareMarks } from '../values/json.js'
 import type { State } from '../values/state.js'
 import { firstLogFormat, supports } from '../format/formats.js'
-import { keepReceipt } from './batches.js'
-import { noReceipts } from './receipts.js'
+import { expireAnswers, keepReceipt } from './batches.js'
+import { expireReceipts, noReceipts } from './receipts.js'
+import { noteChange, recordSweep, type SweepEntry } from './sweeps.js'
+import { expiredProblem } from '../format/problems.js'
 import { applyChanges, applyRetry, applySplit } from './applyChanges.js'
 import { reduceFormerBatch } from './former/batches.js'
 import { applyMarker, type AttemptMarker } from './attempts.js'
@@ -88,6 +90,7 @@ function* applyEntry(
   switch (entry._tag) {
     case 'Changes':
     case 'Part':
+      requestSweep(draft, entry.now)
       return yield* applyChanges(config, draft, msg, entry)
     case 'Retry':
       return applyRetry(draft, index, entry)
@@ -114,6 +117,7 @@ function* applyEntry(
       if (draft.version === 0) yield* applyBegin(config, draft, msg, entry)
       return done
     case 'Raise':
+      requestSweep(draft, entry.now)
       if (entry.version > draft.version && isTrialCurrent(entry, draft)) yield* applyVersionRaise(config, draft, msg, entry)
       return done
     case 'Format':
@@ -131,6 +135,9 @@ function* applyEntry(
       invalidateInflight(draft, index)
       draft.state = yield* withCountedIndexes(entry.indexes, draft.state)
       draft.stateBytes = (yield* measureSliced(draft.state)).bytes
+      return done
+    case 'Sweep':
+      yield* applySweep(draft, index, entry)
       return done
     case 'Saved':
       draft.codeInLogs = applySaved(draft.codeInLogs, entry)
@@ -156,6 +163,21 @@ function* applyEntry(
 const invalidateInflight = (draft: ReplicaDraft, index: number): void => {
   draft.stateId = `@${index}`
   draft.pendingParts = null
+}
+
+/** A leader proposes a sweep only after this call, so the log of an earlier format never gets one. */
+const requestSweep = (draft: ReplicaDraft, wallMs: number | undefined): void => {
+  if (supports(draft, 'sweeps')) draft.sweeps = noteChange(draft.sweeps, wallMs)
+}
+
+/** Expires everything beside the state that may quote it: replies, and the errors of reducers and of a migration. */
+function* applySweep(draft: ReplicaDraft, index: number, entry: SweepEntry): TimeSliced<void> {
+  const { expiresBefore } = entry
+  draft.sweeps = recordSweep(draft.sweeps, index, entry)
+  yield* expireAnswers(draft, expiresBefore)
+  draft.receipts = yield* expireReceipts(draft.receipts, expiresBefore)
+  const { stage, since } = draft.rollout
+  if (stage?._tag === 'Failed' && since < expiresBefore) draft.rollout = { since, stage: { ...stage, problem: expiredProblem } }
 }
 
 /** Drops the markers whose session has expired. */
@@ -255,6 +277,7 @@ function* applyFormatRaise(draft: ReplicaDraft, index: number, entry: FormatEntr
   if (!supports(draft, 'changes')) yield* leaveFormerFormat(draft, index, entry)
   invalidateInflight(draft, index)
   draft.logFormat = entry.logFormat
+  requestSweep(draft, entry.wallMs)
 }
 
 /**

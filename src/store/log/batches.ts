@@ -1,10 +1,11 @@
 import { serial, sessionId } from '../../service/ids.js'
 import { type ClientLimits, defaultClientLimits } from '../../service/limits.js'
 import { admit, type OnSessionEnd, remember } from '../../service/sessions.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
 import { footprintOfValue, itemBytes } from '../changes/footprint.js'
 import { toJson } from '../values/json.js'
 import type { BatchKey, LoggedReduce } from './entry.js'
-import { addReceipt, findReceipt, type LastBatch } from './receipts.js'
+import { addReceipt, expireOutcomes, findReceipt, type LastBatch } from './receipts.js'
 import { supports } from '../format/formats.js'
 import type {
   AppliedResult,
@@ -79,6 +80,17 @@ export const keepReceipt =
   (session) => {
     if (supports(draft, 'receipts')) draft.receipts = addReceipt(draft.receipts, session, findLastBatch(draft, session)!)
   }
+
+/** Expires the outcomes that open sessions keep of the batches before this index. Their counted size stays. */
+export function* expireAnswers({ clients }: ReplicaDraft, before: number): TimeSliced<void> {
+  for (const [call, answer] of clients.answers.copy().entries()) {
+    const { hash, result } = answer
+    if (result.index >= before) continue
+    clients.answers = clients.answers.edit()
+    clients.answers.set(call, { hash, result: { ...result, ...expireOutcomes(result) } }, answer)
+    yield
+  }
+}
 
 /** Updates the size of the state after the command at position `at`, and records its change for readers. */
 export const recordCommand = (

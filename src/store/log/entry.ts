@@ -7,6 +7,7 @@ import { crc32 } from '../../crc32.js'
 import { decodeUtf8, encodeUtf8 } from '../../platform.js'
 import { fromJson, stateToJson, toJson } from '../values/json.js'
 import { MarkerEntry } from './attempts.js'
+import { SweepEntry } from './sweeps.js'
 import { concatBytes, lineFeed } from '../rows/byteLines.js'
 import { LoggedCommand, normalizeCommand } from '../format/command.js'
 import { Conversions, LoggedIndexes, VersionSpec } from '../format/versioned.js'
@@ -110,12 +111,13 @@ export const StoreEntry = t.union([
   t.intersection([t.type({ _tag: t.literal('Raise') }), VersionSpec, t.partial({ since: t.number, hash: t.number, now: t.number })]),
   /**
    * Raises the format. The first limit of size is this one, or twice the size of the state if that is more. `paths` are
-   * those of `initial` with which the state began. A log of format 4 or later takes only `logFormat`.
+   * those of `initial` with which the state began. A log of format 4 or later takes only `logFormat`. From format 6
+   * on, `wallMs` is the time from which the first sweep is counted.
    */
   t.intersection([
     t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),
     Conversions,
-    t.partial({ paths: Paths }),
+    t.partial({ paths: Paths, wallMs: t.number }),
   ]),
   /** Adds the parts of a leader's `initial` that are new to the log. It counts only under `version`. */
   t.intersection([t.type({ _tag: t.literal('Extend'), paths: Paths }), VersionSpec]),
@@ -131,6 +133,7 @@ export const StoreEntry = t.union([
   /** The key with which servers sign the sessions of pages. The first one counts. */
   t.type({ _tag: t.literal('PagesKey'), key: t.string }),
   Saved,
+  SweepEntry,
   JobEntry,
 ])
 export type StoreEntry = t.TypeOf<typeof StoreEntry>

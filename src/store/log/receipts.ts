@@ -1,6 +1,8 @@
 import * as t from '../format/shape.js'
 import type { RememberedAnswer } from '../../service/sessions.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
 import { Reply } from '../format/command.js'
+import { expiredProblem, isBuiltInProblem } from '../format/problems.js'
 import { fromJson, toJson } from '../values/json.js'
 
 /*
@@ -35,13 +37,14 @@ const Outcomes = t.intersection([
   t.type({ problems: t.readonlyArray(t.nullable(t.string)) }),
   t.partial({ replies: t.readonlyArray(t.nullable(Reply)) }),
 ])
+type Outcomes = t.TypeOf<typeof Outcomes>
 
 /** The last batch of a session. No batch with a higher serial is applied. */
 export interface LastBatch {
   /** Its first serial. -1 if the session has had no batch. */
   readonly serial: number
   /** Undefined if the answer is not kept. */
-  readonly answer?: RememberedAnswer<{ readonly _tag: 'Reduced'; readonly index: number } & t.TypeOf<typeof Outcomes>>
+  readonly answer?: RememberedAnswer<{ readonly _tag: 'Reduced'; readonly index: number } & Outcomes>
 }
 
 export const addReceipt = ({ batches, outcomes }: Receipts, session: number, { serial, answer }: LastBatch): Receipts => {
@@ -64,8 +67,48 @@ export const findReceipt = (receipts: Receipts, session: number): LastBatch | un
   return Outcomes.is(outcomes) ? { serial, answer: { hash, result: { _tag: 'Reduced', index, ...outcomes } } } : { serial }
 }
 
+/** The same outcomes without the values and messages of reducers. They still tell which commands were applied. */
+export const expireOutcomes = ({ problems, replies }: Outcomes): Outcomes => ({
+  problems: problems.map((problem) => (problem === null || isBuiltInProblem(problem) ? problem : expiredProblem)),
+  ...(replies && { replies: replies.map((reply) => reply && { isDeclined: reply.isDeclined, isExpired: true }) }),
+})
+
+/** Expires the outcomes of the batches before this index, and of those that have left their ring. */
+export function* expireReceipts({ batches, outcomes }: Receipts, before: number): TimeSliced<Receipts> {
+  const recent = new Set<number>()
+  for (const block of batches) {
+    for (const { session, value } of parseLines(block)) {
+      if (!AppliedBatch.is(value)) continue
+      const [, , index, count] = value
+      if (count === null && index >= before) recent.add(session)
+    }
+    yield
+  }
+  const expireLine = ({ session, value }: Line): string =>
+    lineOf(session, Outcomes.is(value) && !recent.has(session) ? expireOutcomes(value) : value)
+  const blocks: string[] = []
+  for (const block of outcomes) {
+    blocks.push(parseLines(block).map(expireLine).join(''))
+    yield
+  }
+  return { batches, outcomes: blocks }
+}
+
+interface Line {
+  readonly session: number
+  readonly value: unknown
+}
+
+const lineOf = (session: number, value: unknown): string => `\n${session} ${toJson(value)}`
+
+const parseLines = (block: string): ReadonlyArray<Line> =>
+  block
+    .split('\n')
+    .slice(1)
+    .map((line) => ({ session: Number.parseInt(line, 10), value: fromJson(line.slice(line.indexOf(' ') + 1)) }))
+
 const append = (ring: Ring, session: number, value: unknown): Ring => {
-  const line = `\n${session} ${toJson(value)}`
+  const line = lineOf(session, value)
   if (line.length > maxLineLength) return ring
   const last = ring.at(-1)
   // `+` would keep each line as an object of its own.

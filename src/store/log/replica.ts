@@ -6,6 +6,7 @@ import type { BatchKey, BatchRequest } from './entry.js'
 import type { LoggedCommand, Reply } from '../format/command.js'
 import { type JobResult, type Jobs, noJobs } from './jobs.js'
 import { noReceipts, type Receipts } from './receipts.js'
+import { noSweeps, type Sweeps } from './sweeps.js'
 import { noRollout, type Rollout } from '../versions/rollout.js'
 import type { AppCode, migrateState } from '../versions/migration.js'
 import type { LogRules, RootReducer } from '../reduce/rootReducer.js'
@@ -105,6 +106,7 @@ export interface ReplicaState extends Omit<LogRules, 'wrapRecipe'> {
   readonly clients: Clients<BatchAnswer>
   /** The last batches of the sessions that have ended. */
   readonly receipts: Receipts
+  readonly sweeps: Sweeps
   /** Signs the sessions of pages; null before the first server has served pages. */
   readonly pagesKey: string | null
   readonly jobs: Jobs
@@ -153,6 +155,7 @@ export const emptyReplica = ({ initial: state }: Pick<RootReducer, 'initial'>): 
   addedPaths: noPaths,
   clients: emptyClients(),
   receipts: noReceipts,
+  sweeps: noSweeps,
   pagesKey: null,
   jobs: noJobs,
   hashCheck: null,

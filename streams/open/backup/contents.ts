@@ -17,6 +17,7 @@ import { linearizableReads } from '../../store/read/linearizableReads.js'
 import { internalsOfStore } from '../../store/internals.js'
 import { emptyClients, type ReplicaState } from '../../../src/store/log/replica.js'
 import { noReceipts } from '../../../src/store/log/receipts.js'
+import { noSweeps } from '../../../src/store/log/sweeps.js'
 import { inPieces, snapshotOf } from '../../store/log/snapshots.js'
 import { BackupError, type Contents, type LazySnapshot } from './format.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
@@ -38,6 +39,7 @@ const trimForBackup = (replica: ReplicaState): ReplicaState => ({
   ...replica,
   clients: emptyClients(),
   receipts: noReceipts,
+  sweeps: noSweeps,
   pagesKey: null,
   hashCheck: null,
   rollout: noRollout,

@@ -19,11 +19,22 @@ import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
 export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
 
 /** `answer` is the value that the reducer gave to `answer(…)`, or undefined. */
-type Reduced<V> = { readonly _tag: 'Reduced'; readonly index: number } & (undefined extends V
-  ? { readonly answer?: V }
-  : { readonly answer: V })
+type Reduced<V> = {
+  readonly _tag: 'Reduced'
+  readonly index: number
+  /** True if the outcome was fetched after `forgetAfterMs`. Then `answer` is undefined, whatever its type says. */
+  readonly isExpired?: boolean
+} & (undefined extends V ? { readonly answer?: V } : { readonly answer: V })
 
-type Declined<E> = [E] extends [never] ? never : { readonly _tag: 'Declined'; readonly index: number; readonly reason: E }
+type Declined<E> = [E] extends [never]
+  ? never
+  : {
+      readonly _tag: 'Declined'
+      readonly index: number
+      readonly reason: E
+      /** True if the outcome was fetched after `forgetAfterMs`. Then `reason` is undefined, whatever its type says. */
+      readonly isExpired?: boolean
+    }
 
 /** The verdict of the reducer: it answered with a `V`, or it declined with an `E`. */
 export type DispatchOutcome<V = unknown, E = unknown> = Reduced<V> | Declined<E>
@@ -77,6 +88,7 @@ export class DispatchError extends Error {
 const describeFailure = (reason: DispatchFailure): string => {
   switch (reason._tag) {
     case 'Declined':
+      if (reason.isExpired === true) return 'The reducer declined, and the state is as it was. The reason has expired.'
       return `The reducer declined, and the state is as it was: ${JSON.stringify(reason.reason)}`
     case 'Aborted':
       return 'Aborted: the command was withdrawn, and will never be applied.'

@@ -20,9 +20,10 @@ import { membersOf, stateMachineVersionOf, versionOf } from '../../../src/raft/s
 import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
-import { encodeEntry } from '../../../src/store/log/entry.js'
+import { encodeEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { present } from '../../base/rx/present.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
+import { wallNowOf } from '../../base/time/clock.js'
 import { expiry } from '../../service/expiry.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -65,7 +66,7 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
     if (duty._tag === 'None') return EMPTY
     if (duty._tag === 'AwaitTables') return warnRepeatedly(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!, 'tables')}`)
     if (duty._tag === 'AwaitHashes') return warnRepeatedly(() => awaitsHashes(duty.members))
-    const bytes = encodeEntry(duty.entry)
+    const bytes = encodeEntry(withTime(duty.entry, scheduler))
     if (bytes.length > maxCommandBytes) return warnRepeatedly(() => initialTooLarge(bytes.length), 0)
     warning$.next(warningAboutPaths(options.rootReducer.initial, store$.value, duty.entry))
     return raft.propose(bytes)
@@ -102,6 +103,10 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
   ).pipe(ignoreElements())
 }
 
+/** Without its time, a new format would cause a sweep at once, while the readers of a restarted member need the log. */
+const withTime = (entry: StoreEntry, scheduler: SchedulerLike): StoreEntry =>
+  entry._tag === 'Format' && supports(entry, 'sweeps') ? { ...entry, wallMs: Math.floor(wallNowOf(scheduler)()) } : entry
+
 /** Emits when the replica may have another duty. It keeps no former state alive. */
 export const dutyTriggers = (store$: Observable<ReplicaState>): Observable<unknown> =>
   store$.pipe(
@@ -123,6 +128,7 @@ const clusterSupportOf = ({ log, commitIndex }: Server, { appliedIndex }: Replic
 
 /** The newest log format that all members of a cluster of this version can apply. */
 const newestFormatAt = (clusterVersion: number): number => {
+  if (allows(clusterVersion, 'resumes')) return formatOf('sweeps')
   if (allows(clusterVersion, 'storeFormat5')) return formatOf('lastingPaths')
   if (allows(clusterVersion, 'storeFormat4')) return formatOf('changes')
   return formatOf(allows(clusterVersion, 'storeFormat3') ? 'tables' : 'users')

@@ -1,4 +1,17 @@
-import { concatMap, exhaustMap, filter, from, ignoreElements, type Observable, type SchedulerLike, Subject, tap, timer } from 'rxjs'
+import {
+  concatMap,
+  distinctUntilChanged,
+  exhaustMap,
+  filter,
+  from,
+  ignoreElements,
+  map,
+  type Observable,
+  type SchedulerLike,
+  Subject,
+  tap,
+  timer,
+} from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -100,6 +113,27 @@ export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLi
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
   const check: StoreMachine['check'] = (snapshot) => checkSnapshot(snapshot, scheduler)
   return { ...machine, stateMachine, result$, readIndexOf, check, countAsReplay, boundReplay }
+}
+
+/** Takes a snapshot after each sweep, which replaces the log and the former snapshot. Emits nothing. */
+export const compactAfterSweeps = (
+  raft: Pick<Raft, 'state$' | 'snapshot'>,
+  { store$ }: Pick<StoreMachine, 'store$'>,
+  scheduler: SchedulerLike,
+): Observable<never> => {
+  const isDue = (): boolean => store$.value.sweeps.last.index > (present(raft.state$)?.log.base.index ?? Infinity)
+  const compacted$ = timer(0, scheduler).pipe(
+    filter(() => isDue() && !feedsLateFollower(present(raft.state$)!)),
+    concatMap(() => shrinking(raft, () => streamedSnapshotOf(store$.value, scheduler))),
+    repeatWhile(isDue, snapshotRetryMs, scheduler),
+  )
+  return store$.pipe(
+    map(({ sweeps }) => sweeps.last.index),
+    distinctUntilChanged(),
+    filter((index) => index > 0),
+    exhaustMap(() => compacted$),
+    ignoreElements(),
+  )
 }
 
 /**

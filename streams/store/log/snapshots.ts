@@ -9,6 +9,7 @@ import { Hash, replicaName, Voters } from '../../../src/store/log/entry.js'
 import { Reply } from '../../../src/store/format/command.js'
 import { Jobs, noJobs } from '../../../src/store/log/jobs.js'
 import type { Receipts } from '../../../src/store/log/receipts.js'
+import { noSweeps, Sweeps } from '../../../src/store/log/sweeps.js'
 import { noRollout, Rollout } from '../../../src/store/versions/rollout.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { pieceBytes, type StateInPieces, streamedSnapshot, wholeSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
@@ -54,6 +55,8 @@ const Header = t.type({
   sessions: t.array(Session),
   /** The numbers of their blocks, which follow the parts as lines of JSON. They came with format 5 of the log. */
   receipts: t.optional(t.type({ batches: t.number, outcomes: t.number })),
+  /** They came with format 6 of the log. */
+  sweeps: t.optional(Sweeps),
   /** Undefined in a snapshot of an older release. */
   pagesKey: t.optional(t.nullable(t.string)),
   /** Undefined before the first job. */
@@ -132,7 +135,7 @@ export const inPieces = (replica: ReplicaState): StateInPieces => ({
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
   const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
-  const { receipts, stateId, pendingParts, attemptMarkers, paths, addedPaths, codeInLogs } = replica
+  const { receipts, sweeps, stateId, pendingParts, attemptMarkers, paths, addedPaths, codeInLogs } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -151,6 +154,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     ...(maxStateBytes !== null && { maxStateBytes }),
     sessions,
     ...(receipts.batches.length > 0 && { receipts: { batches: receipts.batches.length, outcomes: receipts.outcomes.length } }),
+    ...(sweeps !== noSweeps && { sweeps }),
     pagesKey,
     ...(jobs !== noJobs && { jobs }),
     ...(rollout !== noRollout && { rollout }),
@@ -204,6 +208,7 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
     addedPaths: new Set(header.addedPaths),
     clients: clientsOf(header),
     receipts,
+    sweeps: header.sweeps ?? noSweeps,
     pagesKey,
     jobs,
     rollout: header.rollout ?? noRollout,

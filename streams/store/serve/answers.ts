@@ -13,7 +13,7 @@ import { isLogged, validateBatch } from './proposals.js'
 import { isProof, proofOf } from './signing.js'
 import { reduceEntry } from '../../../src/store/log/entry.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { isBuiltInProblem } from '../../../src/store/format/problems.js'
+import { expiredProblem, isBuiltInProblem } from '../../../src/store/format/problems.js'
 
 /**
  * Answers the proposal of a page, and notes its session in `page`.
@@ -93,7 +93,7 @@ const redactProblems = (
   { report }: PagesContext,
 ): BatchAnswer['problems'] =>
   problems.map((problem, at) => {
-    if (problem === null || isBuiltInProblem(problem)) return problem
+    if (problem === null || problem === expiredProblem || isBuiltInProblem(problem)) return problem
     if (replies?.[at]?.isDeclined !== true) report(`The reducer ${commands[at]?.type} has thrown at the command of a page`, problem)
     return 'The server keeps the message to itself, and logs it. A reducer gives a page a reason with `decline`.'
   })

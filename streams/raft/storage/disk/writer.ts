@@ -124,7 +124,8 @@ export class Writer {
    */
   forget(): Observable<never> {
     const { handles, former, options } = this
-    const needed = former.findIndex(({ highest }) => highest > this.state.base.index)
+    // A segment may have had entries beyond the end of the log, which were truncated.
+    const needed = former.findIndex(({ highest }) => Math.min(highest, this.state.lastIndex) > this.state.base.index)
     const superfluous = former.slice(0, needed < 0 ? former.length : needed)
     const removed = (): Observable<never> =>
       concat(

@@ -1,0 +1,38 @@
+import { EMPTY, exhaustMap, filter, ignoreElements, map, merge, type Observable, switchMap, timer } from 'rxjs'
+import { supports } from '../../../src/store/format/formats.js'
+import { isUsable } from '../../../src/store/lead/clockVerdict.js'
+import { encodeEntry } from '../../../src/store/log/entry.js'
+import { nextSweep, sweepIntervalOf } from '../../../src/store/log/sweeps.js'
+import { present } from '../../base/rx/present.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import type { ClockCheck } from './clockCheck.js'
+import { formatAdvice, type UpkeepOptions } from './upkeep.js'
+
+interface SweepOptions extends Pick<UpkeepOptions, 'raft' | 'store$' | 'isCurrent$' | 'scheduler'> {
+  readonly clock: Pick<ClockCheck, 'verdict'>
+  readonly forgetAfterMs: number
+}
+
+/** The wall clock may jump, so the leader polls it. */
+const maxPollMs = 10_000
+
+const awaitsSweeps = 'The store keeps copies of deleted values until every member runs rxraft 0.6.0 or later.'
+
+/** Proposes each sweep that is due while this server leads. Emits warnings while the format has no sweeps. */
+export const proposeSweeps = (options: SweepOptions): Observable<string> => {
+  const { raft, store$, isCurrent$, clock, forgetAfterMs, scheduler } = options
+  const wallNow = wallNowOf(scheduler)
+  const intervalMs = sweepIntervalOf(forgetAfterMs)
+  const sweep$ = timer(0, Math.min(Math.ceil(intervalMs / 4), maxPollMs), scheduler).pipe(
+    map(() => nextSweep(store$.value.sweeps, Math.floor(wallNow()), forgetAfterMs)),
+    filter((entry) => entry !== null),
+    filter(() => isUsable(clock.verdict())),
+    exhaustMap((entry) => raft.propose(encodeEntry(entry))),
+    ignoreElements(),
+  )
+  const warning$ = timer(intervalMs, Math.max(intervalMs, 60_000), scheduler).pipe(
+    filter(() => store$.value.version > 0 && !supports(store$.value, 'sweeps')),
+    map(() => `${awaitsSweeps} ${formatAdvice(present(raft.state$)!, 'sweeps')}`),
+  )
+  return isCurrent$.pipe(switchMap((isCurrent) => (isCurrent ? merge(sweep$, warning$) : EMPTY)))
+}
