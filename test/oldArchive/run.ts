@@ -24,6 +24,7 @@ export interface OldArchive extends WriterSettings {
   readonly expiredSegments: number
   /** Each replica dispatches a command this often. */
   readonly writeEveryMs: number
+  readonly onPhase?: (phase: string) => void
 }
 
 type Report = ArchiveHealth & Record<'term' | 'delayMs' | 'heapBytes', number>
@@ -76,7 +77,7 @@ const timeCommand = async (...args: ReadonlyArray<string>): Promise<number> => {
 }
 
 /** Three real replicas start on a large archive, and expire its oldest chains under load. Then the command reads it. */
-export const runOldArchive = async ({ sink, objects, expiredSegments, writeEveryMs, ...archive }: OldArchive) => {
+export const runOldArchive = async ({ sink, objects, expiredSegments, writeEveryMs, onPhase, ...archive }: OldArchive) => {
   const root = mkdtempSync(join(tmpdir(), 'rxraft-old-archive-'))
   const bucket = await serveMockBucket()
   const place = sink === 'bucket' ? bucket.url : join(root, 'archive')
@@ -99,6 +100,7 @@ export const runOldArchive = async ({ sink, objects, expiredSegments, writeEvery
     const history = (await watch(replicas, () => true)).at(-1)!.history!
     await killEach(replicas)
 
+    onPhase?.('filling the archive')
     const keptIndex = expiredSegments + 1
     const now = Date.now()
     const names = [
@@ -114,8 +116,13 @@ export const runOldArchive = async ({ sink, objects, expiredSegments, writeEvery
     else fillDirectory(place, history, names)
 
     await start()
-    const reports = await watch(replicas, () => !has(names[expired - 1]!))
+    onPhase?.('waiting for retention')
+    const waiting = await watch(replicas, () => !has(names[0]!))
+    onPhase?.('deleting')
+    const expiredNames = names.slice(0, expired)
+    const reports = [...waiting, ...(await watch(replicas, () => expiredNames.findLast(has) === undefined))]
     await killEach(replicas)
+    onPhase?.('checking and reading the archive')
     const most = (figure: 'term' | 'delayMs' | 'heapBytes' | 'lagMs'): number =>
       Math.round(Math.max(...reports.map((report) => report[figure])))
     return {
@@ -130,6 +137,7 @@ export const runOldArchive = async ({ sink, objects, expiredSegments, writeEvery
     }
   } finally {
     await killEach(replicas)
+    onPhase?.('cleaning up')
     bucket.close()
     rmSync(root, { recursive: true })
   }

@@ -157,13 +157,13 @@ const listSegments = (state: WriterState, listedUpTo: number): WriterEffect => {
   return { _tag: 'ListSegments', after: Math.max(listedUpTo, needed) }
 }
 
-/** A sink that changes lengths spoils each base. So the pause after such a base grows eightfold each time. */
+/** A sink that changes lengths spoils each base. So the pause after such a base grows eightfold, up to a day. */
 const checkLength = (state: WriterState, incomplete: ReadonlyArray<Base>, now: number): WriterState => {
   const written = state.baseTask._tag === 'Wanted' ? state.baseTask.written : undefined
   if (written === undefined) return state
   if (!incomplete.some(({ name }) => name === written.name)) return { ...state, resizedBases: 0 }
   const resizedBases = state.resizedBases + 1
-  const dueAt = now + state.everyMs * 8 ** resizedBases
+  const dueAt = now + Math.min(dayMs, state.everyMs * 8 ** resizedBases)
   return { ...withProblems(state, { base: describeResized(written) }), resizedBases, baseTask: { _tag: 'Wanted', dueAt } }
 }
 
@@ -220,7 +220,8 @@ const needsBase = (state: WriterState, head: Checkpoint, wallMs: number): boolea
     return role === 'Closing' || supports(head.replica, 'changes') || ageMs >= intervalsPerFormerBase * state.everyMs
   if (role === 'Closing' || head.last.index === coverage.base.index) return false
   const isMisdated = ageMs <= -dayMs && (head.timeMs ?? 0) <= wallMs
-  return isReplayLong(coverage) || (coverage.commands > 0 && (ageMs >= baseIntervalMs(state) || isMisdated))
+  // An entry without commands counts too, because it may have erased a reply that the last base still holds.
+  return isReplayLong(coverage) || ageMs >= baseIntervalMs(state) || isMisdated
 }
 
 const noteFork = (state: WriterState, fork: Segment | undefined): WriterState =>

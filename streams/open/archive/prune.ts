@@ -4,22 +4,32 @@ import {
   concatMap,
   defer,
   EMPTY,
+  endWith,
   every,
+  expand,
   filter,
   from,
   ignoreElements,
   isEmpty,
   map,
+  mergeMap,
   type Observable,
   of,
-  repeat,
   subscribeOn,
   take,
   takeWhile,
   tap,
   toArray,
 } from 'rxjs'
-import { type ArchiveObject, type Base, basePrefix, parseName, segmentPrefix, segmentsAfter } from '../../../src/store/archive/names.js'
+import {
+  type ArchiveObject,
+  type Base,
+  basePrefix,
+  type ListedObject,
+  parseName,
+  segmentPrefix,
+  segmentsAfter,
+} from '../../../src/store/archive/names.js'
 import {
   type ClockReading,
   findOldestKept,
@@ -28,11 +38,15 @@ import {
   isReplacedBy,
   type RetentionWindow,
 } from '../../../src/store/archive/retention.js'
+import { dayMs } from '../../../src/store/archive/writerState.js'
 import { isIntact } from './objects.js'
 import { call, compute, describeCause, listBases, listPage, type TaskContext } from './tasks.js'
 
 /** A sweep ends after this many refusals, so keys that may not delete cost the same requests at any age. */
 const maxRefusals = 100
+
+/** Bases go one by one, because `verify` takes the oldest remaining base for the start of the archive. */
+const parallelSegmentDeletes = 8
 
 /** A sink that ignores `limit` lists a whole history, which counts as a transfer of this size. */
 const wholeListingBytes = 64 << 20
@@ -42,17 +56,19 @@ interface Refusal {
   readonly error: unknown
 }
 
+type Visit<T> = { readonly _tag: 'Visited'; readonly result: T } | { readonly _tag: 'PageDue'; readonly after: string }
+
 /**
  * Deletes what has expired in this replica's own history. Guarantees:
  *
  *  1. it deletes nothing before it has read back the base that stays, and has found no recent change before that base;
  *  2. it holds one page of segments at a time, and lists at most one page beyond the expired ones;
  *  3. bases go before segments, and old objects before new ones, so an interrupted run leaves no gap;
- *  4. a refused delete stops no other one for good, and causes no second download.
+ *  4. a refused delete stops no other one for good, and the base that stays is downloaded at most once a day.
  */
 export class Pruner {
-  /** The last base that has passed the checks of guarantee 1. */
-  private approved: Base | null = null
+  /** The last base that has passed the checks of guarantee 1. They count for a day, because a base can decay. */
+  private approved: (Base & { readonly validUntil: number }) | null = null
   /** The name of the base before which the last run has found nothing. */
   private cleared: string | null = null
   /** For each prefix, the name at which refusals have ended the last sweep. */
@@ -95,7 +111,7 @@ export class Pruner {
   private approve(kept: Base, window: RetentionWindow): Observable<unknown> {
     const { context, approved } = this
     const { history, name, index, bytes } = kept
-    if (approved?.name === name) return of(true)
+    if (approved?.name === name && context.scheduler.now() < approved.validUntil) return of(true)
     const after = approved !== null && approved.index < index ? segmentsAfter(history, approved.index) : ''
     return this.visitReplaced(kept, segmentPrefix(history), after, (segment) => of(segment)).pipe(
       every((segment) => !hasRecentChange(segment, window)),
@@ -104,7 +120,7 @@ export class Pruner {
       concatMap((data) => compute(context, () => isIntact(kept, data))),
       tap((isWhole) => {
         if (!isWhole) throw new Error(`${name} is damaged: delete it.`)
-        this.approved = kept
+        this.approved = { ...kept, validUntil: context.scheduler.now() + dayMs }
       }),
     )
   }
@@ -130,11 +146,11 @@ export class Pruner {
       call(context, (options) => context.sink.delete(name, options)).pipe(
         ignoreElements(),
         catchError((error: unknown) => of({ name, error })),
-        subscribeOn(context.scheduler),
       )
-    return this.visitReplaced(kept, prefix, after, (object): Observable<Refusal | null> =>
-      context.mayPrune() ? remove(object) : of(null),
-    ).pipe(
+    const removeIfAllowed = (object: ArchiveObject): Observable<Refusal | null> =>
+      defer(() => (context.mayPrune() ? remove(object) : of(null))).pipe(subscribeOn(context.scheduler))
+    const concurrency = prefix === basePrefix(kept.history) ? 1 : parallelSegmentDeletes
+    return this.visitReplaced(kept, prefix, after, removeIfAllowed, concurrency).pipe(
       takeWhile((refusal) => refusal !== null),
       take(maxRefusals),
       toArray(),
@@ -142,20 +158,28 @@ export class Pruner {
   }
 
   /** Visits the objects that `kept` replaces, in order. It lists the next page only when it has visited the last. */
-  private visitReplaced<T>(kept: Base, prefix: string, start: string, visit: (object: ArchiveObject) => Observable<T>): Observable<T> {
-    return defer(() => {
-      let after = start
-      let hasMore = true
-      return defer(() => listPage(this.context, prefix, after, wholeListingBytes)).pipe(
-        concatMap((page) => {
-          const objects = page.flatMap(({ name }) => parseName(name) ?? [])
-          const replaced = objects.filter((object) => isReplacedBy(kept, object))
-          hasMore = page.length > 0 && replaced.length === objects.length
-          after = page.at(-1)?.name ?? after
-          return from(replaced).pipe(concatMap(visit))
-        }),
-        repeat({ delay: () => (hasMore ? of(true) : EMPTY) }),
+  private visitReplaced<T>(
+    kept: Base,
+    prefix: string,
+    start: string,
+    visit: (object: ArchiveObject) => Observable<T>,
+    concurrency = 1,
+  ): Observable<T> {
+    const visitPage = (page: ReadonlyArray<ListedObject>): Observable<Visit<T>> => {
+      const objects = page.flatMap(({ name }) => parseName(name) ?? [])
+      const replaced = objects.filter((object) => isReplacedBy(kept, object))
+      const last = replaced.length === objects.length ? page.slice(-1) : []
+      return from(replaced).pipe(
+        mergeMap(visit, concurrency),
+        map((result): Visit<T> => ({ _tag: 'Visited', result })),
+        endWith(...last.map(({ name }): Visit<T> => ({ _tag: 'PageDue', after: name }))),
       )
-    })
+    }
+    return of<Visit<T>>({ _tag: 'PageDue', after: start }).pipe(
+      expand((step) =>
+        step._tag === 'PageDue' ? listPage(this.context, prefix, step.after, wholeListingBytes).pipe(concatMap(visitPage)) : EMPTY,
+      ),
+      concatMap((step) => (step._tag === 'Visited' ? of(step.result) : EMPTY)),
+    )
   }
 }

@@ -25,12 +25,18 @@ export interface ArchiveSink {
   delete(name: string, options?: SinkCallOptions): Promise<void>
 }
 
+/** A sink's `list`, which may ask for the option `limit`. */
+interface Lister {
+  (...args: Parameters<ArchiveSink['list']>): unknown
+  readonly takesLimit?: boolean
+}
+
 /** Marks a `list` that asks for the option `limit`. */
-export const takingLimit = <List extends object>(list: List): List => Object.assign(list, { takesLimit: true })
+export const takingLimit = <List extends Lister>(list: List): List & Pick<Lister, 'takesLimit'> => Object.assign(list, { takesLimit: true })
 
 /** Any other `list` might pass its options to an inner sink and filter the answer, so a limit would hide objects. */
-export const withLimit = ({ list }: { readonly list: object }, options: SinkCallOptions, limit: number | undefined): SinkCallOptions =>
-  'takesLimit' in list && list.takesLimit === true ? { ...options, limit } : options
+export const withLimit = ({ list }: { readonly list: Lister }, options: SinkCallOptions, limit: number | undefined): SinkCallOptions =>
+  list.takesLimit === true ? { ...options, limit } : options
 
 /** Throws `InvalidOption` if the value is not a sink. */
 export const checkSink = having('put', 'get', 'list', 'delete')

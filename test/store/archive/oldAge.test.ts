@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { BehaviorSubject, from, map, Subject } from 'rxjs'
+import { BehaviorSubject, from, map, mergeMap, Subject, timer } from 'rxjs'
 import { isBase, parseListing } from '../../../src/store/archive/names.js'
 import { findRanges, takeInventories } from '../../../src/store/archive/ranges.js'
 import type { WriterEvent } from '../../../src/store/archive/writer.js'
@@ -24,11 +24,11 @@ const lead = ({ context, scheduler }: ReturnType<typeof virtualSink>, everyMs: n
   event$.next({ _tag: 'RoleChanged', role: 'Leader' })
   const empty = emptyReplica({ initial: {} })
   let last = { index: 0, term: 1, command: filler }
-  const apply = (index = last.index + 1) => {
+  const apply = (index = last.index + 1, commands = 1) => {
     const previous = last
     last = { ...last, index }
     const entries =
-      index > 1 && index === previous.index + 1 ? [{ ...last, previous, version: 1, commands: 1, appliedAt: scheduler.now() }] : null
+      index > 1 && index === previous.index + 1 ? [{ ...last, previous, version: 1, commands, appliedAt: scheduler.now() }] : null
     const replica = { ...empty, logFormat: 5, version: 1, appliedIndex: index }
     event$.next({ _tag: 'Applied', checkpoint: { replica, last, timeMs: scheduler.now() }, entries })
   }
@@ -84,6 +84,33 @@ describe('a writer', () => {
     expect([failureOf(state$.value), state$.value.baseMissingAt]).toEqual([null, null])
   })
 
+  it('tries such a sink again each day', () => {
+    const sink = virtualSink()
+    const { write, state$ } = lead(sink, hourMs)
+    sink.world.addedBytes = 28
+    write(5 * dayMs)
+    sink.world.addedBytes = 0
+    write(dayMs + hourMs)
+    expect(failureOf(state$.value)).toBeNull()
+  })
+
+  it.each([
+    [7 * dayMs, 1],
+    [7 * dayMs, 0],
+    [hourMs, 1],
+    [hourMs, 0],
+  ])('with a keepMs of %i forgets all before a last entry with %i commands in time, and then rests', (keepMs, commands) => {
+    const sink = virtualSink()
+    const { scheduler, objects, counts } = sink
+    const { apply, write } = lead(sink, 10_000, keepMs)
+    write(10_000)
+    apply(2, commands)
+    scheduler.runUntil(scheduler.now() + 10_000 + keepMs + (Math.min(dayMs, keepMs) * 13) / 12)
+    expect(parseListing(objects.list('', ''))).toMatchObject([{ _tag: 'Base', index: 2 }])
+    scheduler.runUntil(scheduler.now() + 3 * keepMs)
+    expect(counts).toMatchObject({ puts: 3, deletes: 2, gets: 1 })
+  })
+
   it('sees all objects through a sink that passes its options on, and filters the answer', () => {
     const inner = steady(2_500)
     const { sink } = inner.context
@@ -128,6 +155,25 @@ describe('retention', () => {
     expect(objects.names).toHaveLength(451)
     locked.clear()
     expect([prune(pruner, 2_000), objects.names.length, counts.gets]).toEqual([null, 1, 1])
+  })
+
+  it('notices that the base which stays was damaged while deletes were refused', () => {
+    const { context, prune, objects, world, scheduler } = steady(1_001)
+    const pruner = new Pruner(context, 1)
+    world.isLocked = () => true
+    prune(pruner, 2_000)
+    objects.put(objects.names[1]!, Uint8Array.of(2))
+    world.isLocked = () => false
+    scheduler.runUntil(dayMs + 1)
+    expect([prune(pruner, 2_000), objects.names.length]).toEqual([expect.stringContaining('is damaged'), 1_002])
+  })
+
+  it('deletes one base or eight segments at a time', () => {
+    const { context, prune, counts, scheduler } = steady(2_001)
+    const deleteSlowly = (name: string) => timer(100, scheduler).pipe(mergeMap(() => context.sink.delete(name)))
+    prune(new Pruner({ ...context, sink: { ...context.sink, delete: deleteSlowly } }, 1), 3_000)
+    scheduler.runUntil(450)
+    expect(counts.deletes).toBe(1 + 1 + 8 + 8)
   })
 
   it.each([1, 2, 500])('stops after %i deletes if its clock is in doubt, leaves no gap, and goes on after a restart', (deletes) => {
