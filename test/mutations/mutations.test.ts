@@ -14,6 +14,7 @@ describe('without a mistake', () => {
     'application with two versions': 1,
     'application with pages': 1,
     'application with logins': 1,
+    'application that forgets': 1,
     'application with clocks': 1,
     'application with jobs': 1,
     'application with queries': 1,

@@ -22,6 +22,7 @@ import {
   tableFrom,
 } from '../../streams/store.js'
 import { database, write } from '../../streams/store/page/offline/database.js'
+import { internalsOfStore } from '../../streams/store/internals.js'
 import { isTable } from '../../src/store/values/tableInternals.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { lockAsBrowsersDo } from '../browser/locks.js'
@@ -232,6 +233,19 @@ describe.each(['dd28607e', '1ff1c22b'])('a log of changes and a stored query, fr
   it('opens without its reducers and its migration', async () => {
     const store = await open({ ...at('n1'), ...alone, ...withoutCode })
     expect(await store.read(rowsOf)).toEqual(rowsWith(112))
+  }, 60_000)
+
+  it('tells a late page that its command was applied, and that the answer has expired', async () => {
+    const store = await open({ ...at('n1'), ...alone, ...app, forgetAfterMs: 1_000 })
+    const { replica$ } = internalsOfStore(store)
+    await until(replica$, ({ sweeps }) => sweeps.last.index > 0 && sweeps.unexpired.length === 0)
+    await store[Symbol.asyncDispose]()
+    const later = await open({ ...at('n1'), ...alone, ...app })
+    const { page, reconnect } = await restoredPage(app, later)
+    const expired = { _tag: 'Reduced', answer: undefined, isExpired: true }
+    expect(await reconnect()).toMatchObject([{ event: expired }, { event: { answer: 1_112 } }])
+    expect(await later.read(rowsOf)).toEqual(rowsWith(1_112))
+    await page[Symbol.asyncDispose]()
   }, 60_000)
 
   it('shows the stored result offline, and then the live one', async () => {

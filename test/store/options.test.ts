@@ -24,6 +24,7 @@ describe('an option that cannot work is refused before anything starts', () => {
     [{ lingerMs: 1_001 }, 'lingerMs: must be a whole number from 0 to 1000, not 1001'],
     [{ maxPending: 0 }, 'maxPending: must be a whole number above 0, not 0'],
     [{ maxHistory: -1 }, 'maxHistory: must be a whole number from 0 on, not -1'],
+    [{ forgetAfterMs: 21 }, 'forgetAfterMs: must be a whole number from 1000 on, not 21'],
     [{ sessionTtlMs: 0.5 }, 'sessionTtlMs: must be a whole number above 0, not 0.5'],
     [{ snapshots: 7 }, 'snapshots: must be an object, not 7'],
   ])('%#', (wrong, message) => {

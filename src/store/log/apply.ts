@@ -177,7 +177,8 @@ function* applySweep(draft: ReplicaDraft, index: number, entry: SweepEntry): Tim
   yield* expireAnswers(draft, expiresBefore)
   draft.receipts = yield* expireReceipts(draft.receipts, expiresBefore)
   const { stage, since } = draft.rollout
-  if (stage?._tag === 'Failed' && since < expiresBefore) draft.rollout = { since, stage: { ...stage, problem: expiredProblem } }
+  const isOldFailure = stage?._tag === 'Failed' && since < expiresBefore
+  if (isOldFailure) draft.rollout = { since, stage: { ...stage, problem: expiredProblem } }
 }
 
 /** Drops the markers whose session has expired. */

@@ -36,7 +36,7 @@ export const defaultForgetAfterMs = 21 * 86_400_000
 export const sweepIntervalOf = (forgetAfterMs: number): number => Math.ceil(forgetAfterMs / 21)
 
 /** Notes an entry that may hold or delete a value. An entry without a time counts as old. */
-export const noteChange = (sweeps: Sweeps, wallMs = 0): Sweeps => (sweeps.changedAt === null ? { ...sweeps, changedAt: wallMs } : sweeps)
+export const noteChange = (sweeps: Sweeps, wallMs = 0): Sweeps => ({ ...sweeps, changedAt: sweeps.changedAt ?? wallMs })
 
 /** The sweep that is due at this time, or null. A time in the future came from a wrong clock, and is not awaited. */
 export const nextSweep = (sweeps: Sweeps, wallMs: number, forgetAfterMs: number): SweepEntry | null => {

@@ -66,7 +66,7 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
     if (duty._tag === 'None') return EMPTY
     if (duty._tag === 'AwaitTables') return warnRepeatedly(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!, 'tables')}`)
     if (duty._tag === 'AwaitHashes') return warnRepeatedly(() => awaitsHashes(duty.members))
-    const bytes = encodeEntry(withTime(duty.entry, scheduler))
+    const bytes = encodeEntry(withTime(duty.entry, wallNowOf(scheduler)))
     if (bytes.length > maxCommandBytes) return warnRepeatedly(() => initialTooLarge(bytes.length), 0)
     warning$.next(warningAboutPaths(options.rootReducer.initial, store$.value, duty.entry))
     return raft.propose(bytes)
@@ -103,9 +103,9 @@ export const performDuties = (options: UpkeepOptions): Observable<never> => {
   ).pipe(ignoreElements())
 }
 
-/** Without its time, a new format would cause a sweep at once, while the readers of a restarted member need the log. */
-const withTime = (entry: StoreEntry, scheduler: SchedulerLike): StoreEntry =>
-  entry._tag === 'Format' && supports(entry, 'sweeps') ? { ...entry, wallMs: Math.floor(wallNowOf(scheduler)()) } : entry
+/** Without a time, the format would cause a sweep at once, while the readers of a restarted member need the log. */
+const withTime = (entry: StoreEntry, wallNow: () => number): StoreEntry =>
+  entry._tag === 'Format' && supports(entry, 'sweeps') ? { ...entry, wallMs: Math.floor(wallNow()) } : entry
 
 /** Emits when the replica may have another duty. It keeps no former state alive. */
 export const dutyTriggers = (store$: Observable<ReplicaState>): Observable<unknown> =>

@@ -13,6 +13,7 @@ import { canvasOf } from '../../app/canvas.js'
 import { chatOf } from '../../app/chat.js'
 import { jobsOf } from '../../app/jobs.js'
 import { tillOf } from '../../app/till.js'
+import { erasure } from './erasure.js'
 import type { Scenario } from './scenario.js'
 
 /** `simulateStore`, without its second run and its shrinking. */
@@ -39,10 +40,17 @@ const loginFaults: ReadonlyArray<StoreFaultName> = ['silentSocket', 'sleep', 'mi
 
 const isPageFault = (fault: StoreFaultName): boolean => fault in pageFaults && !loginFaults.includes(fault)
 
+const isAbsence = (fault: StoreFaultName): boolean => loginFaults.includes(fault) || jobFaults.includes(fault)
+
+/** Its replies expire within a run. */
+const forgetfulBankOf = (seed: number) => () => Object.assign(bankWithLoginsOf(seed)(), { forgetAfterMs: 4_000 })
+
 /** Seeds that draw from one family of faults find its mistakes sooner than those that draw from all. */
 export const applications: ReadonlyArray<Scenario> = [
+  erasure,
   applicationUnder('application with pages', (fault) => isPageFault(fault) || fault === 'longIsolation'),
   applicationUnder('application with logins', (fault) => loginFaults.includes(fault), bankWithLoginsOf),
+  applicationUnder('application that forgets', isAbsence, forgetfulBankOf),
   applicationUnder('application with leaders', (fault) => fault in leaderFaults || ['crash', 'isolate', 'transfer'].includes(fault)),
   applicationUnder('application with clocks', (fault) => fault === 'wrongClock' || fault === 'clockRate'),
   applicationUnder('application with one wrong clock', (fault) => fault === 'wrongLeaderClock', jobsOf),

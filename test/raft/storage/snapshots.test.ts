@@ -289,6 +289,22 @@ describe('the log after a snapshot', () => {
     expect([log.base.index, log.base.term, log.lastIndex, currentTerm, snapshot]).toEqual([200, 200, 201, 200, { ref: 1, size: 100 }])
   })
 
+  it('removes a segment whose later entries were truncated', async () => {
+    const directory = await dataDirectory()
+    const truncation = persist({ truncateFrom: 5, firstIndex: 5, entries: entries(5, 1) })
+    const compaction = persist({ snapshot: pointer(1, 100, 5), firstIndex: 6 })
+    const next = persist({ firstIndex: 6, entries: entries(6, 1) })
+    await withDisk(
+      directory,
+      async (disk) => {
+        for (const write of [ten, truncation, compaction, next]) await perform(disk, [write])
+      },
+      { fileSystem: hasty, segmentBytes: 64 << 20 },
+    )
+    expect(files(directory, '.log')).toEqual(['0000000002.log'])
+    expect(plain(await found(directory))).toMatchObject({ base: { index: 5 }, entries: { length: 1 } })
+  })
+
   it('keeps the segments with later entries, until a snapshot has those too', async () => {
     const directory = await dataDirectory()
     const options = { fileSystem: hasty, segmentBytes: 64 << 20 }

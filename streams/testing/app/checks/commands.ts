@@ -84,7 +84,7 @@ export class CommandCheck {
     for (const history of histories.toReversed()) {
       const fitting = history.changesAt(end.index).filter((one) => this.fits(one, key, end))
       if (fitting.length === 0) continue
-      const change = this.withReply(fitting, end, history)
+      const change = 'isExpired' in end ? fitting[0]! : this.withReply(fitting, end, history)
       this.acknowledged.add(change)
       history.seenIndex = Math.max(history.seenIndex, end.index)
       return history

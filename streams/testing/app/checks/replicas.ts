@@ -1,5 +1,6 @@
 import { isAlarmed } from '../../../../src/service/hashCheck/hashCheck.js'
 import { serial, sessionId } from '../../../../src/service/ids.js'
+import { expiredProblem } from '../../../../src/store/format/problems.js'
 import type { BatchAnswer, ReplicaChange, ReplicaState } from '../../../../src/store/log/replica.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { applyPatches } from '../../../../src/store/values/applyPatches.js'
@@ -17,6 +18,9 @@ const answersOf = ({ clients }: ReplicaState): ReadonlyArray<readonly [number, B
   clients.answers.forRange(callOf(1), callOf(Number.MAX_SAFE_INTEGER), true, (call, { result }) => void answers.push([call.serial, result]))
   return answers
 }
+
+const hasExpired = ({ problems, replies = [] }: BatchAnswer): boolean =>
+  problems.includes(expiredProblem) || replies.some((reply) => reply?.isExpired === true)
 
 const endText = ({ command, problem }: Pick<Change, 'command' | 'problem'>): string =>
   command === null ? 'a whole state' : `${commandText(command, command.user)}${problem === null ? '' : ` (${problem})`}`
@@ -108,7 +112,7 @@ export class ReplicaCheck {
 
   private compareAnswers(id: string, replica: ReplicaState): void {
     for (const [firstSerial, answer] of answersOf(replica)) {
-      if (this.comparedAnswers.has(answer)) continue
+      if (this.comparedAnswers.has(answer) || hasExpired(answer)) continue
       this.comparedAnswers.add(answer)
       const { index, problems, replies = [] } = answer
       const text = canonical([problems, replies])
