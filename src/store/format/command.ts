@@ -16,7 +16,13 @@ export interface LoggedCommand extends StoreCommand {
 }
 
 /** A reducer's answer, or the reason for which it declined. An expired reply has lost its value. */
-export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown, isExpired: t.boolean })])
+export const Reply = t.intersection([
+  t.type({ isDeclined: t.boolean }),
+  t.partial({
+    value: t.unknown,
+    isExpired: t.boolean,
+  }),
+])
 export type Reply = t.TypeOf<typeof Reply>
 
 /** The codec of a command in the log. */
