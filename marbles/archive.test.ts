@@ -73,6 +73,8 @@ const expectRows = (rows: Rows, own: Partial<TaskContext> = {}, until = '40ms !'
       mayWriteBase: () => true,
       mayPrune: () => false,
       hasOneVoter: () => false,
+      isBeyondCluster: () => of(false),
+      announce: () => undefined,
       warn: () => seen.warns.next('w'),
       ...own,
     }
@@ -83,7 +85,7 @@ const expectRows = (rows: Rows, own: Partial<TaskContext> = {}, until = '40ms !'
     for (const row of ['bases', 'segments', 'warns'] as const) expectObservable(seen[row]).toBe(rows[row] ?? '')
     if (rows.lists) expectObservable(seen.lists).toBe(rows.lists)
     const failing$ = state$.pipe(
-      map((state) => (failureOf(state) === null ? 'n' : 'y')),
+      map((state) => ((state.problems.fork ?? failureOf(state)) === null ? 'n' : 'y')),
       distinctUntilChanged(),
     )
     if (rows.failing) expectObservable(failing$, until).toBe(rows.failing)
@@ -156,12 +158,12 @@ describe('a follower', () => {
       segments: ' -------------2',
     }))
 
-  it('does not take the entries of a clone for its own, and names the fork', () =>
+  it('does not take the entries of a clone for its own, names the fork, and uploads nothing', () =>
     expectRows({
       leader: '   -s---o',
       follower: ' -s----e',
       bases: '    -1',
-      segments: ' -----------2--2',
+      segments: ' -----------2',
       failing: '  n-------------y',
     }))
 })

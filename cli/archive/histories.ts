@@ -1,6 +1,5 @@
 import { from, mergeMap } from 'rxjs'
-import type { ArchiveObject } from '../../src/store/archive/names.js'
-import type { ArchiveHistory } from '../../src/store/archive/ranges.js'
+import type { ArchiveHistory, Inventory } from '../../src/store/archive/ranges.js'
 import { dayMs } from '../../src/store/archive/writerState.js'
 import { askSink } from '../../streams/open/archive/access.js'
 import { chooseInventory, noArchive, summarizeHistories } from '../../streams/open/archive/openArchive.js'
@@ -46,15 +45,17 @@ export const verify: Command = (call) =>
     return done(details, `${history} is whole ${reach}, up to entry ${count(lastIndex)}. Hashes confirm ${counted(hashes, 'state')}.\n`)
   })
 
-/** An idle store writes nothing, so no listing proves that a cluster is gone. */
-const findSignOfLife = (
-  history: string,
-  histories: ReadonlyArray<ArchiveHistory>,
-  objects: ReadonlyArray<ArchiveObject>,
-): string | null => {
+/**
+ * A running store follows its last change with a base within about a day, and then writes nothing. So only an old
+ * change without such a base shows that the writers of a history have stopped.
+ */
+const findSignOfLife = ({ history, bases, segments }: Inventory, histories: ReadonlyArray<ArchiveHistory>): string | null => {
   if (histories.at(-1)?.history === history) return 'is the newest history'
   const weekAgo = Date.now() - 7 * dayMs
-  return objects.some(({ timeMs }) => timeMs > weekAgo) ? 'has changed within the last seven days' : null
+  if ([...bases, ...segments].some(({ timeMs }) => timeMs > weekAgo)) return 'has changed within the last seven days'
+  const last = bases.at(-1)
+  const isAbandoned = last === undefined || segments.some(({ index, commands }) => index > last.index && commands > 0)
+  return isAbandoned ? null : 'ends like the history of an idle store'
 }
 
 const parallelDeletes = 8
@@ -62,8 +63,9 @@ const parallelDeletes = 8
 export const forget: Command = async (call) => {
   const [, , typed = ''] = call.args
   const access = accessOf(call)
-  const { history, bases, segments, incomplete } = await chooseInventory(access, typed)
-  const sign = call.options['force'] === true ? null : findSignOfLife(history, await summarizeHistories(access), [...bases, ...segments])
+  const inventory = await chooseInventory(access, typed)
+  const { history, bases, segments, incomplete } = inventory
+  const sign = call.options['force'] === true ? null : findSignOfLife(inventory, await summarizeHistories(access))
   if (sign !== null)
     return refused(
       'InUse',

@@ -1,8 +1,10 @@
 import type { Readable } from 'node:stream'
 import { firstValueFrom, map, merge, type Observable, takeUntil } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
+import type { Server } from '../../src/raft/state/server.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
+import { present } from '../base/rx/present.js'
 import { printable } from '../base/text/printable.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
@@ -15,6 +17,8 @@ import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
 import { describeFailure } from '../raft/server/stopReason.js'
 import { isWaiting, type Notify } from '../raft/storage/disk/notice.js'
+import { historyFile } from '../raft/storage/disk/layout.js'
+import { type TextFile, textFile } from '../raft/storage/disk/textFile.js'
 import type { Storage } from '../raft/storage/storage.js'
 import { stall$ as realStall$ } from '../recorder/eventLoop.js'
 import type { AdmitAdmin } from '../raft/network/tcp/options.js'
@@ -27,6 +31,7 @@ import { rejectionText, rewordRejections } from './advice.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { countedBackups } from './backup/counted.js'
 import { type Backup, backupStream, type Contents } from './backup/format.js'
+import { type Gossip, withGossip } from './gossip.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
@@ -74,6 +79,8 @@ interface Parts {
 interface Origin {
   readonly cluster: string
   readonly history: Autopilot['history']
+  readonly historyFile: TextFile
+  readonly gossip: Gossip
 }
 
 type AnyRaft = Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
@@ -113,8 +120,10 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   }
   const disk = { notify, ...platform.disk }
   const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
-  const { network, storage, autopilot } = runtime
-  const made = make({ id, network, storage }, events, { cluster: tuned.cluster, history: () => autopilot.history() })
+  const { storage, autopilot } = runtime
+  const { network, gossip } = withGossip(runtime.network, (): Server | null => present(raft.state$))
+  const origin = { cluster: tuned.cluster, history: () => autopilot.history(), historyFile: textFile(historyFile(data), disk.fileSystem) }
+  const made = make({ id, network, storage }, events, { ...origin, gossip })
   const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
   autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })
   rewordRejections(raft, autopilot)

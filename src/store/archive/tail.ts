@@ -81,3 +81,16 @@ export const findForks = (tail: Tail, segments: ReadonlyArray<Segment>): Readonl
 /** A segment that ends at the same index as the one before it, but with another entry. */
 export const findRival = (segments: ReadonlyArray<Segment>): Segment | undefined =>
   segments.find(({ index, checksum }, at) => index === segments[at - 1]?.index && checksum !== segments[at - 1]?.checksum)
+
+/** The last entry of `inner` lies within `outer`. Only the contents of `outer` show whether the two agree. */
+export interface Overlap {
+  readonly inner: Segment
+  readonly outer: Segment
+}
+
+/** The overlaps at the entries up to `lastIndex`. `segments` are ordered by index. */
+export const findOverlaps = (segments: ReadonlyArray<Segment>, lastIndex: number): ReadonlyArray<Overlap> =>
+  segments.flatMap((inner, at) => {
+    const outer = segments[at + 1]
+    return outer !== undefined && inner.index <= lastIndex && outer.after < inner.index && inner.index < outer.index ? { inner, outer } : []
+  })

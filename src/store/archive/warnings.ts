@@ -1,12 +1,15 @@
 import { supports } from '../format/formats.js'
 import type { ReplicaState } from '../log/replica.js'
-import type { Base, Segment } from './names.js'
+import type { ArchiveObject, Base } from './names.js'
 
 /* What the writer tells the operator about the objects of its archive. */
 
-export const describeFork = ({ name }: Segment): string =>
-  `The archive has contradicting entries in ${name}, so this cluster and a copy of its disks have both run. ` +
-  'Give this cluster an empty archive of its own.'
+export const describeFork = ({ name }: ArchiveObject): string =>
+  `The archive has contradicting entries in ${name}, so this cluster writes no more to that history.`
+
+export const describeForkedHistory = (history: string): string =>
+  `This cluster has begun a new history, because a copy of its disks or another bootstrap has also written ${history}. ` +
+  'That history no longer expires here. When it is neither written nor needed, delete it with `rxraft archive forget`.'
 
 export const describeLostBase = ({ name }: Base): string =>
   `The archive has lost its base ${name}. Make sure that nothing else deletes objects there, such as an expiry rule.`

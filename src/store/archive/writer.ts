@@ -2,31 +2,47 @@ import type { Transition } from '../../transition.js'
 import { itemsOf } from '../dispatch/queue.js'
 import { supports } from '../format/formats.js'
 import { coverageOf, extendCoverage, isReplayLong, reachOf } from './coverage.js'
-import type { Base, Segment } from './names.js'
+import type { ArchiveObject, Base, Segment } from './names.js'
 import type { Checkpoint, Progress } from './progress.js'
-import { appendEntries, dropArchived, findForks, findRival, maxTailBytes, nextSegment, oldestOf, type TailEntry } from './tail.js'
+import {
+  appendEntries,
+  dropArchived,
+  findForks,
+  findOverlaps,
+  findRival,
+  maxTailBytes,
+  nextSegment,
+  oldestOf,
+  type Overlap,
+  type TailEntry,
+} from './tail.js'
 import { describeFork, describeGapBefore, describeLostBase, describeResized } from './warnings.js'
+import { hearWord, judgeWord, recallVouched } from './word.js'
 import {
   appliedIndexOf,
+  archivedIndexOf,
   baseDueAt,
   baseGraceMs,
   baseIntervalMs,
   checkIntervalMs,
   dayMs,
   isBehindBase,
+  relistMs,
   roundDueAt,
   segmentDueAt,
   type WriterState,
 } from './writerState.js'
 
 /*
- * The writer of an archive. Every replica runs one, and they coordinate only through listings: each uploads what is due
+ * The writer of an archive. Every replica runs one, and they coordinate through listings: each uploads what is due
  * and still missing. Committed entries are equal everywhere, so overlaps are harmless. Guarantees:
  *
- *  1. while the sink works and has a base, a round for an entry begins within `everyMs`, whatever the leader does;
- *  2. an entry leaves the tail only when the archive has it, or has let it expire;
+ *  1. while the sink works and has a base, a round for an entry begins within `everyMs`, unless the leader has
+ *     vouched for it (word.ts);
+ *  2. an entry is dropped only when the archive has it, or has let it expire;
  *  3. where segments cannot lead to the present state, a base follows, and a gap is reported;
- *  4. nothing waits for the writer. A full tail takes no more entries.
+ *  4. nothing waits for the writer. A full tail takes no more entries;
+ *  5. the listing that shows another cluster's entry ends the writer, before any further upload.
  */
 
 export type WriterEvent =
@@ -43,6 +59,9 @@ export type WriterEvent =
       readonly cutAfter?: number | undefined
     }
   | { readonly _tag: 'SegmentWritten'; readonly segment: Segment }
+  | { readonly _tag: 'WordHeard'; readonly term: number; readonly segment: Segment }
+  | { readonly _tag: 'ForkFound'; readonly object: ArchiveObject }
+  | { readonly _tag: 'ForkedHistoryListed'; readonly problem: string | null }
   | { readonly _tag: 'RoundFailed'; readonly problem: string }
   | { readonly _tag: 'BaseWritten'; readonly base: Base }
   | { readonly _tag: 'BaseFailed'; readonly problem: string }
@@ -53,6 +72,8 @@ export type WriterEffect =
   | { readonly _tag: 'ListSegments'; readonly after: number }
   | { readonly _tag: 'WriteSegment'; readonly entries: ReadonlyArray<TailEntry>; readonly timeMs: number | null }
   | ({ readonly _tag: 'WriteBase'; readonly timeMs: number } & Checkpoint)
+  | ({ readonly _tag: 'CompareSegments' } & Overlap)
+  | { readonly _tag: 'Announce'; readonly name: string }
   | { readonly _tag: 'Warn'; readonly message: string }
 
 type Next = Transition<WriterState, WriterEffect>
@@ -62,24 +83,27 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
     case 'Applied':
       return [follow(state, event, now), []]
     case 'RoleChanged':
-      return [event.role === 'Closing' ? beginClosing(state, now) : { ...state, role: event.role }, []]
+      return [event.role === 'Closing' ? beginClosing(recallVouched(state), now) : changeRole(state, event.role, now), []]
     case 'TimerFired':
       return roundDueAt(state) <= now ? beginRound(state, now) : [state, []]
     case 'BasesListed':
-      return takeBases(checkLength(expireCoverage(state, now), event.incomplete ?? [], now), event.bases)
-    case 'SegmentsListed': {
-      const forks = new Set(findForks(state.tail, event.segments))
-      const own = event.segments.filter((segment) => !forks.has(segment))
-      const [fork = findRival(own)] = forks
-      const listed = takeSegments(noteFork(state, fork), own)
-      const { cutAfter = Infinity } = event
-      if (cutAfter < appliedIndexOf(state)) return [listed, [listSegments(listed, cutAfter)]]
-      const [planned, baseEffects] = planBase(listed, own, event.wallMs, now)
-      const [next, effects] = continueRound(planned, Infinity, now)
-      return [next, [...effects, ...baseEffects]]
+      return takeBases(checkLength(expireCoverage(state, now), event.incomplete ?? [], now), event.bases, now)
+    case 'SegmentsListed':
+      return takeListing(recallVouched(state), event, now)
+    case 'SegmentWritten': {
+      const [next, effects] = continueRound(
+        takeSegments(state, [event.segment]),
+        state.round._tag === 'Running' ? state.round.endsAt : now,
+        now,
+      )
+      return [next, state.role === 'Leader' ? [{ _tag: 'Announce', name: event.segment.name }, ...effects] : effects]
     }
-    case 'SegmentWritten':
-      return continueRound(takeSegments(state, [event.segment]), state.round._tag === 'Running' ? state.round.endsAt : now, now)
+    case 'WordHeard':
+      return [hearWord(state, event.term, event.segment, now), []]
+    case 'ForkFound':
+      return endAtFork(state, event.object)
+    case 'ForkedHistoryListed':
+      return [withProblems(state, { forkedHistory: event.problem }), []]
     case 'RoundFailed': {
       const notBefore = now + Math.ceil(state.everyMs / (state.problems.round === null ? 10 : 2))
       return [{ ...withProblems(state, { round: event.problem }), round: { _tag: 'Idle', notBefore }, checkAt: now }, []]
@@ -113,6 +137,14 @@ const follow = (state: WriterState, { checkpoint: head, entries }: Progress, now
 const dateAnchor = (anchor: Checkpoint | null, { replica }: Checkpoint): Checkpoint | null =>
   anchor?.timeMs === null ? { ...anchor, timeMs: replica.changes[0]?.now ?? null } : anchor
 
+/** An archive that is ahead of a new leader may be another cluster's, so that leader lists it again. */
+const changeRole = (state: WriterState, role: WriterState['role'], now: number): WriterState => ({
+  ...state,
+  role,
+  relistAt: 0,
+  ...(role === 'Leader' && archivedIndexOf(state) > appliedIndexOf(state) && { checkAt: now }),
+})
+
 /** Ends all pauses. */
 const beginClosing = (state: WriterState, now: number): WriterState => ({
   ...state,
@@ -121,6 +153,12 @@ const beginClosing = (state: WriterState, now: number): WriterState => ({
   ...(state.round._tag === 'Idle' && { round: { _tag: 'Idle', notBefore: now } }),
   ...(state.baseTask._tag === 'Wanted' && { baseTask: { _tag: 'Idle' } }),
 })
+
+const needsBaseListing = (state: WriterState, now: number): boolean =>
+  state.baseTask._tag !== 'Idle' ||
+  state.baseMissingAt !== null ||
+  isBehindBase(state) ||
+  now >= Math.min(state.relistAt, state.recountAt, state.checkAt)
 
 /** If the listing lacks the base that was just written, the next one waits. So a faulty sink causes no busy loop. */
 const beginRound = (state: WriterState, now: number): Next => [
@@ -131,7 +169,7 @@ const beginRound = (state: WriterState, now: number): Next => [
       baseTask: { ...state.baseTask, _tag: 'Wanted', dueAt: now + Math.ceil(state.everyMs / 4) },
     }),
   },
-  [{ _tag: 'ListBases', from: state.coverage?.base.index ?? 0 }],
+  [needsBaseListing(state, now) ? { _tag: 'ListBases', from: state.coverage?.base.index ?? 0 } : listSegments(state, 0)],
 ]
 
 const expireCoverage = (state: WriterState, now: number): WriterState =>
@@ -139,20 +177,20 @@ const expireCoverage = (state: WriterState, now: number): WriterState =>
     ? state
     : { ...state, coverage: state.coverage && coverageOf(state.coverage.base), recountAt: now + checkIntervalMs(state) }
 
-const takeBases = (state: WriterState, listed: ReadonlyArray<Base>): Next => {
+const takeBases = (state: WriterState, listed: ReadonlyArray<Base>, now: number): Next => {
   const known = state.coverage
   const newest = listed.filter(({ index }) => index <= appliedIndexOf(state)).at(-1) ?? null
   const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
   const oldestIndex = known === null ? (listed[0]?.index ?? 0) : state.oldestIndex
   const newestIndex = listed.at(-1)?.index ?? 0
-  const next = { ...state, coverage, oldestIndex, newestIndex }
+  const next = { ...state, coverage, oldestIndex, newestIndex, relistAt: now + relistMs(state) }
   const warnings = known !== null && listed.length === 0 ? warn(describeLostBase(known.base)) : []
   return [next, [...warnings, listSegments(next, 0)]]
 }
 
 /** Skips the segments that neither the tail nor the coverage needs, as those of a long absence. */
 const listSegments = (state: WriterState, listedUpTo: number): WriterEffect => {
-  const waiting = itemsOf(state.tail.entries).find(({ index }) => index > listedUpTo)
+  const waiting = itemsOf(recallVouched(state).tail.entries).find(({ index }) => index > listedUpTo)
   const needed = Math.min(state.coverage?.index ?? Infinity, waiting?.previous.index ?? appliedIndexOf(state))
   return { _tag: 'ListSegments', after: Math.max(listedUpTo, needed) }
 }
@@ -166,6 +204,29 @@ const checkLength = (state: WriterState, incomplete: ReadonlyArray<Base>, now: n
   const dueAt = now + Math.min(dayMs, state.everyMs * 8 ** resizedBases)
   return { ...withProblems(state, { base: describeResized(written) }), resizedBases, baseTask: { _tag: 'Wanted', dueAt } }
 }
+
+const takeListing = (
+  state: WriterState,
+  { segments, wallMs, cutAfter = Infinity }: Extract<WriterEvent, { _tag: 'SegmentsListed' }>,
+  now: number,
+): Next => {
+  const [fork = findRival(segments)] = findForks(state.tail, segments)
+  if (fork !== undefined) return endAtFork(state, fork)
+  const listed = judgeWord(takeSegments(state, segments), segments)
+  if (cutAfter < appliedIndexOf(state)) return [listed, [listSegments(listed, cutAfter)]]
+  const [planned, baseEffects] = planBase(listed, segments, wallMs, now)
+  const [next, effects] = continueRound(planned, Infinity, now)
+  return [next, [...effects, ...baseEffects, ...compareOverlaps(state, segments)]]
+}
+
+/** Each comparison costs a download, and a slow sink has many harmless overlaps. */
+const maxComparisons = 4
+
+/** The tail cannot show a fork at earlier entries. A writer lists their segments at its start and at each recount. */
+const compareOverlaps = (state: WriterState, segments: ReadonlyArray<Segment>): ReadonlyArray<WriterEffect> =>
+  findOverlaps(segments, oldestOf(state.tail)?.previous.index ?? appliedIndexOf(state))
+    .slice(-maxComparisons)
+    .map((overlap) => ({ _tag: 'CompareSegments', ...overlap }))
 
 /** A segment that is ahead of this replica may belong to a fork, so it takes nothing from the tail. */
 const takeSegments = (state: WriterState, segments: ReadonlyArray<Segment>): WriterState => ({
@@ -224,7 +285,6 @@ const needsBase = (state: WriterState, head: Checkpoint, wallMs: number): boolea
   return isReplayLong(coverage) || ageMs >= baseIntervalMs(state) || isMisdated
 }
 
-const noteFork = (state: WriterState, fork: Segment | undefined): WriterState =>
-  fork === undefined ? state : withProblems(state, { fork: state.problems.fork ?? describeFork(fork) })
+const endAtFork = (state: WriterState, object: ArchiveObject): Next => [withProblems(state, { fork: describeFork(object) }), []]
 
 const warn = (message: string | null): ReadonlyArray<WriterEffect> => (message === null ? [] : [{ _tag: 'Warn', message }])

@@ -1,5 +1,5 @@
 import type { Coverage } from './coverage.js'
-import type { Base } from './names.js'
+import type { Base, Segment } from './names.js'
 import type { Checkpoint } from './progress.js'
 import { maxSegmentBytes, maxTailBytes, oldestOf, type Predecessor, type Tail, tailOf } from './tail.js'
 
@@ -10,7 +10,7 @@ export interface WriterSettings {
   readonly keepMs: number
 }
 
-/** A round lists the bases, lists the segments, and uploads the entries that are due. */
+/** A round lists the bases if they may matter, lists the segments, and uploads the entries that are due. */
 type Round =
   | { readonly _tag: 'Idle'; readonly notBefore: number }
   /** It ends with the first upload after `endsAt`. Otherwise a slow sink would never be listed, and get no base. */
@@ -25,6 +25,12 @@ type BaseTask =
   /** A round that began earlier may not see it, so only the next round decides again. */
   | { readonly _tag: 'Written'; readonly written: Base }
 
+/** The leader of `term` says that it has uploaded the entries in (`after`, `index`], the last of them as `name`. */
+interface Word extends Pick<Segment, 'name' | 'after' | 'index'> {
+  readonly term: number
+  readonly isTrusted: boolean
+}
+
 export interface WriterState extends WriterSettings {
   readonly role: 'Leader' | 'Follower' | 'Closing'
   readonly round: Round
@@ -32,6 +38,9 @@ export interface WriterState extends WriterSettings {
   /** The number of bases in a row that the sink has listed with a wrong length. */
   readonly resizedBases: number
   readonly tail: Tail
+  /** The entries before the tail that are archived by the leader's word, and that no listing has shown yet. */
+  readonly vouched: Tail
+  readonly word: Word | null
   /** The replica at present. Null before the store has begun. */
   readonly head: Checkpoint | null
   /** The replica after the last start, gap or migration. It is kept until the archive is known to reach it. */
@@ -41,6 +50,8 @@ export interface WriterState extends WriterSettings {
   readonly coverage: Coverage | null
   /** The first round after this time lists the whole coverage again, and so notices a deleted segment. */
   readonly recountAt: number
+  /** The first round after this time lists the bases again. */
+  readonly relistAt: number
   /** The index of the newest base, which this replica may not have reached. */
   readonly newestIndex: number
   /** The index of the oldest base. A restart applies expired entries again, and must not bring them back. */
@@ -49,7 +60,7 @@ export interface WriterState extends WriterSettings {
   readonly saved: Predecessor | null
   /** The time of the next round if nothing else causes one. */
   readonly checkAt: number
-  readonly problems: Readonly<Record<'fork' | 'round' | 'base' | 'retention', string | null>>
+  readonly problems: Readonly<Record<'fork' | 'round' | 'base' | 'retention' | 'forkedHistory', string | null>>
 }
 
 export const initialWriterState = ({ everyMs, keepMs }: WriterSettings): WriterState => ({
@@ -60,22 +71,28 @@ export const initialWriterState = ({ everyMs, keepMs }: WriterSettings): WriterS
   baseTask: { _tag: 'Idle' },
   resizedBases: 0,
   tail: tailOf([]),
+  vouched: tailOf([]),
+  word: null,
   head: null,
   anchor: null,
   baseMissingAt: null,
   coverage: null,
   recountAt: 0,
+  relistAt: 0,
   newestIndex: 0,
   oldestIndex: 0,
   saved: null,
   checkAt: Infinity,
-  problems: { fork: null, round: null, base: null, retention: null },
+  problems: { fork: null, round: null, base: null, retention: null, forkedHistory: null },
 })
 
 export const appliedIndexOf = ({ head }: WriterState): number => head?.last.index ?? 0
 
 /** Such a replica is catching up, or runs on an old copy of a disk. It neither writes a base nor deletes anything. */
 export const isBehindBase = (state: WriterState): boolean => appliedIndexOf(state) < state.newestIndex
+
+/** The last entry that this replica has seen in the archive's newest chain. */
+export const archivedIndexOf = ({ newestIndex, coverage }: WriterState): number => Math.max(newestIndex, coverage?.index ?? 0)
 
 export const dayMs = 86_400_000
 
@@ -84,6 +101,9 @@ export const baseIntervalMs = ({ keepMs }: WriterSettings): number => Math.min(d
 
 /** Even an idle store lists its archive this often, to expire data and to notice a loss. The default is an hour. */
 export const checkIntervalMs = (settings: WriterSettings): number => Math.max(settings.everyMs, Math.ceil(baseIntervalMs(settings) / 24))
+
+/** A writer relies this long on its listing of the bases, and on the leader's word. The default is three minutes. */
+export const relistMs = (settings: WriterSettings): number => Math.min(18 * settings.everyMs, checkIntervalMs(settings))
 
 /** The time in which the leader should have written a base, at a megabyte of state a second. */
 export const baseGraceMs = ({ everyMs, head }: WriterState): number => everyMs + Math.floor((head?.replica.stateBytes ?? 0) / 1_000)

@@ -1,5 +1,5 @@
 import { checksumOf } from '../../../src/store/archive/tail.js'
-import { appliedIndexOf, unsavedSince, type WriterState } from '../../../src/store/archive/writerState.js'
+import { unsavedSince, type WriterState } from '../../../src/store/archive/writerState.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
 import { positionText } from '../../raft/server/position.js'
@@ -17,14 +17,8 @@ export interface ArchiveHealth {
 }
 
 /** The most serious failure that lasts. */
-export const failureOf = ({ problems: { fork, round, base, retention } }: WriterState): string | null => fork ?? round ?? base ?? retention
-
-/** If all replicas start from older copies of their disks, the archive's end is not their state. */
-const describeRollback = (state: WriterState): string | null => {
-  const end = Math.max(state.newestIndex, state.coverage?.index ?? 0)
-  if (state.role !== 'Leader' || end <= appliedIndexOf(state)) return null
-  return `The archive has entry ${end}, which this leader has not applied. If the cluster runs on copies of disks, give it an empty archive.`
-}
+export const failureOf = ({ problems: { round, base, retention, forkedHistory } }: WriterState): string | null =>
+  round ?? base ?? retention ?? forkedHistory
 
 const delayOf = ({ head, baseMissingAt, everyMs }: WriterState, lagMs: number): string | null => {
   if (head !== null && !supports(head.replica, 'changes'))
@@ -37,7 +31,7 @@ export const archiveHealthOf = (state: WriterState, now: number): ArchiveHealth 
   const { saved } = state
   const lagMs = Math.max(0, now - unsavedSince(state))
   const position = saved && positionText({ ...saved, part: Infinity, checksum: checksumOf(saved) })
-  return { position, lagMs, problem: failureOf(state) ?? describeRollback(state) ?? delayOf(state, lagMs) }
+  return { position, lagMs, problem: state.problems.fork ?? failureOf(state) ?? delayOf(state, lagMs) }
 }
 
 export const archiveFamilies = ({ lagMs, problem }: ArchiveHealth): ReadonlyArray<MetricFamily> => [

@@ -1,4 +1,4 @@
-import { catchError, concatMap, defer, EMPTY, map, type Observable, type ObservableInput, of, type SchedulerLike } from 'rxjs'
+import { catchError, concatMap, defer, EMPTY, filter, map, type Observable, type ObservableInput, of, type SchedulerLike } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { FirstByName } from '../../../src/store/archive/firstByName.js'
 import {
@@ -15,17 +15,17 @@ import {
   segmentsAfter,
   splitListing,
 } from '../../../src/store/archive/names.js'
-import { checksumOf } from '../../../src/store/archive/tail.js'
+import { checksumOf, type Overlap } from '../../../src/store/archive/tail.js'
 import type { WriterEffect, WriterEvent } from '../../../src/store/archive/writer.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { callSink } from './calls.js'
-import { packBase, type Packed, packSegment } from './objects.js'
+import { packBase, type Packed, packSegment, unpackSegment } from './objects.js'
 import { type ArchiveSink, type SinkCallOptions, withLimit } from './sink.js'
 
-/* Performs the writer's effects on a sink. Each task ends with one event, whatever the sink does. */
+/* Performs the writer's effects on a sink. Each listing and upload ends with one event, whatever the sink does. */
 
 export interface TaskContext {
   /** A marble test answers with Observables. */
@@ -41,6 +41,10 @@ export interface TaskContext {
   /** True while a majority confirms this replica's clock. */
   readonly mayPrune: () => boolean
   readonly hasOneVoter: () => boolean
+  /** Emits once. True proves that this cluster has not committed the entry, and false proves nothing. */
+  readonly isBeyondCluster: (index: number) => Observable<boolean>
+  /** Tells the other replicas the name of an uploaded segment. */
+  readonly announce: (name: string) => void
   readonly warn: (message: string) => void
   readonly scheduler: SchedulerLike
 }
@@ -92,21 +96,46 @@ const findCut = (page: ReadonlyArray<ListedObject>, after: number): number | und
   return last && Math.max(after + 1, last.index - 1)
 }
 
+/** Emits the event of a listing, unless its last object has an entry that this cluster has never reached. */
+const unlessForked = (context: TaskContext, object: ArchiveObject | undefined, listed: () => WriterEvent): Observable<WriterEvent> =>
+  object === undefined
+    ? of(listed())
+    : context.isBeyondCluster(object.index).pipe(map((isBeyond) => (isBeyond ? { _tag: 'ForkFound', object } : listed())))
+
+/** An unreadable segment proves no fork. The next recount tries again, and `verify` reports damage. */
+const compareSegments = (context: TaskContext, { inner, outer }: Overlap): Observable<WriterEvent> =>
+  call(context, (options) => context.sink.get(outer.name, options), outer.bytes).pipe(
+    map((data) => unpackSegment(outer, data).entries.find(({ index }) => index === inner.index)),
+    filter((entry) => entry === undefined || checksumOf(entry) !== inner.checksum),
+    map((): WriterEvent => ({ _tag: 'ForkFound', object: inner })),
+    catchError(() => EMPTY),
+  )
+
 const attempt = (context: TaskContext, effect: WriterEffect): Observable<WriterEvent> => {
   const { cluster, history, mayWriteBase, scheduler } = context
   const wallNow = wallNowOf(scheduler)
   switch (effect._tag) {
     case 'ListBases':
-      return listBases(context, effect.from).pipe(map((listed) => ({ _tag: 'BasesListed', ...listed })))
+      return listBases(context, effect.from).pipe(
+        concatMap((listed) => unlessForked(context, listed.bases.at(-1), () => ({ _tag: 'BasesListed', ...listed }))),
+      )
     case 'ListSegments':
       return listPage(context, segmentPrefix(history()), segmentsAfter(history(), effect.after)).pipe(
-        map((listing) => ({
-          _tag: 'SegmentsListed',
-          segments: parseListing(listing).filter(isSegment),
-          cutAfter: findCut(listing, effect.after),
-          wallMs: mayWriteBase() ? wallNow() : null,
-        })),
+        concatMap((listing) => {
+          const segments = parseListing(listing).filter(isSegment)
+          return unlessForked(context, segments.at(-1), () => ({
+            _tag: 'SegmentsListed',
+            segments,
+            cutAfter: findCut(listing, effect.after),
+            wallMs: mayWriteBase() ? wallNow() : null,
+          }))
+        }),
       )
+    case 'CompareSegments':
+      return compareSegments(context, effect)
+    case 'Announce':
+      context.announce(effect.name)
+      return EMPTY
     case 'WriteSegment': {
       const { entries } = effect
       const { previous } = entries[0]!

@@ -36,7 +36,8 @@ const pruneSoonMs = 60_000
 
 /**
  * Runs the writer's step on the events of a replica, and performs its effects. Emits each state. After the role
- * `Closing` it completes as soon as the archive has everything. Unsubscribing aborts the calls in flight.
+ * `Closing` it completes as soon as the archive has everything, and at a fork it completes at once. Unsubscribing
+ * aborts the calls in flight.
  */
 export const writeArchive = (input$: Observable<WriterEvent>, context: TaskContext & WriterSettings): Observable<WriterState> =>
   defer(() => {
@@ -58,12 +59,11 @@ export const writeArchive = (input$: Observable<WriterEvent>, context: TaskConte
         for (const effect of effects) effect$.next(effect)
         return state
       }),
-      takeWhile((state) => state.role !== 'Closing' || unsavedSince(state) < Infinity, true),
+      takeWhile((state) => state.problems.fork === null && (state.role !== 'Closing' || unsavedSince(state) < Infinity), true),
     )
   })
 
-/** After a fork nothing is deleted, because the newest base may be that of the other cluster. */
-const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null && state.problems.fork === null && !isBehindBase(state)
+const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null && !isBehindBase(state)
 
 const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskContext & WriterSettings): Observable<WriterEvent> => {
   const { scheduler, keepMs, mayPrune } = context

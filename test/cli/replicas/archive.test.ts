@@ -22,7 +22,7 @@ import {
   timeAt,
   whole,
 } from '../../open/archive/recorded.js'
-import { baseName, filler } from '../../open/archive/sortedObjects.js'
+import { baseName, filler, segmentName } from '../../open/archive/sortedObjects.js'
 import { Site, start, until } from './site.js'
 
 const site = new Site()
@@ -144,20 +144,22 @@ describe('rxraft archive', () => {
     const several = await archiveOf(...whole, base(begun, 'shop-10'), base(begun, 'shop-2'))
     expect(await several('verify')).toMatchObject({ code: 1, message: saying('--history') })
     expect([await several('forget shop'), await several('forget shop-1')]).toMatchObject([{ reason: 'NoHistory' }, { reason: 'InUse' }])
-    expect([await several('forget shop-2'), await several('forget shop-1 --force')]).toMatchObject([
+    expect([await several('forget shop-2 --force'), await several('forget shop-1 --force')]).toMatchObject([
       { deleted: 1 },
       { deleted: whole.length },
     ])
     expect(await several('list')).toMatchObject({ histories: [{ history: 'shop-10' }] })
   })
 
-  it('forgets a history that has changed within a week only with --force', async () => {
-    const aged = (history: string, days: number): Packed => ({
-      object: { ...base(begun).object, name: baseName(history, 1, Date.now() - days * 86_400_000) },
-      data: filler,
-    })
-    const several = await archiveOf(aged('former', 8), aged('live', 6), aged('staging', 0))
-    expect([await several('forget live'), await several('forget former')]).toMatchObject([{ reason: 'InUse' }, { deleted: 1 }])
+  it('forgets a history that has changed within a week, or whose store may be idle, only with --force', async () => {
+    const aged = (history: string, days: number, baseIndex = 1): Packed[] => {
+      const timeMs = Date.now() - days * 86_400_000
+      const names = [baseName(history, baseIndex, timeMs), segmentName(history, 2, timeMs)]
+      return names.map((name) => ({ object: { ...base(begun).object, name }, data: filler }))
+    }
+    const several = await archiveOf(...aged('former', 8), ...aged('idle', 400, 2), ...aged('live', 6), ...aged('staging', 0))
+    expect([await several('forget live'), await several('forget former')]).toMatchObject([{ reason: 'InUse' }, { deleted: 2 }])
+    expect(await several('forget idle')).toMatchObject({ reason: 'InUse', message: saying('idle store') })
   })
 
   it('reaches the latest moment from an older base if the newest is damaged', async () => {

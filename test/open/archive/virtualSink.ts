@@ -44,6 +44,8 @@ export const virtualSink = (names: Iterable<string> = [], history = 'h') => {
     mayWriteBase: () => true,
     mayPrune: () => world.mayPrune,
     hasOneVoter: () => false,
+    isBeyondCluster: () => of(false),
+    announce: () => undefined,
     warn: (message) => void warnings.push(message),
   }
   /** Runs retention once at this time, and returns its problem. */

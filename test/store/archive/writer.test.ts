@@ -14,6 +14,7 @@ import { type ArchiveHealth, archiveHealthOf } from '../../../streams/open/archi
 import { unpackSegment } from '../../../streams/open/archive/objects.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { counter, ids, storeCluster } from '../cluster.js'
+import { linkedStores } from './linkedStores.js'
 
 /** Three stores in virtual time, with one sink that answers at once. */
 const archived = (keepMs = 86_400_000) => {
@@ -38,11 +39,15 @@ const archived = (keepMs = 86_400_000) => {
     list: (prefix: string, after: string) => answer(() => listing().filter(({ name }) => name.startsWith(prefix) && name > after)),
     delete: (name: string) => answer(() => objects.delete(name)),
   } as never
+  const connect = linkedStores(cluster)
   const start = (id: string, own = {}) => {
-    const store = cluster.make(id, own)
+    const { store, links } = connect(id, own)
     internalsOfStore(store).clock.verdict = () => ({ _tag: world.clock }) as never
     const notice = (message: string) => void notices.push(message)
-    healths.set(id, attachArchive(store, { sink, everyMs: 1_000, keepMs, drainMs: 500, cluster: 'c', history: () => 'h', notice }))
+    healths.set(
+      id,
+      attachArchive(store, { ...links, sink, everyMs: 1_000, keepMs, drainMs: 500, cluster: 'c', history: () => 'h', notice }),
+    )
     store.start()
   }
   const restartAll = (own = {}) => {
@@ -203,7 +208,10 @@ describe('the archive of a cluster', () => {
     const before = bases()
     write(12)
     run(6_000)
-    expect([bases(), health(leader().id).problem]).toEqual([before, expect.stringContaining('has entry 1000')])
+    expect([bases().filter(({ history }) => history === 'h'), health(leader().id).problem]).toEqual([
+      before,
+      expect.stringContaining('a copy of its disks'),
+    ])
     objects.clear()
     run(3_000)
     expect(health(leader().id).problem).toBeNull()

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { catchError, concat, concatMap, defer, EMPTY, from, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
+import { catchError, concat, concatMap, EMPTY, from, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
 import { noMembers } from '../../../../src/raft/state/configuration.js'
 import { ClusterRecord, noCluster } from '../../../../src/raft/autopilot/clusterRecord.js'
 import type { ClusterRecordStorage } from '../../autopilot/clusterRecord.js'
@@ -8,20 +8,14 @@ import { newIdentity } from './bootstrap.js'
 import { DirectoryLock } from './directoryLock.js'
 import { corrupt, hasCode, storageError, whileReading } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
-import { type Handles, handlesOn, readWhole } from './handles.js'
+import { type Handles, readWhole } from './handles.js'
 import { identityIn } from './identity.js'
-import { lastly } from './lastly.js'
 import { clusterFile, isBesideData } from './layout.js'
 import { begin, makeParents, vouch } from './newDirectory.js'
 import { replaceFile } from './replaceFile.js'
+import { using } from './textFile.js'
 
 /* The data directory of a replica that bootstraps or joins its cluster by itself. It has the file `cluster.json`. */
-
-const using = <A>(fileSystem: FileSystem, work: (handles: Handles) => Observable<A>): Observable<A> =>
-  defer(() => {
-    const handles = handlesOn(fileSystem)
-    return work(handles).pipe(lastly(() => handles.release()))
-  })
 
 /** Null if the directory has no such file: an operator has made it. */
 export const readClusterRecord = (directory: string, fileSystem: FileSystem = nodeFileSystem): Observable<ClusterRecord | null> =>

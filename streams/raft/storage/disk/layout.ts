@@ -47,6 +47,9 @@ export const isOfFirstReplica = (name: string): boolean => /^(\d{10,}\.(log|snap
 /** The data directory that the directory of a replica lies in. Any other one is a data directory itself. */
 export const dataDirectoryOf = (directory: string): string => directory.replace(/[\\/]groups[\\/]\d+-\d+$/, '')
 
+/** Names the history in a store's archive, if that differs from the id of the cluster. */
+export const historyFile = (directory: string): string => join(directory, 'history.json')
+
 export const segmentFile = (directory: string, segment: number): string => join(directory, `${String(segment).padStart(10, '0')}.log`)
 
 export const snapshotFile = (directory: string, ref: SnapshotRef): string => join(directory, `${String(ref).padStart(10, '0')}.snapshot`)
