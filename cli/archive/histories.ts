@@ -2,17 +2,17 @@ import { from, mergeMap } from 'rxjs'
 import type { ArchiveHistory, Inventory } from '../../src/store/archive/ranges.js'
 import { dayMs } from '../../src/store/archive/writerState.js'
 import { askSink } from '../../streams/open/archive/access.js'
-import { chooseInventory, noArchive, summarizeHistories } from '../../streams/open/archive/openArchive.js'
+import { chooseInventory, noArchive } from '../../streams/open/archive/openArchive.js'
 import { longWork } from '../client/progress.js'
 import type { Command } from '../command.js'
 import { done, refused } from '../outcome.js'
 import { count, counted, size, timeWithZone } from '../view/format.js'
-import { accessOf, withArchive } from './place.js'
+import { accessOf, historiesOf, withArchive } from './place.js'
 
 /* The actions of `rxraft archive` on whole histories. */
 
 export const list: Command = async (call) => {
-  const histories = await summarizeHistories(accessOf(call))
+  const histories = await historiesOf(call)
   if (histories.length === 0) return refused('NoHistory', noArchive)
   const details = histories.map((one) => ({ ...one, ranges: one.ranges.map(({ first, last }) => ({ first, last })) }))
   return done({ histories: details }, `${histories.flatMap(linesOf).join('\n')}\n`)
@@ -65,7 +65,7 @@ export const forget: Command = async (call) => {
   const access = accessOf(call)
   const inventory = await chooseInventory(access, typed)
   const { history, bases, segments, incomplete } = inventory
-  const sign = call.options['force'] === true ? null : findSignOfLife(inventory, await summarizeHistories(access))
+  const sign = call.options['force'] === true ? null : findSignOfLife(inventory, await historiesOf(call))
   if (sign !== null)
     return refused(
       'InUse',

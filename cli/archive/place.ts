@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { ArchiveError } from '../../src/store/archive/archiveError.js'
-import type { ArchiveRange } from '../../src/store/archive/ranges.js'
+import type { ArchiveHistory, ArchiveRange } from '../../src/store/archive/ranges.js'
 import { printable } from '../../streams/base/text/printable.js'
 import { realClock } from '../../streams/base/time/clock.js'
-import { listNewestChains, type SinkAccess } from '../../streams/open/archive/access.js'
+import { listInParallel, listNewestChains, listObjects, type SinkAccess } from '../../streams/open/archive/access.js'
 import { blockingDirectorySink } from '../../streams/open/archive/directorySink.js'
 import { parsePosition } from '../../streams/open/archive/moments.js'
-import { type Archive, archiveOf, chooseInventory, noArchive } from '../../streams/open/archive/openArchive.js'
+import { type Archive, archiveOf, chooseInventory, noArchive, summarizeHistories } from '../../streams/open/archive/openArchive.js'
 import { isArchiveFault } from '../../streams/open/archive/reader.js'
 import { s3Sink } from '../../streams/open/archive/s3Sink.js'
 import type { ArchiveSink } from '../../streams/open/archive/sink.js'
@@ -22,10 +22,12 @@ import { parseTypedTime } from './time.js'
 
 /* What the actions of `rxraft archive` share: the sink of their place, their times, and their refusals. */
 
+const isBucket = (place: string): boolean => place.includes('://')
+
 const sinkOf = ({ args: [, typed = ''], io: { env } }: CommandCall): ArchiveSink => {
   // A shell leaves the CR of a file with CRLF in its variables. A replica may have made that very directory.
   const place = existsSync(typed) ? typed : typed.replace(/\r$/, '')
-  if (!place.includes('://')) return blockingDirectorySink(place)
+  if (!isBucket(place)) return blockingDirectorySink(place)
   const {
     AWS_ACCESS_KEY_ID: accessKeyId = '',
     AWS_SECRET_ACCESS_KEY: secretAccessKey = '',
@@ -44,10 +46,14 @@ export const accessOf = (call: CommandCall): SinkAccess => {
   return {
     sink: sinkOf(call),
     scheduler: realClock,
-    onListed: (objects) => reportListing(counted(objects, 'object')),
+    onListed: (objects) => reportListing(objects === 0 ? 'searching its folders' : counted(objects, 'object')),
     onRetry: (error) => reportRetry(printable(messageOf(error))),
   }
 }
+
+/** A directory is listed in one call, because each call reads all its names. */
+export const historiesOf = (call: CommandCall): Promise<ReadonlyArray<ArchiveHistory>> =>
+  summarizeHistories(accessOf(call), isBucket(call.args[1] ?? '') ? listInParallel : listObjects)
 
 type Use = (archive: Archive<unknown>) => Promise<Outcome>
 

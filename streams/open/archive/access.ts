@@ -1,3 +1,4 @@
+import { from, lastValueFrom, mergeMap } from 'rxjs'
 import { ArchiveError } from '../../../src/store/archive/archiveError.js'
 import { basePrefix, isBase, type ListedObject, parseListing, segmentPrefix, segmentsAfter } from '../../../src/store/archive/names.js'
 import { messageOf } from '../../raft/storage/disk/errors.js'
@@ -31,7 +32,7 @@ export const listObjects = (access: SinkAccess, prefix: string, after = '', limi
   askSink(access, 'The archive cannot be listed', (options) => {
     const onProgress = (count: number): void => {
       options.onProgress?.(count)
-      if (count > 0) access.onListed?.(count)
+      access.onListed?.(count)
     }
     return access.sink.list(prefix, after, withLimit(access.sink, { ...options, onProgress }, limit))
   })
@@ -40,11 +41,45 @@ export const listObjects = (access: SinkAccess, prefix: string, after = '', limi
 export const findFirstName = async (access: SinkAccess, prefix: string, after = ''): Promise<string | undefined> =>
   (await listObjects(access, prefix, after, 1)).map(({ name }) => name).sort()[0]
 
+async function* findHistories(access: SinkAccess, prefix: string): AsyncGenerator<string, void> {
+  for (let name = await findFirstName(access, prefix); name !== undefined;) {
+    const [history = ''] = name.split('/')
+    yield history
+    // The digit 0 follows the slash, so this skips the rest of the folder.
+    name = await findFirstName(access, prefix, name === history ? name : `${history}0`)
+  }
+}
+
+const parallelListings = 16
+const bucketPageLength = 1_000
+const chainsPerPart = 10
+
+/** Lists a whole bucket. Each page costs a round trip, so it lists several parts at once, which bases separate. */
+export const listInParallel = async ({ onListed, ...access }: SinkAccess): Promise<ReadonlyArray<ListedObject>> => {
+  const borders = ['']
+  for await (const history of findHistories(access, '')) {
+    const bases = parseListing(await listObjects(access, basePrefix(history)))
+    borders.push(...bases.filter((_, at) => (at + 1) % chainsPerPart === 0).map(({ index }) => segmentsAfter(history, index)))
+  }
+  const found: ListedObject[] = []
+  const listPart = async (after: string, end: string | undefined): Promise<void> => {
+    const page = (await listObjects(access, '', after, bucketPageLength)).filter(({ name }) => end === undefined || name <= end)
+    found.push(...page)
+    onListed?.(found.length)
+    if (page.length >= bucketPageLength)
+      await listPart(
+        page.reduce((last, { name }) => (name > last ? name : last), after),
+        end,
+      )
+  }
+  await lastValueFrom(from(borders).pipe(mergeMap((after, at) => listPart(after, borders[at + 1]), parallelListings)))
+  return found
+}
+
 /** Lists the newest base of each history under a prefix, and the segments from its entry on. */
 export const listNewestChains = async (access: SinkAccess, prefix: string): Promise<ReadonlyArray<ListedObject>> => {
   const listings: ReadonlyArray<ListedObject>[] = []
-  for (let name = await findFirstName(access, prefix); name !== undefined;) {
-    const [history = ''] = name.split('/')
+  for await (const history of findHistories(access, prefix)) {
     const bases = await listObjects(access, basePrefix(history))
     const newest = parseListing(bases).filter(isBase).at(-1)
     const after = newest === undefined ? '' : segmentsAfter(history, newest.index - 1)
@@ -52,8 +87,6 @@ export const listNewestChains = async (access: SinkAccess, prefix: string): Prom
       bases.filter((base) => base.name >= (newest?.name ?? '')),
       await listObjects(access, segmentPrefix(history), after),
     )
-    // The digit 0 follows the slash, so this skips the rest of the folder.
-    name = await findFirstName(access, prefix, name === history ? name : `${history}0`)
   }
   return listings.flat()
 }

@@ -78,9 +78,9 @@ export const listHistories = async (
   options: Omit<OpenArchiveOptions, 'history'> = {},
 ): Promise<ReadonlyArray<ArchiveHistory>> => summarizeHistories(accessTo(sink, options))
 
-export const summarizeHistories = async (access: SinkAccess): Promise<ReadonlyArray<ArchiveHistory>> => {
+export const summarizeHistories = async (access: SinkAccess, list = listObjects): Promise<ReadonlyArray<ArchiveHistory>> => {
   const endOf = ({ ranges }: ArchiveHistory): number => ranges.at(-1)?.last.timeMs ?? 0
-  return takeInventories(await listObjects(access, ''))
+  return takeInventories(await list(access, ''))
     .map(summarize)
     .sort((a, b) => endOf(a) - endOf(b))
 }

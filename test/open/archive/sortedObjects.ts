@@ -26,11 +26,19 @@ export function* steadyNames(
 
 /** The objects of a bucket. As in a real one, the cost of a page does not depend on their number. */
 export class SortedObjects {
-  names: string[] = []
+  private sorted: string[] = []
+  /** Deleted names leave `sorted` together, because each removal would move a million others. */
+  private readonly deletedPlaces = new Set<number>()
   private readonly contents = new Map<string, Uint8Array>()
 
+  get names(): string[] {
+    if (this.deletedPlaces.size > 0) this.sorted = this.sorted.filter((_, at) => !this.deletedPlaces.has(at))
+    this.deletedPlaces.clear()
+    return this.sorted
+  }
+
   fill(names: Iterable<string>): this {
-    this.names = [...this.names, ...names].sort()
+    this.sorted = [...this.names, ...names].sort()
     return this
   }
 
@@ -40,7 +48,8 @@ export class SortedObjects {
   }
 
   has(name: string): boolean {
-    return this.names[this.countUpTo(name) - 1] === name
+    const at = this.countUpTo(name) - 1
+    return this.sorted[at] === name && !this.deletedPlaces.has(at)
   }
 
   get(name: string): Uint8Array {
@@ -48,22 +57,21 @@ export class SortedObjects {
   }
 
   delete(name: string): void {
-    if (this.has(name)) this.names.splice(this.countUpTo(name) - 1, 1)
+    if (this.has(name)) this.deletedPlaces.add(this.countUpTo(name) - 1)
     this.contents.delete(name)
   }
 
   list(prefix: string, after: string, limit = Infinity): ListedObject[] {
+    const { names } = this
     const start = this.countUpTo(after > prefix ? after : prefix)
-    return this.names
-      .slice(start, Math.min(start + limit, this.countUpTo(`${prefix}~`)))
-      .map((name) => ({ name, bytes: this.get(name).length }))
+    return names.slice(start, Math.min(start + limit, this.countUpTo(`${prefix}~`))).map((name) => ({ name, bytes: this.get(name).length }))
   }
 
   private countUpTo(name: string): number {
     let low = 0
-    for (let high = this.names.length; low < high;) {
+    for (let high = this.sorted.length; low < high;) {
       const middle = (low + high) >>> 1
-      if (this.names[middle]! <= name) low = middle + 1
+      if (this.sorted[middle]! <= name) low = middle + 1
       else high = middle
     }
     return low
