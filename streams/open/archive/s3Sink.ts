@@ -31,6 +31,9 @@ export interface S3SinkOptions {
 const maxPageLength = 1_000
 const maxPages = 10_000
 
+/** Each day and each secret has its own signing key, whose derivation costs four times as much as a signature. */
+const maxSigningKeys = 8
+
 /**
  * Keeps an archive in a bucket of S3, or of a compatible service. It calls only `url`, and never searches for
  * credentials. Throws `InvalidOption`.
@@ -46,11 +49,13 @@ export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
 
   const withRegion = firstAccepted([region, undefined, process.env['AWS_REGION']?.trim()], ({ status }) => status === 400 || status === 403)
   const withAddress = firstAccepted(addresses, () => true)
+  const signingKeys = new Map<string, ArrayBuffer>()
 
   const request = async (method: string, target: string, wait?: SinkCallOptions, body?: Uint8Array): Promise<Buffer> => {
     const headers = body === undefined ? {} : await checksumHeaderOf(body)
     return withRegion(async (tried) => {
       const keys = checkCredentials(typeof credentials === 'function' ? await credentials() : credentials)
+      if (signingKeys.size > maxSigningKeys) signingKeys.clear()
       const signer = new AwsV4Signer({
         ...keys,
         ...(tried !== undefined && { region: tried }),
@@ -58,6 +63,7 @@ export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
         method,
         url: target,
         headers,
+        cache: signingKeys,
       })
       const { status, bytes } = await transfer(await signer.sign(), body, wait)
       if (status < 300) return bytes

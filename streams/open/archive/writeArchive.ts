@@ -65,6 +65,10 @@ export const writeArchive = (input$: Observable<WriterEvent>, context: TaskConte
 
 const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null && !isBehindBase(state)
 
+/** Vouched entries show that a running leader shares this sink. A follower would only repeat that leader's deletes. */
+const leavesRetentionToLeader = ({ role, vouched, problems }: WriterState): boolean =>
+  role === 'Follower' && vouched.entries.size > 0 && problems.retention === null
+
 const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskContext & WriterSettings): Observable<WriterEvent> => {
   const { scheduler, keepMs, mayPrune } = context
   const wallNow = wallNowOf(scheduler)
@@ -75,7 +79,7 @@ const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskConte
   let failures = 0
   const pauseMs = (): number => (failures === 0 ? intervalMs : Math.min(intervalMs, soonMs * 2 ** (failures - 1)))
   return timer(soonMs, scheduler).pipe(
-    filter(() => ownsNewestBase(state$.value) && mayPrune()),
+    filter(() => ownsNewestBase(state$.value) && !leavesRetentionToLeader(state$.value) && mayPrune()),
     exhaustMap(() => {
       clock = trackClock(clock, wallNow(), scheduler.now())
       return pruner.run(clock)

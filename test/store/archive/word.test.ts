@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { virtualSink } from '../../open/archive/virtualSink.js'
 import { ids } from '../cluster.js'
 import { archivedCluster } from './archivedCluster.js'
@@ -28,6 +28,17 @@ describe("the leader's word", () => {
     expect(Math.max(...windows)).toBeLessThanOrEqual(40)
     expect(notices).toEqual([])
   }, 60_000)
+
+  it('lets the followers leave retention to the leader', () => {
+    const sink = virtualSink()
+    const { write, run } = archivedCluster(() => sink, { everyMs: 5_000 })
+    const list = jest.spyOn(sink.objects, 'list')
+    run(40_000)
+    write(28)
+    list.mockClear()
+    write(8)
+    expect(list.mock.calls.filter(([prefix]) => prefix === 'h/base/')).toHaveLength(1)
+  })
 
   it('counts for nothing at replicas with sinks of their own', () => {
     const sinks = new Map(ids.map((id) => [id, virtualSink()]))
