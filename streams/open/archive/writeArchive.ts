@@ -36,7 +36,8 @@ const pruneSoonMs = 60_000
 
 /**
  * Runs the writer's step on the events of a replica, and performs its effects. Emits each state. After the role
- * `Closing` it completes as soon as the archive has everything. Unsubscribing aborts the calls in flight.
+ * `Closing` it completes as soon as the archive has everything, and at a fork it completes at once. Unsubscribing
+ * aborts the calls in flight.
  */
 export const writeArchive = (input$: Observable<WriterEvent>, context: TaskContext & WriterSettings): Observable<WriterState> =>
   defer(() => {
@@ -58,12 +59,15 @@ export const writeArchive = (input$: Observable<WriterEvent>, context: TaskConte
         for (const effect of effects) effect$.next(effect)
         return state
       }),
-      takeWhile((state) => state.role !== 'Closing' || unsavedSince(state) < Infinity, true),
+      takeWhile((state) => state.problems.fork === null && (state.role !== 'Closing' || unsavedSince(state) < Infinity), true),
     )
   })
 
-/** After a fork nothing is deleted, because the newest base may be that of the other cluster. */
-const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null && state.problems.fork === null && !isBehindBase(state)
+const ownsNewestBase = (state: WriterState): boolean => state.coverage !== null && !isBehindBase(state)
+
+/** Vouched entries show that a running leader shares this sink. A follower would only repeat that leader's deletes. */
+const leavesRetentionToLeader = ({ role, vouched, problems }: WriterState): boolean =>
+  role === 'Follower' && vouched.entries.size > 0 && problems.retention === null
 
 const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskContext & WriterSettings): Observable<WriterEvent> => {
   const { scheduler, keepMs, mayPrune } = context
@@ -75,7 +79,7 @@ const pruneRegularly = (state$: BehaviorSubject<WriterState>, context: TaskConte
   let failures = 0
   const pauseMs = (): number => (failures === 0 ? intervalMs : Math.min(intervalMs, soonMs * 2 ** (failures - 1)))
   return timer(soonMs, scheduler).pipe(
-    filter(() => ownsNewestBase(state$.value) && mayPrune()),
+    filter(() => ownsNewestBase(state$.value) && !leavesRetentionToLeader(state$.value) && mayPrune()),
     exhaustMap(() => {
       clock = trackClock(clock, wallNow(), scheduler.now())
       return pruner.run(clock)
