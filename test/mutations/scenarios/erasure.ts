@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
 import { gunzipSync } from 'node:zlib'
+import { EMPTY, of } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
@@ -36,6 +37,15 @@ export const customers = slice({
 /** A day is shortened to this time. The archive keeps one such day, and so it gets a base each day. */
 const dayMs = 4_000
 
+/** The writers hear nothing of each other, and their history never forks. */
+const archiveOptions = {
+  everyMs: Math.ceil(dayMs / 24),
+  keepMs: dayMs,
+  drainMs: 0,
+  gossip: { heard$: EMPTY, tell: () => undefined },
+  historyFile: { path: 'history', read: () => of(null), write: () => EMPTY },
+}
+
 const newDisk = (id: string) => {
   const directory = new SimulatedDirectory()
   const { fileSystem } = new SimulatedFiles(directory, false, atOnce)
@@ -71,7 +81,7 @@ export const erasure: Scenario = {
         const scheduler = schedulerAt(id)
         const storage = diskStorage(simulatedPath, { fileSystem, scheduler, growBytes: 4_096 })
         const store = cluster.make(id, { storage, scheduler })
-        attachArchive(store, { ...context, everyMs: dayMs / 24, keepMs: dayMs, drainMs: 0, notice: context.warn })
+        attachArchive(store, { ...context, ...archiveOptions, notice: context.warn })
         store.start()
       }
     }
