@@ -25,7 +25,7 @@ export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
 
 /**
  * A feature that came with a cluster version. `stateMachineVersion` and `expelled` are fields of configurations.
- * `storeFormat3` to `storeFormat5` are formats of a store's log, and `images` are snapshots of the key/value store.
+ * `storeFormat3` to `storeFormat6` are formats of a store's log, and `images` are snapshots of the key/value store.
  * `notices` are messages of a hand-over, which a member reads or drops. Older leaders would promote `nonVoters`.
  * `outcomes` are what the leader of a `scanMachine` appends with each command. `resumes` is a field of a store's
  * attempt markers: older releases ignore it, so their snapshots would differ.
@@ -44,6 +44,7 @@ const cameWith = {
   nonVoters: 5,
   outcomes: 6,
   resumes: 6,
+  storeFormat6: 6,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith
