@@ -16,6 +16,7 @@ import { pageFamilies } from '../store/serve/metrics.js'
 import { defaultDrainMs, type StoreOptions } from '../store/options.js'
 import { internalsOfStore, missingSlicesOf } from '../store/internals.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
+import { createAbstention } from '../store/versions/abstention.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
 import { attachArchive } from './archive/attachArchive.js'
@@ -70,7 +71,10 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const isRestoring = (): boolean => internalsOfStore(server).isRestoring()
     const handOver = createHandOver({ isRestoring, countMissingSlices: () => missingSlices().length })
     const hooks: ServerHooks = { handOver, logWarning: events.notice }
-    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...hooks, ...parts })
+    const raft = (): Store<unknown>['raft'] => server.raft
+    const abstention = createAbstention({ ...options, ...parts, raft, warn: events.notice })
+    const own = { ...hooks, ...parts, ...abstention.hooks }
+    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own })
     const archiveHealth =
       archive && attachArchive(server, { ...archive, ...origin, drainMs: options.drainMs ?? defaultDrainMs, notice: events.notice })
     return {
@@ -86,6 +90,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         activation: server.activation(),
         formerCode: server.formerCode(),
         ...(archiveHealth && { archive: archiveHealth() }),
+        ...abstention.health(),
         ...closingHealth(server),
       }),
       families: () => [

@@ -27,7 +27,10 @@ export interface ReplicatedStore {
 
 export const createReplicatedStore = (
   makeRaft: typeof createRaft<Uint8Array, StoreResult>,
-  options: ReturnType<typeof tunedStore> & { readonly maxCommandBytes: number },
+  options: ReturnType<typeof tunedStore> & {
+    readonly maxCommandBytes: number
+    readonly createMachine?: typeof createStoreMachine
+  },
 ): ReplicatedStore => {
   const { slices, version, migrations, commandMigrations, scheduler, snapshots, onTrouble, heap } = options
   enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
@@ -36,7 +39,8 @@ export const createReplicatedStore = (
   const reducedHere = new Map<string, ReducedBatch>()
   const timing = timeReducers(warnOfMissingBranches(code, onTrouble), scheduler, onTrouble)
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere.get(id) }
-  const machine = createStoreMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
+  const { createMachine = createStoreMachine } = options
+  const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
   store$.subscribe(keepCursorsCompatible)
   const defaultMaxStateBytes = defaultStateLimit(heap)

@@ -107,12 +107,15 @@ export interface Deployment {
   readonly members: ReadonlyArray<{ readonly id: string; readonly version: number; readonly isAble: boolean; readonly canTry: boolean }>
   /** Those of them that it asks to try one. A former leader may have asked others, whose trials count too. */
   readonly triers: ReadonlyArray<string>
+  /** The members without a vote. They may pass a trial without agreeing with its result. */
+  readonly learners: ReadonlyArray<string>
 }
 
 export type Move = RolloutCommand | { readonly _tag: 'Raise'; readonly since: number; readonly version: number; readonly hash?: number }
 
 /** The next move of the leader; null if it waits. */
-export const nextMove = ({ stage, since, result }: Rollout, { leader, active, isManual, members, triers }: Deployment): Move | null => {
+export const nextMove = ({ stage, since, result }: Rollout, deployment: Deployment): Move | null => {
+  const { leader, active, isManual, members, triers, learners } = deployment
   const enter = (next: Stage | null): Move | null =>
     JSON.stringify(next) === JSON.stringify(stage) ? null : { _tag: 'Enter', since, stage: next }
   const version = Math.min(...members.map((member) => member.version).filter((known) => known > active))
@@ -131,6 +134,9 @@ export const nextMove = ({ stage, since, result }: Rollout, { leader, active, is
   }
   // Commands wait now, and a slow minority must not make that longer.
   if (busy.includes(leader) || 2 * busy.length >= triers.length) return null
+  // A voter with another result stops, so a majority of the voters must have agreed.
+  const votes = (id: string): boolean => !learners.includes(id)
+  if (busy.some(votes) && 2 * busy.filter(votes).length >= triers.filter(votes).length) return null
   return { _tag: 'Raise', since, version, ...(result && { hash: result.hash }) }
 }
 

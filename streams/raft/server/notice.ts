@@ -5,7 +5,8 @@ import type { Server } from '../../../src/raft/state/server.js'
 
 /*
  * A notice travels beside Raft as an `Answer` to no question, which a server that does not know it drops. The length of
- * its data says what it is: 0 and 24 for a hand-over, 8 for a removal, 9 for a hung state machine, 21 for slow work.
+ * its data says what it is: 0 and 24 for a hand-over, 8 for a removal, 9 for a hung state machine, 10 for the
+ * request of a snapshot, and 21 for slow work.
  */
 
 const unasked = messageSeq(0)

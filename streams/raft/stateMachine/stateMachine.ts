@@ -67,3 +67,6 @@ export const saysWhy = (error: unknown): error is StateMachineError =>
  * @internal
  */
 export const hadBefore: unique symbol = Symbol('had before')
+
+/** @internal The answer for such a command. */
+export const alreadyApplied = <R>(index: LogIndex): Applied<R> => ({ index, result: hadBefore as R })

@@ -1,5 +1,5 @@
 import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscriber, type Subscription, tap } from 'rxjs'
-import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine } from './stateMachine.js'
+import { alreadyApplied, type Applied, type ApplyMsg, type Snapshot, type StateMachine } from './stateMachine.js'
 import { TimeSlices } from './timeSlices.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */
@@ -70,7 +70,7 @@ export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R
       let did: IteratorResult<unknown, AppliedAll<S, R>>
       try {
         if (work === null) {
-          for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
+          for (const { index } of removeUpTo(waiting, covered)) subscriber.next(alreadyApplied(index))
           work = applying(store$.value, (given = timeSlices.begin(waiting)))
         }
         did = work.next()

@@ -14,6 +14,8 @@ export interface VersionContext extends AppCode {
   readonly caughtUp$: Observable<unknown>
   readonly execute: Execute
   readonly activation: 'automatic' | 'manual'
+  /** True if the result of this member's trials does not count (abstention.ts). */
+  readonly abstains?: () => boolean
   readonly heartbeatMs: number
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike

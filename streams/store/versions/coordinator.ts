@@ -34,6 +34,7 @@ export const coordinateRollout = (context: VersionContext): Observable<never> =>
 interface MemberStatus extends Required<Versions> {
   readonly id: string
   readonly isAbsent: boolean
+  readonly votes: boolean
 }
 
 /**
@@ -45,10 +46,12 @@ const countedMembers = (server: Server, { version: own, heartbeatMs }: VersionCo
   return membersOf(log.configuration).flatMap((member) => {
     const { id, incarnation } = member
     const isAbsent = role._tag === 'Leader' && (role.follower(id)?.silentHeartbeats ?? 0) * heartbeatMs >= absentAfterMs
-    if (isAbsent && !isVoter(log.configuration, member)) return []
-    if (id === server.id || server.incarnation === null) return { id, isAbsent, version: newestVersion, stateMachineVersion: own }
+    const votes = isVoter(log.configuration, member)
+    if (isAbsent && !votes) return []
+    const hasOwnCode = id === server.id || server.incarnation === null
+    if (hasOwnCode) return { id, isAbsent, votes, version: newestVersion, stateMachineVersion: own }
     const run = lastRunOf(lastRuns, id, incarnation)
-    return { id, isAbsent, version: run?.version ?? 1, stateMachineVersion: run?.stateMachineVersion ?? 1 }
+    return { id, isAbsent, votes, version: run?.version ?? 1, stateMachineVersion: run?.stateMachineVersion ?? 1 }
   })
 }
 
@@ -89,6 +92,7 @@ const proposeNextMove = (context: VersionContext, members: ReadonlyArray<MemberS
       canTry: hasTrials || knowsFormat3(member),
     })),
     triers: hasTrials ? members.map(({ id }) => id) : [raft.id],
+    learners: members.filter(({ votes }) => !votes).map(({ id }) => id),
   })
   if (move === null) return null
   const now = Math.floor(wallNowOf(context.scheduler)())

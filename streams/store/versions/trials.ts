@@ -52,6 +52,7 @@ export const runTrials = (context: VersionContext, trialCache: TrialCache): Obse
         mayHaveFailed = true
         return of({ _tag: 'Enter', since, stage: { _tag: 'Failed', version, member, problem: problemOfMigration(error) } })
       }),
+      map((command): RolloutCommand => (context.abstains?.() === true ? { _tag: 'Passed', since, member } : command)),
     )
   }
   return store$.pipe(

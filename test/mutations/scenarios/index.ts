@@ -19,6 +19,7 @@ import { handOvers } from './handOvers.js'
 import { heavyChanges } from './heavyChanges.js'
 import { hungMachines } from './hungMachines.js'
 import { initialFields } from './initialFields.js'
+import { secondService } from './secondService.js'
 import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
 import { leases } from './leases.js'
@@ -93,6 +94,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   differingReplica,
   killedLeaders,
   initialFields,
+  secondService,
   heavyChanges,
   handOvers,
   pageSteps,

@@ -229,7 +229,7 @@ describe('the pause of a migration', () => {
 
   it('is ended by a leader that has the former code', () => {
     const members = ids.map((id) => ({ id, version: 1, isAble: true, canTry: true }))
-    const deployment: Deployment = { leader: 'n1', active: 1, isManual: false, members, triers: ids }
+    const deployment: Deployment = { leader: 'n1', active: 1, isManual: false, members, triers: ids, learners: [] }
     expect(nextMove(paused.rollout, deployment)).toEqual({ _tag: 'Enter', since: 4, stage: null })
   })
 })

@@ -37,7 +37,7 @@ describe.each(['Trying', 'Migrating'])('a leader that is lost in the stage %s', 
 
 describe('beside an older release', () => {
   const members = ids.map((id) => ({ id, version: 2, isAble: true, canTry: id !== 'n3' }))
-  const deployment: Deployment = { leader: 'n2', active: 1, isManual: false, members, triers: ['n2'] }
+  const deployment: Deployment = { leader: 'n2', active: 1, isManual: false, members, triers: ['n2'], learners: [] }
 
   it.each<Stage>([
     { _tag: 'Trying', version: 2, members: ['n1'] },

@@ -1,0 +1,126 @@
+import {
+  BehaviorSubject,
+  catchError,
+  concat,
+  defer,
+  EMPTY,
+  filter,
+  from,
+  map,
+  type Observable,
+  type SchedulerLike,
+  switchMap,
+  take,
+  tap,
+} from 'rxjs'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import { isVoter, versionOf } from '../../../src/raft/state/configuration.js'
+import type { StoreResult } from '../../../src/store/log/replica.js'
+import { migrateState } from '../../../src/store/versions/migration.js'
+import { present } from '../../base/rx/present.js'
+import { defaultClock } from '../../base/time/defaultClock.js'
+import type { Network } from '../../raft/network/network.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import { alreadyApplied } from '../../raft/stateMachine/stateMachine.js'
+import { shrinking } from '../../service/shrinking.js'
+import { createStoreMachine, type StoreMachine } from '../log/machine.js'
+import { withSnapshotRequests } from './snapshotRequests.js'
+
+/*
+ * A second service may lack the migrations of other services' slices, so it abstains from the trials. If it cannot
+ * reach the state on which the others have agreed, its state machine stands still before the `Raise`, until the
+ * leader's snapshot has replaced the log. So it never has a wrong state, and a restart waits at the same entry.
+ */
+
+interface AbstentionOptions {
+  readonly id: string
+  readonly mayVote?: boolean | undefined
+  readonly network: Network
+  readonly raft: () => Pick<Raft<Uint8Array, StoreResult>, 'state$' | 'stopped$' | 'propose' | 'snapshot'>
+  readonly warn: (message: string) => void
+  readonly scheduler?: SchedulerLike
+}
+
+interface Abstention {
+  /** Further options of the store. A voter needs them too, because it serves the snapshot when it leads. */
+  readonly hooks: {
+    readonly network: Network
+    readonly createMachine: typeof createStoreMachine
+    readonly abstains: () => boolean
+  }
+  readonly health: () => { readonly isReady: false; readonly reason: string } | null
+}
+
+/** A leader of an older cluster version would ignore the request for its snapshot. */
+const firstClusterVersion = 6
+
+export const createAbstention = (options: AbstentionOptions): Abstention => {
+  const { id, mayVote = true, raft, warn, scheduler = defaultClock } = options
+  const reason = `${id} waits for the leader's snapshot, because its migration does not give the state of the voters.`
+  const isWaiting$ = new BehaviorSubject(false)
+  let machine: StoreMachine | undefined
+  isWaiting$.pipe(filter(Boolean)).subscribe(() => warn(reason))
+
+  const abstains = (): boolean => {
+    const server = present(raft().state$)!
+    const { configuration } = server.log
+    return !mayVote && !isVoter(configuration, server) && versionOf(configuration) >= firstClusterVersion
+  }
+  const createMachine: typeof createStoreMachine = (config, clock) => {
+    const migrate = markingFailures(config.migrate ?? migrateState, abstains)
+    machine = createStoreMachine({ ...config, migrate }, clock)
+    return mayVote ? machine : awaitingSnapshots(machine, { raft, isWaiting$ })
+  }
+  const takeSnapshot = (): Observable<unknown> => (machine === undefined ? EMPTY : shrinking(raft(), machine.take))
+  const network = withSnapshotRequests(options.network, { raft, isNeeded$: isWaiting$, takeSnapshot, scheduler })
+  return {
+    hooks: { network, createMachine, abstains },
+    health: () => (isWaiting$.value && present(raft().stopped$) === null ? { isReady: false, reason } : null),
+  }
+}
+
+class NeedsSnapshot extends Error {}
+
+/** Marks the failures that a snapshot mends. All others stop the server. */
+const markingFailures = (migrate: typeof migrateState, abstains: () => boolean): typeof migrateState =>
+  function* (...args) {
+    try {
+      return yield* migrate(...args)
+    } catch (error) {
+      throw abstains() ? new NeedsSnapshot() : error
+    }
+  }
+
+interface Waiting extends Pick<AbstentionOptions, 'raft'> {
+  readonly isWaiting$: BehaviorSubject<boolean>
+}
+
+/** The same machine, which waits from such a failure until it begins again with a snapshot. */
+const awaitingSnapshots = (machine: StoreMachine, { raft, isWaiting$ }: Waiting): StoreMachine => ({
+  ...machine,
+  isRestoring: () => isWaiting$.value || machine.isRestoring(),
+  readIndexOf: (server) => () =>
+    // The skipped entries count as applied a moment before the snapshot is read.
+    defer(machine.readIndexOf(server)).pipe(filter(({ _tag }) => _tag !== 'Read' || !isWaiting$.value)),
+  stateMachine: (apply$, snapshot) => {
+    isWaiting$.next(false)
+    /** The core bounds this queue (`maxApplying`). */
+    const unanswered: LogIndex[] = []
+    const given$ = apply$.pipe(tap(({ index }) => unanswered.push(index)))
+    // Raft hands a snapshot over only when all earlier entries are answered.
+    const skipped$ = raft().state$.pipe(
+      filter(({ log }) => log.base.index >= unanswered.at(-1)!),
+      take(1),
+      switchMap(() => concat(unanswered, apply$.pipe(map(({ index }) => index)))),
+      map(alreadyApplied<StoreResult>),
+    )
+    return from(machine.stateMachine(given$, snapshot)).pipe(
+      tap(() => unanswered.shift()),
+      catchError((error: unknown) => {
+        if (!(error instanceof NeedsSnapshot)) throw error
+        isWaiting$.next(true)
+        return skipped$
+      }),
+    )
+  },
+})

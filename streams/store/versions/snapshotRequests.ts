@@ -1,0 +1,89 @@
+import {
+  type BehaviorSubject,
+  concatWith,
+  connect,
+  defer,
+  EMPTY,
+  exhaustMap,
+  filter,
+  from,
+  ignoreElements,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  type SchedulerLike,
+  subscribeOn,
+  switchMap,
+  timer,
+} from 'rxjs'
+import type { Message } from '../../../src/raft/messages.js'
+import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
+import { encodeEntry } from '../../../src/store/log/entry.js'
+import { present } from '../../base/rx/present.js'
+import type { Network, NetworkEvent } from '../../raft/network/network.js'
+import { isMember } from '../../raft/server/asks.js'
+import { isNotice, notice, numberIn, withNumber } from '../../raft/server/notice.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+
+/*
+ * Not in the paper: a follower asks for the leader's snapshot. Raft sends a snapshot only to a follower whose log ends
+ * before it (§7). So the follower takes no more entries, as if its log were full, and reports its last index. The
+ * leader takes a snapshot beyond that index, and Raft does the rest.
+ */
+
+interface SnapshotRequests {
+  readonly raft: () => Pick<Raft, 'state$' | 'propose'>
+  /** True while this server needs the leader's snapshot. */
+  readonly isNeeded$: BehaviorSubject<boolean>
+  readonly takeSnapshot: () => Observable<unknown>
+  readonly scheduler: SchedulerLike
+}
+
+const noticeBytes = 10
+/** A request may be lost, or its leader may be deposed. */
+const repeatMs = 1_000
+
+/** The same network, which also sends this server's requests, and serves the requests of other members. */
+export const withSnapshotRequests = (network: Network, options: SnapshotRequests): Network => {
+  const { raft, isNeeded$, takeSnapshot, scheduler } = options
+  const server = (): Server => present(raft().state$)!
+  const request$ = isNeeded$.pipe(
+    switchMap((isNeeded) => (isNeeded ? timer(0, repeatMs, scheduler) : EMPTY)),
+    mergeMap(() => requestsOf(server())),
+  )
+  // The log of an idle leader ends where the follower's log ends. An entry without an effect makes it longer.
+  const snapshot$ = defer(() => raft().propose(encodeEntry({ _tag: 'Expire', unusedSince: 0, limit: 0 }))).pipe(
+    concatWith(defer(takeSnapshot)),
+    subscribeOn(scheduler),
+    ignoreElements(),
+  )
+  const serve = (event$: Observable<NetworkEvent>): Observable<never> =>
+    event$.pipe(
+      filter((event) => asksForNewerSnapshot(event, server)),
+      exhaustMap(() => snapshot$),
+    )
+  const wrapped: Network = (message$, user) =>
+    from(network(merge(message$, request$), user)).pipe(
+      map((event) => (isNeeded$.value ? withoutEntries(event) : event)),
+      connect((event$) => merge(event$, serve(event$))),
+    )
+  return Object.assign(wrapped, network)
+}
+
+const requestsOf = (server: Server): ReadonlyArray<Message> => {
+  const leader = leaderOf(server)
+  return leader === null || leads(server) ? [] : [notice(server, leader, withNumber(server.log.lastIndex, noticeBytes))]
+}
+
+const asksForNewerSnapshot = (event: NetworkEvent, server: () => Server): boolean => {
+  if (event._tag !== 'Received' || !isNotice(event.message) || event.message.data.length !== noticeBytes) return false
+  const { message, incarnation = null } = event
+  const own = server()
+  return leads(own) && isMember(own, message.from, incarnation) && own.log.base.index <= numberIn(message.data)
+}
+
+const withoutEntries = (event: NetworkEvent): NetworkEvent => {
+  if (event._tag !== 'Received' || event.message._tag !== 'AppendEntries') return event
+  return { ...event, message: { ...event.message, entries: [] } }
+}

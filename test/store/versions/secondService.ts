@@ -1,0 +1,73 @@
+import { delay, filter, from, map, type SchedulerLike, tap } from 'rxjs'
+import type { Migration } from '../../../src/store/versions/migration.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
+import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
+import type { Network, NetworkEvent } from '../../../streams/raft/network/network.js'
+import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
+import { configurationOf } from '../../../streams/raft/storage/configurationOf.js'
+import type { Storage } from '../../../streams/raft/storage/storage.js'
+import { createStore, type Store } from '../../../streams/store/createStore.js'
+import { createAbstention } from '../../../streams/store/versions/abstention.js'
+import { last, seededRandom } from '../../kvService/cluster.js'
+import { counter, ids } from '../cluster.js'
+import { mended, slices, withMigration } from './deployment.js'
+
+type Counting = Store<{ readonly counter: number }>
+
+const members = [...ids, 'n4']
+const founders = { ...configurationOf(members), version: 5 }
+
+/** As on a real disk, other things happen while a snapshot is being read. */
+const readingSlowly = (storage: Storage, scheduler: SchedulerLike): Storage => ({
+  open: () =>
+    from(storage.open()).pipe(
+      tap(({ snapshots }) => {
+        const read = snapshots.read.bind(snapshots)
+        snapshots.read = (...range) => from(read(...range)).pipe(delay(10, scheduler))
+      }),
+    ),
+})
+
+/** Three voters and the service n4, with a counter of 3. All report this cluster version to each other. */
+export const withSecondService = ({ seed = 1, clusterVersion = 6 } = {}) => {
+  const scheduler = new VirtualScheduler()
+  const random = seededRandom(seed)
+  const links = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
+  const disks = new Map(members.map((id) => [id, memoryStorage(founders, { incarnation: id[1]!.repeat(32) })]))
+  const stores = new Map<string, Counting>()
+  const lostMessages = new Set<string>()
+  const warnings: string[] = []
+  const warn = (message: string): void => void warnings.push(message)
+  const run = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)
+  const leader = (): Counting => [...stores.values()].find(({ raft }) => last(raft.role$) === 'Leader')!
+  const withVersion = (event: NetworkEvent): NetworkEvent =>
+    'run' in event && event.run ? { ...event, run: { ...event.run, version: clusterVersion } } : event
+
+  const restart = (id: string, code: typeof mended = {}): Counting => {
+    stores.get(id)?.kill()
+    const network: Network = (message$, user) =>
+      from(links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)).pipe(map(withVersion))
+    const { hooks } = createAbstention({ id, mayVote: id !== 'n4', network, raft: () => store.raft, warn, scheduler })
+    const options = { id, slices, storage: readingSlowly(disks.get(id)!, scheduler), scheduler, random, onTrouble: warn }
+    const store: Counting = createStore({ ...options, ...code, ...hooks })
+    stores.set(id, store)
+    store.start()
+    return store
+  }
+  /** Starts version 2 everywhere, and returns the service, which has its own migration. */
+  const deploy = (migration: Migration): Counting => {
+    const service = restart('n4', withMigration(migration))
+    // The first reads of new code wait for its activation anyway, which would hide a stale read.
+    run(3_000)
+    for (const id of ids) restart(id, mended)
+    return service
+  }
+
+  for (const id of members) restart(id)
+  run(2_000)
+  leader().raft.changeMembership({ demote: ['n4'] })
+  leader().dispatch(counter.added(3))
+  run(2_000)
+  const counters = (): ReadonlyArray<number> => [...stores.values()].map((store) => store.getState().counter)
+  return { run, leader, restart, deploy, counters, lostMessages, warnings }
+}
