@@ -14,6 +14,8 @@ it.each([
   'test/lab/lab.test.ts',
   'test/store/dispatch/dispatch.test.ts',
   'test/store/serve/pages.test.ts',
+  'test/kvService/kvServer.test.ts',
+  'test/mainPaths.test.ts',
 ])('npm test runs %s', (path) => {
   expect(quick).toContain(path)
 })
