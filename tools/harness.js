@@ -39,8 +39,10 @@ const harnesses = {
   site: { file: 'tools/site.js', does: 'builds the manual, the API reference and the playground into site/html' },
   soak: { file: 'test/soak/main.ts', needsBuild, does: 'checks that the memory and disks of real processes stop growing' },
   'test-lists': { file: 'tools/measureTests.js', does: 'writes test/computing.txt anew, and checks the budget of `npm test`' },
+  timeouts: { file: 'test/web/timeouts/main.ts', needsBuild, does: 'loads a store with default timeouts' },
   upgrade: { file: 'test/upgrade/main.ts', needsBuild, does: 'upgrades real processes one by one' },
   web: { file: 'test/web/main.ts', does: 'tests the web pages in Chromium' },
+  wine: { file: 'tools/checkWine.js', needsBuild, does: 'runs the first steps with Node for Windows, under Wine' },
 }
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)))
