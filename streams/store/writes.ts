@@ -17,7 +17,7 @@ import { awaitsExtension, type LeaderConfig } from '../../src/store/lead/duties.
 import { supports } from '../../src/store/format/formats.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../src/store/log/replica.js'
 import { isPaused } from '../../src/store/versions/rollout.js'
-import { present } from '../base/rx/present.js'
+import { currentServer, milestonesOf } from '../raft/server/milestones.js'
 import type { StoreHooks } from '../raft/server/createRaft.js'
 import { defaultTuning, type Tuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
@@ -33,6 +33,7 @@ import { proposeSweeps } from './lead/sweeping.js'
 import { createElectionGrace } from './lead/electionGrace.js'
 import { dutyTriggers, ownFieldWarnings, performDuties } from './lead/upkeep.js'
 import { bothBeside } from '../raft/loop/sources.js'
+import { storeMilestones } from './log/milestones.js'
 
 export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
   /** The Raft server is made later, with the hooks. */
@@ -59,10 +60,10 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   const { raft, machine, scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = options
   const { maxUncommittedBytes = defaultTuning.maxUncommittedBytes } = options
   const { store$, result$, isRestoring } = machine
-  const server = (): Server | null => present(raft().state$)
+  const server = (): Server | null => currentServer(raft().state$)
   const channel = createBatchChannel(server)
   const clock = new ClockCheck(server, scheduler)
-  const grace = createElectionGrace(store$, server, scheduler)
+  const grace = createElectionGrace(storeMilestones(store$), server, scheduler)
   const route$ = new ReplaySubject<Route | null>(1)
   route$.next(null)
   const restored$ = store$.pipe(
@@ -75,7 +76,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)
 
   const run = (): Observable<string> => {
-    const { state$ } = raft()
+    const state$ = milestonesOf(raft().state$)
     const isCurrent$ = combineLatest([state$, store$]).pipe(
       map(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
       distinctUntilChanged(),
@@ -110,7 +111,7 @@ const hasAppliedFormerTerms = (server: Server): boolean =>
 
 /** A batch waits at its own server during a migration, so that it can still be withdrawn. */
 const routes = (state$: Observable<Server>, store$: BehaviorSubject<ReplicaState>): Observable<Route | null> =>
-  combineLatest([state$, store$]).pipe(
+  combineLatest([state$, storeMilestones(store$)]).pipe(
     map(([server, replica]) => {
       const leader = isPaused(replica) ? null : leaderOf(server)
       return leader === null ? null : { leader, term: server.currentTerm }

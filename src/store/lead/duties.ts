@@ -104,11 +104,11 @@ export const awaitsExtension = (config: LeaderConfig, replica: ReplicaState): bo
 }
 
 /** The fields whose change can cause a duty. Commands change none of them, so they cost no call of `nextDuty`. */
-export const dutyInputsOf = ({ version, logFormat, paths, maxStateBytes, hashCheck, rollout }: ReplicaState): ReadonlyArray<unknown> => [
+export const dutyInputsOf = ({
   version,
   logFormat,
   paths,
   maxStateBytes,
   hashCheck,
   rollout,
-]
+}: Partial<ReplicaState>): ReadonlyArray<unknown> => [version, logFormat, paths, maxStateBytes, hashCheck, rollout]

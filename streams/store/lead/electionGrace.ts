@@ -4,9 +4,12 @@ import { gracesOf, type Marked } from '../../../src/store/log/attempts.js'
 import { type ElectionGrace, electionGrace } from '../../raft/server/electionGrace.js'
 
 /** In a store, a grace period begins with an attempt marker of a slow reducer or job, and ends with that work. */
-export const createElectionGrace = (store$: Observable<Marked>, server: () => Server | null, scheduler: SchedulerLike): ElectionGrace => {
-  const graces$ = store$.pipe(
-    map(({ attemptMarkers, jobs }) => ({ attemptMarkers, jobs })), // A whole state must not stay alive.
+export const createElectionGrace = (
+  milestone$: Observable<Marked>,
+  server: () => Server | null,
+  scheduler: SchedulerLike,
+): ElectionGrace => {
+  const graces$ = milestone$.pipe(
     distinctUntilChanged((a, b) => a.attemptMarkers === b.attemptMarkers && a.jobs === b.jobs),
     map(gracesOf),
   )

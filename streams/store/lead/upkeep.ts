@@ -26,6 +26,7 @@ import { repeatWhile } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { expiry } from '../../service/expiry.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
+import { milestonesOf } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { initialTooLarge } from '../../../src/store/versions/migration.js'
 import { missingTimeProblem } from '../../../src/store/log/former/context.js'
@@ -37,6 +38,7 @@ import { warningAboutOwnField, warningAboutPaths } from '../../../src/store/lead
 import { checkOf } from '../../service/hashCheck/checking.js'
 import { isTable } from '../../../src/store/values/tableInternals.js'
 import { partAt } from '../../../src/store/values/state.js'
+import { storeMilestones } from '../log/milestones.js'
 
 export interface UpkeepOptions extends LeaderConfig {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
@@ -57,7 +59,7 @@ const warnAfterMs = 5_000
 /** The leader's background work. It performs its duties, and ends unused sessions. Emits nothing. */
 export const performDuties = (options: UpkeepOptions): Observable<never> => {
   const { raft, store$, isCurrent$, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
-  const cluster$ = raft.state$.pipe(
+  const cluster$ = milestonesOf(raft.state$).pipe(
     distinctUntilChanged(Object.is, ({ log, commitIndex }) => log.configurationAt(commitIndex)),
     map((server) => clusterSupportOf(server, store$.value)),
   )
@@ -109,7 +111,7 @@ const withTime = (entry: StoreEntry, wallNow: () => number): StoreEntry =>
 
 /** Emits when the replica may have another duty. It keeps no former state alive. */
 export const dutyTriggers = (store$: Observable<ReplicaState>): Observable<unknown> =>
-  store$.pipe(
+  storeMilestones(store$).pipe(
     map(dutyInputsOf),
     distinctUntilChanged((a, b) => a.every((cause, i) => cause === b[i])),
   )
@@ -157,7 +159,7 @@ export const ownFieldWarnings = (
   store$: Observable<ReplicaState>,
   scheduler: SchedulerLike,
 ): Observable<string> =>
-  store$.pipe(
+  storeMilestones(store$).pipe(
     map((replica) => (replica.version === version && supports(replica, 'changes') ? replica.paths : null)),
     distinctUntilChanged(),
     map((paths) => paths && warningAboutOwnField(rootReducer.initial, paths)),

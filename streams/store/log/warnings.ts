@@ -22,6 +22,7 @@ import { codeSkewWarning } from '../../../src/store/log/former/codeSkew.js'
 import { blockingMs } from '../../../src/store/log/attempts.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { Heap } from '../../../src/store/log/heap.js'
+import { storeMilestones } from './milestones.js'
 
 /* The warnings of a store about its own state, size and speed. */
 
@@ -38,7 +39,7 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
 
 /** Emits a warning, and again each minute, if this replica keeps the log in a former format. */
 export const codeSkewWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
-  store$.pipe(
+  storeMilestones(store$).pipe(
     map((replica) => (supports(replica, 'changes') ? null : replica.codeSkew)),
     distinctUntilChanged(),
     switchMap((found) => (found === null ? EMPTY : timer(0, 60_000, scheduler).pipe(map(() => codeSkewWarning(found))))),
@@ -59,7 +60,7 @@ export const sizeWarnings = (
   const replica$ = afterReplay(raft, store$).pipe(share())
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
-  const mismatch$ = store$.pipe(
+  const mismatch$ = storeMilestones(store$).pipe(
     map(({ mismatch }) => mismatch),
     distinctUntilChanged(),
     filter((mismatch) => mismatch !== null),

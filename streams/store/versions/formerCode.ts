@@ -17,6 +17,7 @@ import { present } from '../../base/rx/present.js'
 import { milestonesOf } from '../../raft/server/milestones.js'
 import { afterReplay } from '../log/warnings.js'
 import type { VersionContext } from './context.js'
+import { storeMilestones } from '../log/milestones.js'
 
 /** Code of the application that has written entries of the log, and who still needs it to start. */
 export interface FormerCode {
@@ -65,10 +66,7 @@ export const reportSnapshots = ({ raft, store$, caughtUp$, execute }: VersionCon
     map(({ log }) => log),
     distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
   )
-  const code$ = store$.pipe(
-    map(({ codeIndex, codeInLogs }) => ({ codeIndex, codeInLogs })), // A replica would keep its state in memory.
-    distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs),
-  )
+  const code$ = storeMilestones(store$).pipe(distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs))
   return combineLatest([log$, code$]).pipe(
     map(([{ base, configuration }, { codeIndex, codeInLogs }]) => {
       const members = membersOf(configuration)

@@ -25,6 +25,7 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import type { TrialCache } from './trialCache.js'
 import type { VersionContext } from './context.js'
+import { storeMilestones } from '../log/milestones.js'
 
 /**
  * Each member's part in an activation: it tries the migration, and tells the log how that ended. The leader's trial
@@ -55,8 +56,7 @@ export const runTrials = (context: VersionContext, trialCache: TrialCache): Obse
       map((command): RolloutCommand => (context.abstains?.() === true ? { _tag: 'Passed', since, member } : command)),
     )
   }
-  return store$.pipe(
-    map(({ rollout, logFormat }) => ({ rollout, logFormat })), // A replica would keep its state in memory.
+  return storeMilestones(store$).pipe(
     distinctUntilChanged((a, b) => a.rollout.since === b.rollout.since && (isTurnOf(member, a) || !isTurnOf(member, b))),
     switchMap((replica) => {
       trialCache.forget()

@@ -1,5 +1,5 @@
 import { constants } from 'node:fs'
-import { concat, concatMap, defer, EMPTY, from, merge, mergeMap, type Observable, takeUntil } from 'rxjs'
+import { concat, concatMap, defer, EMPTY, from, merge, mergeMap, type Observable, takeUntil, tap } from 'rxjs'
 import type { HardState, Persist } from '../../../../src/raft/effect.js'
 import { type LogIndex, logIndex, maxIndex, writeSeq } from '../../../../src/raft/ids.js'
 import { type BatchSize, encodeBatch, sizeOfBatch } from './batch.js'
@@ -184,22 +184,19 @@ export class Writer {
     encodeBatch(batch, size, { origin, offset: end, write }, target)
     target.fill(0, size.bytes)
     const logged = handles.writeDurably(fd, target, end, this.options.waitForSpace(this.path)).pipe(whileWriting(this.path))
-    return concat(
-      size.hardState === null ? logged : merge(logged, this.saveVote(size.hardState)),
-      defer(() => {
-        const { lastIndex, commitIndex, snapshot } = size
-        const { currentTerm, votedFor } = size.hardState ?? this.state
-        const { base } = snapshot ?? this.state
-        const stored = snapshot === null ? this.state.snapshot : { ref: snapshot.ref, size: snapshot.size }
-        this.state = { currentTerm, votedFor, base, snapshot: stored, lastIndex, commitIndex }
-        this.highest = maxIndex(this.highest, size.highest)
-        this.write = write
-        this.end = end + size.bytes
-        this.size = Math.max(this.size, fileSize)
-        this.armMarker()
-        return EMPTY
-      }),
-    )
+    const advance = (): void => {
+      const { lastIndex, commitIndex, snapshot } = size
+      const { currentTerm, votedFor } = size.hardState ?? this.state
+      const { base } = snapshot ?? this.state
+      const stored = snapshot === null ? this.state.snapshot : { ref: snapshot.ref, size: snapshot.size }
+      this.state = { currentTerm, votedFor, base, snapshot: stored, lastIndex, commitIndex }
+      this.highest = maxIndex(this.highest, size.highest)
+      this.write = write
+      this.end = end + size.bytes
+      this.size = Math.max(this.size, fileSize)
+      this.armMarker()
+    }
+    return (size.hardState === null ? logged : merge(logged, this.saveVote(size.hardState))).pipe(tap({ complete: advance }))
   }
 
   /**
