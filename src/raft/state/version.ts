@@ -28,7 +28,8 @@ export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
  * `storeFormat3` to `storeFormat6` are formats of a store's log, and `images` are snapshots of the key/value store.
  * `notices` are messages of a hand-over, which a member reads or drops. Older leaders would promote `nonVoters`.
  * `outcomes` are what the leader of a `scanMachine` appends with each command. `resumes` is a field of a store's
- * attempt markers: older releases ignore it, so their snapshots would differ.
+ * attempt markers: older releases ignore it, so their snapshots would differ. Older leaders would ignore the
+ * `snapshotRequests` of a second service.
  */
 const cameWith = {
   command: 1,
@@ -45,6 +46,7 @@ const cameWith = {
   outcomes: 6,
   resumes: 6,
   storeFormat6: 6,
+  snapshotRequests: 6,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith

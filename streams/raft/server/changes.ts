@@ -2,7 +2,7 @@ import { concat, exhaustMap, filter, first, type Observable, type SchedulerLike,
 import { crc32 } from '../../../src/crc32.js'
 import { contentIn, kindIn } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
-import { type LogIndex, logIndex, minIndex } from '../../../src/raft/ids.js'
+import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
@@ -166,8 +166,12 @@ class LogCursor<C> {
   private follow(server: Server): void {
     const before = this.server
     this.server = server
-    if (before !== null && before.log.base.index !== server.log.base.index)
-      this.former.add(before.log, minIndex(before.commitIndex, server.log.base.index), this.next, this.reader.isWaiting())
+    const { index } = server.log.base
+    if (before !== null && before.log.base.index !== index) {
+      // A leader's snapshot may replace an entry that this server cannot apply, so no reader must replay that entry.
+      const upTo = before.commitIndex < index ? before.lastApplied : index
+      this.former.add(before.log, upTo, this.next, this.reader.isWaiting())
+    }
     if (before?.lastApplied !== server.lastApplied && this.reader.isWaiting()) this.reader.wake()
   }
 

@@ -15,6 +15,7 @@ import {
 } from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { isVoter, versionOf } from '../../../src/raft/state/configuration.js'
+import { allows } from '../../../src/raft/state/version.js'
 import type { StoreResult } from '../../../src/store/log/replica.js'
 import { migrateState } from '../../../src/store/versions/migration.js'
 import { present } from '../../base/rx/present.js'
@@ -51,9 +52,6 @@ interface Abstention {
   readonly health: () => { readonly isReady: false; readonly reason: string } | null
 }
 
-/** A leader of an older cluster version would ignore the request for its snapshot. */
-const firstClusterVersion = 6
-
 export const createAbstention = (options: AbstentionOptions): Abstention => {
   const { id, mayVote = true, raft, warn, scheduler = defaultClock } = options
   const reason = `${id} waits for the leader's snapshot, because its migration does not give the state of the voters.`
@@ -64,7 +62,7 @@ export const createAbstention = (options: AbstentionOptions): Abstention => {
   const abstains = (): boolean => {
     const server = present(raft().state$)!
     const { configuration } = server.log
-    return !mayVote && !isVoter(configuration, server) && versionOf(configuration) >= firstClusterVersion
+    return !mayVote && !isVoter(configuration, server) && allows(versionOf(configuration), 'snapshotRequests')
   }
   const createMachine: typeof createStoreMachine = (config, clock) => {
     const migrate = markingFailures(config.migrate ?? migrateState, abstains)

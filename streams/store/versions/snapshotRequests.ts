@@ -1,11 +1,9 @@
 import {
   type BehaviorSubject,
   concatWith,
-  connect,
   defer,
   EMPTY,
   exhaustMap,
-  filter,
   from,
   ignoreElements,
   map,
@@ -13,6 +11,7 @@ import {
   mergeMap,
   type Observable,
   type SchedulerLike,
+  Subject,
   subscribeOn,
   switchMap,
   timer,
@@ -58,16 +57,13 @@ export const withSnapshotRequests = (network: Network, options: SnapshotRequests
     subscribeOn(scheduler),
     ignoreElements(),
   )
-  const serve = (event$: Observable<NetworkEvent>): Observable<never> =>
-    event$.pipe(
-      filter((event) => asksForNewerSnapshot(event, server)),
-      exhaustMap(() => snapshot$),
-    )
-  const wrapped: Network = (message$, user) =>
-    from(network(merge(message$, request$), user)).pipe(
-      map((event) => (isNeeded$.value ? withoutEntries(event) : event)),
-      connect((event$) => merge(event$, serve(event$))),
-    )
+  const asked$ = new Subject<void>()
+  const receive = (event: NetworkEvent): NetworkEvent => {
+    if (asksForNewerSnapshot(event, server)) asked$.next()
+    return isNeeded$.value ? withoutEntries(event) : event
+  }
+  const own$ = merge(request$, asked$.pipe(exhaustMap(() => snapshot$)))
+  const wrapped: Network = (message$, user) => from(network(merge(message$, own$), user)).pipe(map(receive))
   return Object.assign(wrapped, network)
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Observable } from 'rxjs'
+import { map, type Observable } from 'rxjs'
 import type { Migration } from '../../../src/store/versions/migration.js'
 import { type Deployment, nextMove } from '../../../src/store/versions/rollout.js'
 import { counter, ids } from '../cluster.js'
@@ -52,6 +52,7 @@ describe('a second service', () => {
     const service = restart('n4', withMigration(unchanged))
     restart(leader().id, mended)
     const reads = collect(service.read$())
+    const changes = collect(service.changes().pipe(map(({ state }) => state.counter)))
     run(5_000)
     expect(reads).toEqual([])
     expect(service.getVersion()).not.toBe(2)
@@ -59,6 +60,7 @@ describe('a second service', () => {
     lostMessages.clear()
     run(5_000)
     expect(reads).toEqual([{ counter: 300 }])
+    expect(changes.at(-1)).toBe(300)
     expect(counters()).toEqual([300, 300, 300, 300])
   })
 
