@@ -74,50 +74,50 @@ class SearchRecorder {
   /** Selections that came after a cursor without a seal, and whose own cursor the query has read. */
   readonly probed = new Set<unknown>()
   /** The values that the page knows. */
-  private readonly known: Set<unknown>
+  readonly #known: Set<unknown>
   /** True once the query has read a value that the page may not know. */
-  private hasRead = false
+  #hasRead = false
   /** The number of the run's reads that `hasRead` covers. */
-  private checked = 0
+  #checked = 0
 
   constructor(
     private readonly run: TrackedRun,
     private readonly options: SelectOptions,
   ) {
-    this.known = new Set(leavesOf(options.args))
+    this.#known = new Set(leavesOf(options.args))
   }
 
   /** For the tables of the state. */
   readonly intercept: SearchInterceptor = ({ table, method, args }, perform) => {
-    const mayBeSecret = this.hasReadState()
-    const { found, given, isOpened } = this.withSeals(table, args, perform)
+    const mayBeSecret = this.#hasReadState()
+    const { found, given, isOpened } = this.#withSeals(table, args, perform)
     if (typeof given !== 'object' || given === null || isOpened || (method === 'get' && this.run.isCoarse)) return given
     const bounds = method === 'get' ? { fixed: args, others: [] } : boundsOf(args)
-    if (findFlaw(leavesOf(bounds), '') !== null || (mayBeSecret && !this.areKnown(bounds, found))) return given
+    if (findFlaw(leavesOf(bounds), '') !== null || (mayBeSecret && !this.#areKnown(bounds, found))) return given
     const shown = mayBeSecret && isSelection(found) && found.next === null ? args.map(withoutLimit) : args
     this.disclosed.set(given, { table, method, args: (fromJson(toJson(shown)) as Search['args']).filter((arg) => arg !== null) })
     return given
   }
 
   /** For the tables that the query has made. The page lacks them, so it cannot repeat such a search. */
-  readonly watcher: SearchWatcher = (args, perform) => this.withSeals(null, args, perform).given
+  readonly watcher: SearchWatcher = (args, perform) => this.#withSeals(null, args, perform).given
 
   watchContext(context: RunContext): RunContext {
     const readUser = (): unknown => {
       const { user } = context
-      this.hasRead = true
-      if (isRecord(user)) this.known.add(user['id'])
+      this.#hasRead = true
+      if (isRecord(user)) this.#known.add(user['id'])
       return user
     }
     const readClock = (): number => {
-      this.known.add(context.now)
+      this.#known.add(context.now)
       return context.now
     }
     return contextOf(context.version, readUser, readClock)
   }
 
   /** Does a search with its `after` opened. The query is `given` a selection that seals its `next`. */
-  private withSeals(table: Search['table'] | null, args: Search['args'], perform: (args: Search['args']) => unknown): SealedSearch {
+  #withSeals(table: Search['table'] | null, args: Search['args'], perform: (args: Search['args']) => unknown): SealedSearch {
     const scope = JSON.stringify([this.options.name, table, typeof args[0] === 'string' ? args[0] : null])
     const options = args.at(-1)
     const after = isRecord(options) && typeof options['after'] === 'string' ? options['after'] : null
@@ -125,19 +125,19 @@ class SearchRecorder {
     const found = withSearchWatcher(null, () =>
       perform(opened === null ? args : [...args.slice(0, -1), { ...(options as object), after: opened }]),
     )
-    const given = isSelection(found) ? this.sealSelection(found, scope, opened === null && this.known.has(after)) : found
+    const given = isSelection(found) ? this.#sealSelection(found, scope, opened === null && this.#known.has(after)) : found
     return { found, given, isOpened: opened !== null }
   }
 
   /** True if the query may have seen a secret. Navigating to a table does not count, nor does an unread selection. */
-  private hasReadState(): boolean {
-    const reads = this.run.reads.slice(this.checked)
-    this.checked += reads.length
-    return (this.hasRead ||= reads.some((read) => !isPathToTable(read, this.run) && !read.includes(marks.range)))
+  #hasReadState(): boolean {
+    const reads = this.run.reads.slice(this.#checked)
+    this.#checked += reads.length
+    return (this.#hasRead ||= reads.some((read) => !isPathToTable(read, this.run) && !read.includes(marks.range)))
   }
 
-  private areKnown({ fixed, others }: Bounds, found: unknown): boolean {
-    const isKnown = (value: unknown): boolean => this.known.has(value)
+  #areKnown({ fixed, others }: Bounds, found: unknown): boolean {
+    const isKnown = (value: unknown): boolean => this.#known.has(value)
     const unknown = leavesOf(fixed).filter((value) => !isKnown(value))
     if (!leavesOf(others).every(isKnown)) return false
     if (unknown.length === 0) return true
@@ -145,12 +145,12 @@ class SearchRecorder {
     return unknown.every((value) => shown.includes(value))
   }
 
-  private sealSelection(selection: AnySelection, scope: string, isAfterPlainCursor: boolean): AnySelection {
+  #sealSelection(selection: AnySelection, scope: string, isAfterPlainCursor: boolean): AnySelection {
     const proxy = new Proxy(selection, {
       get: (_, key) => {
         if (key === unsealed) return selection
         const part: unknown = Reflect.get(selection, key)
-        this.hasRead = true
+        this.#hasRead = true
         if (key === 'next' && isAfterPlainCursor) this.probed.add(proxy)
         if (key === 'next' && typeof part === 'string') return this.options.cursors.seal(scope, part)
         return typeof part === 'function' && key !== 'constructor' ? (part.bind(selection) as unknown) : part

@@ -5,20 +5,20 @@ import { Subscription, type Observable } from 'rxjs'
  * wait for would still cost time.
  */
 export class Following<T> {
-  private following = new Subscription()
+  #following = new Subscription()
 
   constructor(private readonly listen: (value: T) => void) {
-    this.following.unsubscribe()
+    this.#following.unsubscribe()
   }
 
   /** Begins again, so the listener gets the present value. */
   follow(value$: Observable<T>): void {
     this.leave()
-    const following = (this.following = new Subscription())
+    const following = (this.#following = new Subscription())
     following.add(value$.subscribe((value) => this.listen(value))) // The first value may make the listener leave.
   }
 
   leave(): void {
-    this.following.unsubscribe()
+    this.#following.unsubscribe()
   }
 }

@@ -27,10 +27,10 @@ interface Timer {
  * the next `flush()`.
  */
 export class TestClock implements SchedulerLike {
-  private readonly timers = new Set<Timer>()
+  readonly #timers = new Set<Timer>()
   /** The last time at which the test itself had work to do. */
-  private busyAt = 0
-  private isActing = false
+  #busyAt = 0
+  #isActing = false
 
   constructor(private readonly test: TestScheduler) {}
 
@@ -41,55 +41,55 @@ export class TestClock implements SchedulerLike {
   schedule<T>(work: Work<T>, delay = 0, state?: T): Subscription {
     let timer: Timer | undefined
     const cancel = (): void => {
-      if (timer !== undefined && this.timers.delete(timer)) timer.action.unsubscribe()
+      if (timer !== undefined && this.#timers.delete(timer)) timer.action.unsubscribe()
     }
     const action: SchedulerAction<T> = Object.assign(new Subscription(cancel), {
       schedule: (next?: T, ms = 0): Subscription => {
         cancel()
         if (action.closed) return action
-        if (!this.isActing) this.busyAt = this.now()
+        if (!this.#isActing) this.#busyAt = this.now()
         const run = (): void => {
           work.call(action, next)
-          if (!this.timers.has(timer!)) action.unsubscribe()
+          if (!this.#timers.has(timer!)) action.unsubscribe()
         }
-        this.enter((timer = { due: this.now() + Math.max(0, ms), run, action: Subscription.EMPTY }))
+        this.#enter((timer = { due: this.now() + Math.max(0, ms), run, action: Subscription.EMPTY }))
         return action
       },
     })
     return action.schedule(state, delay)
   }
 
-  private enter(timer: Timer): void {
-    this.timers.add(timer)
-    timer.action = this.test.schedule(() => this.fire(timer), Math.max(0, timer.due - this.now()))
+  #enter(timer: Timer): void {
+    this.#timers.add(timer)
+    timer.action = this.test.schedule(() => this.#fire(timer), Math.max(0, timer.due - this.now()))
   }
 
-  private fire(timer: Timer): void {
-    if (this.test.actions.length >= this.timers.size) this.busyAt = this.now()
-    if (this.isOver()) return this.pause()
-    this.timers.delete(timer)
-    this.isActing = true
+  #fire(timer: Timer): void {
+    if (this.test.actions.length >= this.#timers.size) this.#busyAt = this.now()
+    if (this.#isOver()) return this.#pause()
+    this.#timers.delete(timer)
+    this.#isActing = true
     try {
       timer.run()
     } finally {
-      this.isActing = false
+      this.#isActing = false
     }
   }
 
-  private isOver(): boolean {
+  #isOver(): boolean {
     const end = this.now() - lingerMs
-    return this.busyAt < end && this.test.maxFrames === Infinity && expectedFrames(this.test).every((frame) => frame < end)
+    return this.#busyAt < end && this.test.maxFrames === Infinity && expectedFrames(this.test).every((frame) => frame < end)
   }
 
   /** A hot observable begins with the next `flush()`. */
-  private pause(): void {
-    for (const { action } of this.timers) action.unsubscribe()
-    this.test.createHotObservable('|').subscribe({ complete: () => this.resume() })
+  #pause(): void {
+    for (const { action } of this.#timers) action.unsubscribe()
+    this.test.createHotObservable('|').subscribe({ complete: () => this.#resume() })
   }
 
-  private resume(): void {
-    this.busyAt = this.now()
-    for (const timer of [...this.timers]) if (timer.action.closed) this.enter(timer)
+  #resume(): void {
+    this.#busyAt = this.now()
+    for (const timer of [...this.#timers]) if (timer.action.closed) this.#enter(timer)
   }
 }
 

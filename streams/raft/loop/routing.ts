@@ -16,7 +16,7 @@ export class Routing {
   /** All other effects: for timers, clients and the state machine. */
   readonly effect$ = new HotByTag<Effect>()
 
-  private readonly rejectionOf = rejections()
+  readonly #rejectionOf = rejections()
 
   constructor(
     private readonly first: RunOptions['initial'],
@@ -44,14 +44,14 @@ export class Routing {
       case 'ReadChunk':
         return this.toSnapshots$.next(effect)
       case 'Ignored':
-        return this.report(effect)
+        return this.#report(effect)
       default:
         return this.effect$.next(effect)
     }
   }
 
-  private report(ignored: EffectOf<'Ignored'>): void {
-    const rejection = this.rejectionOf(ignored, this.state$.value!.currentTerm)
+  #report(ignored: EffectOf<'Ignored'>): void {
+    const rejection = this.#rejectionOf(ignored, this.state$.value!.currentTerm)
     if (rejection !== null) this.rejected(rejection)
   }
 }

@@ -129,31 +129,31 @@ export const run =
  * allocation.
  */
 class EffectQueue {
-  private slots: (Effect | null)[] = []
-  private head = 0
-  private tail = 0
+  #slots: (Effect | null)[] = []
+  #head = 0
+  #tail = 0
 
   get isEmpty(): boolean {
-    if (this.head < this.tail) return false
-    if (this.tail > keptSlots) this.slots = []
-    this.head = this.tail = 0
+    if (this.#head < this.#tail) return false
+    if (this.#tail > keptSlots) this.#slots = []
+    this.#head = this.#tail = 0
     return true
   }
 
   add(effects: ReadonlyArray<Effect>): void {
-    for (let i = 0; i < effects.length; i++) this.slots[this.tail++] = effects[i]!
+    for (let i = 0; i < effects.length; i++) this.#slots[this.#tail++] = effects[i]!
   }
 
   /** Removes the effects that are done. */
   compact(): void {
-    this.slots = this.slots.slice(this.head, this.tail)
-    this.tail -= this.head
-    this.head = 0
+    this.#slots = this.#slots.slice(this.#head, this.#tail)
+    this.#tail -= this.#head
+    this.#head = 0
   }
 
   take(): Effect {
-    const effect = this.slots[this.head]!
-    this.slots[this.head++] = null
+    const effect = this.#slots[this.#head]!
+    this.#slots[this.#head++] = null
     return effect
   }
 }

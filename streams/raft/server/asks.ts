@@ -38,11 +38,11 @@ interface Waiting {
 export class Asks implements Beside {
   /** Questions and answers to send. */
   readonly message$ = new Hot<Message>()
-  private readonly waiting = new Map<MessageSeq, Waiting>()
+  readonly #waiting = new Map<MessageSeq, Waiting>()
   /** The runs of learners whose data directory the configuration does not name yet. The core keeps none of these. */
-  private readonly unnamed = new WeakMap<Member, Run | null | undefined>()
-  private asked = 0
-  private last = 0
+  readonly #unnamed = new WeakMap<Member, Run | null | undefined>()
+  #asked = 0
+  #last = 0
 
   constructor(private readonly options: AsksOptions) {}
 
@@ -54,14 +54,14 @@ export class Asks implements Beside {
     const { id, server } = this.options
     const now = server()
     if (now === null) return null
-    if (to === id) return this.answerTo(data)
-    if (!this.answers(now, to)) return null
+    if (to === id) return this.#answerTo(data)
+    if (!this.#answers(now, to)) return null
     return new Observable((subscriber) => {
       // A former process of this server may have asked too, so the numbers go on from its own.
-      this.last = Math.max(this.last, now.counters.messages) + 1
-      const seq = messageSeq(this.last)
-      this.waiting.set(seq, { to, subscriber })
-      subscriber.add(() => this.waiting.delete(seq))
+      this.#last = Math.max(this.#last, now.counters.messages) + 1
+      const seq = messageSeq(this.#last)
+      this.#waiting.set(seq, { to, subscriber })
+      subscriber.add(() => this.#waiting.delete(seq))
       this.message$.next({ _tag: 'Ask', from: id, to, seq, term: now.currentTerm, data })
     })
   }
@@ -69,52 +69,52 @@ export class Asks implements Beside {
   /** True if the event is for this module, and not for Raft. */
   takes(event: NetworkEvent): boolean {
     if (event._tag === 'Unreachable')
-      for (const { to, subscriber } of [...this.waiting.values()]) if (to === event.peer) subscriber.complete()
+      for (const { to, subscriber } of [...this.#waiting.values()]) if (to === event.peer) subscriber.complete()
     if (event._tag !== 'Received') return false
     const { message, incarnation = null } = event
-    if (message._tag === 'AppendEntriesReply') this.hear(message.from, event.run)
-    if (message._tag === 'Answer') this.answered(message)
+    if (message._tag === 'AppendEntriesReply') this.#hear(message.from, event.run)
+    if (message._tag === 'Answer') this.#answered(message)
     else if (message._tag === 'Ask') {
-      if (isMember(this.options.server(), message.from, incarnation)) this.answer(message)
+      if (isMember(this.options.server(), message.from, incarnation)) this.#answer(message)
     } else return false
     return true
   }
 
-  private hear(from: NodeId, run: Run | null | undefined): void {
+  #hear(from: NodeId, run: Run | null | undefined): void {
     const server = this.options.server()
     const member = server && memberOf(server.log.configuration, from)
-    if (member?.incarnation === null) this.unnamed.set(member, run)
+    if (member?.incarnation === null) this.#unnamed.set(member, run)
   }
 
   /**
    * True if the last run of the member says that it answers. Storages without incarnations have no runs to report: then
    * all servers count as this build.
    */
-  private answers({ incarnation, log, lastRuns }: Server, to: NodeId): boolean {
+  #answers({ incarnation, log, lastRuns }: Server, to: NodeId): boolean {
     const member = memberOf(log.configuration, to)
-    const run = member && (lastRunOf(lastRuns, to, member.incarnation) ?? this.unnamed.get(member))
+    const run = member && (lastRunOf(lastRuns, to, member.incarnation) ?? this.#unnamed.get(member))
     // Followers do not hear each other. So the run may be unknown, or one from before an upgrade.
     const isOutdated = (run?.stateMachineVersion ?? 1) < stateMachineVersionOf(log.configuration)
     return incarnation === null || run?.answers === true || (this.options.isOfHost && isOutdated)
   }
 
-  private answered({ from: sender, re, data }: Answer): void {
-    const one = this.waiting.get(re)
+  #answered({ from: sender, re, data }: Answer): void {
+    const one = this.#waiting.get(re)
     if (one?.to !== sender) return
     one.subscriber.next(data)
     one.subscriber.complete()
   }
 
-  private answer({ from: to, seq: re, term, data }: Ask): void {
+  #answer({ from: to, seq: re, term, data }: Ask): void {
     const { id, maxAsked } = this.options
-    if (this.asked >= maxAsked) return
-    this.asked++
-    this.answerTo(data)
+    if (this.#asked >= maxAsked) return
+    this.#asked++
+    this.#answerTo(data)
       .subscribe((answered) => this.message$.next({ _tag: 'Answer', from: id, to, re, term, data: answered }))
-      .add(() => this.asked--)
+      .add(() => this.#asked--)
   }
 
-  private answerTo(question: Uint8Array): Observable<Uint8Array> {
+  #answerTo(question: Uint8Array): Observable<Uint8Array> {
     return defer(() => this.options.answer(question)).pipe(
       take(1),
       filter(isBytes),

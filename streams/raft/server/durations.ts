@@ -13,20 +13,20 @@ const boundsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_00
 /** Counts durations. Its memory does not grow. */
 export class Histogram {
   /** By the first bound that is long enough; the last slot is for those beyond all bounds. */
-  private readonly counts = Array.from({ length: boundsMs.length + 1 }, () => 0)
-  private sumMs = 0
+  readonly #counts = Array.from({ length: boundsMs.length + 1 }, () => 0)
+  #sumMs = 0
 
   add(ms: number, times = 1): void {
     let slot = 0
     while (slot < boundsMs.length && ms > boundsMs[slot]!) slot++
-    this.counts[slot]! += times
-    this.sumMs += ms * times
+    this.#counts[slot]! += times
+    this.#sumMs += ms * times
   }
 
   get durations(): Durations {
     let count = 0
-    const atMost = boundsMs.map((ms, slot) => ({ ms, count: (count += this.counts[slot]!) }))
-    return { count: count + this.counts[boundsMs.length]!, sumMs: this.sumMs, atMost }
+    const atMost = boundsMs.map((ms, slot) => ({ ms, count: (count += this.#counts[slot]!) }))
+    return { count: count + this.#counts[boundsMs.length]!, sumMs: this.#sumMs, atMost }
   }
 }
 
@@ -41,18 +41,19 @@ const keptSlots = 256
  * millisecond share a slot.
  */
 export class IndexWaits {
-  private readonly histogram = new Histogram()
+  readonly #histogram = new Histogram()
   /** Two lists, and no object for each slot: the last of its indexes, and the time since which they wait. */
-  private upTo: number[] = []
-  private since: number[] = []
-  private head = 0
-  private last = 0
+  #upTo: number[] = []
+  #since: number[] = []
+  #head = 0
+  #last = 0
 
   /** From `at` on, all indexes up to `index` wait. */
   begin(index: number, at: number): void {
-    const { upTo, since } = this
+    const upTo = this.#upTo
+    const since = this.#since
     const newest = upTo.length - 1
-    if (newest >= this.head && (since[newest] === at || upTo.length === maxSlots)) upTo[newest] = index
+    if (newest >= this.#head && (since[newest] === at || upTo.length === maxSlots)) upTo[newest] = index
     else {
       upTo.push(index)
       since.push(at)
@@ -61,34 +62,35 @@ export class IndexWaits {
 
   /** At `at` the wait is over for all indexes up to `index`. */
   end(index: number, at: number): void {
-    const { upTo, since } = this
-    while (this.head < upTo.length && this.last < index) {
-      const slot = upTo[this.head]!
+    const upTo = this.#upTo
+    const since = this.#since
+    while (this.#head < upTo.length && this.#last < index) {
+      const slot = upTo[this.#head]!
       const until = Math.min(index, slot)
-      if (until > this.last) this.histogram.add(at - since[this.head]!, until - this.last)
-      this.last = Math.max(this.last, until)
+      if (until > this.#last) this.#histogram.add(at - since[this.#head]!, until - this.#last)
+      this.#last = Math.max(this.#last, until)
       if (slot > index) return
-      this.head++
+      this.#head++
     }
-    this.last = Math.max(this.last, index)
-    if (this.head > upTo.length / 2 && this.head >= keptSlots) this.giveBack()
+    this.#last = Math.max(this.#last, index)
+    if (this.#head > upTo.length / 2 && this.#head >= keptSlots) this.#giveBack()
   }
 
   /** Nothing waits any more. The next index to wait comes after `index`. */
   forget(index: number): void {
-    this.upTo = []
-    this.since = []
-    this.head = 0
-    this.last = index
+    this.#upTo = []
+    this.#since = []
+    this.#head = 0
+    this.#last = index
   }
 
   get durations(): Durations {
-    return this.histogram.durations
+    return this.#histogram.durations
   }
 
-  private giveBack(): void {
-    this.upTo.splice(0, this.head)
-    this.since.splice(0, this.head)
-    this.head = 0
+  #giveBack(): void {
+    this.#upTo.splice(0, this.#head)
+    this.#since.splice(0, this.#head)
+    this.#head = 0
   }
 }

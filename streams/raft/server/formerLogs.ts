@@ -11,7 +11,7 @@ const maxBytes = 64 << 20
  */
 export class FormerLogs {
   /** The oldest first. The entries of each are committed up to `upTo`. */
-  private logs: { readonly log: Log; readonly upTo: LogIndex }[] = []
+  #logs: { readonly log: Log; readonly upTo: LogIndex }[] = []
 
   /**
    * A snapshot has replaced the log. A reader may always finish one. If the next snapshot finds it still there, it
@@ -19,20 +19,20 @@ export class FormerLogs {
    */
   add(log: Log, upTo: LogIndex, next: number, isWaiting: boolean): void {
     this.dropBefore(next)
-    const entries = this.logs.reduce((sum, former) => sum + former.upTo - former.log.base.index, 0)
-    const bytes = this.logs.reduce((sum, former) => sum + former.log.bytes, 0)
-    const keepsUp = this.logs.length === 0 || (isWaiting && entries <= maxEntries && bytes <= maxBytes)
-    this.logs = keepsUp ? [...this.logs, { log, upTo }] : []
+    const entries = this.#logs.reduce((sum, former) => sum + former.upTo - former.log.base.index, 0)
+    const bytes = this.#logs.reduce((sum, former) => sum + former.log.bytes, 0)
+    const keepsUp = this.#logs.length === 0 || (isWaiting && entries <= maxEntries && bytes <= maxBytes)
+    this.#logs = keepsUp ? [...this.#logs, { log, upTo }] : []
     this.dropBefore(next)
   }
 
   /** The log that has the entry at `index`. */
   logAt(index: number): Log | undefined {
-    return this.logs.find(({ log, upTo }) => log.base.index < index && index <= upTo)?.log
+    return this.#logs.find(({ log, upTo }) => log.base.index < index && index <= upTo)?.log
   }
 
   /** Forgets the logs that a reader at `next` has finished. If it has a gap before it, it needs none. */
   dropBefore(next: number): void {
-    while (this.logs.length > 0 && (this.logs[0]!.upTo < next || this.logs[0]!.log.base.index >= next)) this.logs.shift()
+    while (this.#logs.length > 0 && (this.#logs[0]!.upTo < next || this.#logs[0]!.log.base.index >= next)) this.#logs.shift()
   }
 }

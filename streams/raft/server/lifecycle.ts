@@ -27,88 +27,88 @@ export class Lifecycle {
   storage: RunningStorage | null = null
   /** What has made the server fail, for the errors of its callers. */
   failure: { readonly cause: unknown } | undefined
-  private phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
+  #phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
   // Subjects, not subscriptions: a listener of the first state may stop the server before there is a subscription.
   /** Emits when the server begins to stop. Its storage is still open then. */
   readonly haltLoop$ = new Subject<void>()
-  private readonly releaseStorage$ = new Subject<void>()
+  readonly #releaseStorage$ = new Subject<void>()
   /** Work that goes on after the loop has ended: the write in flight, then the closing of the storage. */
-  private readonly finishing = new Subscription()
-  private writing$: Observable<never> = EMPTY
+  readonly #finishing = new Subscription()
+  #writing$: Observable<never> = EMPTY
 
   constructor(private readonly options: LifecycleOptions) {}
 
   start(): void {
-    if (this.phase !== 'built') return
-    this.phase = 'running'
+    if (this.#phase !== 'built') return
+    this.#phase = 'running'
     // Do not use `take(1)`: the storage is open only while it is subscribed to.
     defer(() => this.options.storage.open())
       .pipe(
         throwIfEmpty(() => new Error('The storage completed without an OpenStorage: open() must emit one.')),
-        tap((opened) => this.run(opened)),
-        takeUntil(this.releaseStorage$),
+        tap((opened) => this.#run(opened)),
+        takeUntil(this.#releaseStorage$),
       )
-      .subscribe({ error: this.fail })
+      .subscribe({ error: this.#fail })
   }
 
   close(): void {
-    if (this.phase === 'built') this.stop({ _tag: 'Closed' })
-    if (this.phase !== 'running') return
-    this.phase = 'closing'
+    if (this.#phase === 'built') this.#stop({ _tag: 'Closed' })
+    if (this.#phase !== 'running') return
+    this.#phase = 'closing'
     // Subscribe before the loop ends. Otherwise the write would lose its last subscriber and be cancelled.
-    this.finishing.add(this.writing$.subscribe({ error: () => undefined }))
+    this.#finishing.add(this.#writing$.subscribe({ error: () => undefined }))
     this.haltLoop$.next()
-    if (this.storage === null) this.stop({ _tag: 'Closed' })
-    else this.finish(this.storage)
+    if (this.storage === null) this.#stop({ _tag: 'Closed' })
+    else this.#finish(this.storage)
   }
 
   kill(): void {
-    this.stop({ _tag: 'Killed' })
+    this.#stop({ _tag: 'Killed' })
   }
 
-  private finish(storage: Pick<OpenStorage, 'close'>): void {
-    if (this.isOver) return // A listener of the last step has killed the server.
-    this.finishing.add(
+  #finish(storage: Pick<OpenStorage, 'close'>): void {
+    if (this.#isOver) return // A listener of the last step has killed the server.
+    this.#finishing.add(
       concat(
-        this.writing$,
+        this.#writing$,
         defer(() => storage.close()),
-      ).subscribe({ error: this.fail, complete: () => this.stop({ _tag: 'Closed' }) }),
+      ).subscribe({ error: this.#fail, complete: () => this.#stop({ _tag: 'Closed' }) }),
     )
   }
 
-  private get isOver(): boolean {
-    return this.phase === 'stopped'
+  get #isOver(): boolean {
+    return this.#phase === 'stopped'
   }
 
   /** True from the moment at which nothing new is taken. */
   get isEnding(): boolean {
-    return this.phase === 'closing' || this.isOver
+    return this.#phase === 'closing' || this.#isOver
   }
 
-  private run(opened: OpenStorage): void {
+  #run(opened: OpenStorage): void {
     if (this.storage !== null) return
     this.storage = withoutRecovered(opened)
-    const loop$ = this.options.loop(opened.recovered, { write: this.write, snapshots: opened.snapshots })
-    if (this.phase !== 'running') return
-    loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: this.options.onStep, error: this.fail })
+    const loop$ = this.options.loop(opened.recovered, { write: this.#write, snapshots: opened.snapshots })
+    if (this.#phase !== 'running') return
+    loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: this.options.onStep, error: this.#fail })
   }
 
-  private readonly write: OpenStorage['write'] = (batch) => {
+  readonly #write: OpenStorage['write'] = (batch) => {
     const done$ = this.storage!.write(batch)
     if (done$ === EMPTY) return EMPTY // It is done already, so there is nothing to finish.
-    this.writing$ = new SharedEnd(from(done$))
-    return this.writing$
+    this.#writing$ = new SharedEnd(from(done$))
+    return this.#writing$
   }
 
-  private readonly fail = (error: unknown): void => this.stop(reasonOf(error))
+  readonly #fail = (error: unknown): void => this.#stop(reasonOf(error))
 
-  private stop(reason: StopReason): void {
-    if (this.isOver) return
-    this.phase = 'stopped'
+  #stop(reason: StopReason): void {
+    if (this.#isOver) return
+    this.#phase = 'stopped'
     if ('message' in reason) this.failure = { cause: ('cause' in reason ? reason.cause : undefined) ?? reason }
     this.haltLoop$.next()
-    tearDownSafely(() => this.finishing.unsubscribe())
-    tearDownSafely(() => this.releaseStorage$.next())
+    tearDownSafely(() => this.#finishing.unsubscribe())
+    tearDownSafely(() => this.#releaseStorage$.next())
     for (const stream$ of this.options.completes) stream$.complete()
     this.stopped$.next(reason)
     completeSafely(this.stopped$)

@@ -30,7 +30,7 @@ export class Observed {
   readonly configuration$ = this.state$.milestone$.pipe(changesOf(({ log }) => log.configuration))
   readonly lastRuns$ = this.state$.milestone$.pipe(changesOf(({ lastRuns }) => lastRuns))
   readonly counters = counting()
-  private readonly copies = new Map<string, number>()
+  readonly #copies = new Map<string, number>()
 
   /** `group` is the number of its group. */
   constructor(
@@ -60,14 +60,14 @@ export class Observed {
 
   readonly onRejected = (what: Rejected): void => {
     this.counters.rejected()
-    if (what.kind === 'copy' && what.from !== null) this.copies.set(what.from, this.scheduler.now())
+    if (what.kind === 'copy' && what.from !== null) this.#copies.set(what.from, this.scheduler.now())
     this.rejected$.next(what)
   }
 
   /** The servers that call again and again from a copy of their data directory. */
   refusedCopies(): ReadonlyArray<string> {
     const since = this.scheduler.now() - copyReportedMs
-    for (const [id, at] of this.copies) if (at < since) this.copies.delete(id)
-    return [...this.copies.keys()].sort(byCodeUnit)
+    for (const [id, at] of this.#copies) if (at < since) this.#copies.delete(id)
+    return [...this.#copies.keys()].sort(byCodeUnit)
   }
 }

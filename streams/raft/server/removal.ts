@@ -17,54 +17,54 @@ import { isNotice, notice, numberIn, withNumber } from './notice.js'
 export class Removal implements Beside {
   /** The notices to send. */
   readonly message$ = new Hot<Message>()
-  private server: Server | null = null
+  #server: Server | null = null
   /** The last configuration that was the latest and committed. */
-  private settled: Configuration | null = null
+  #settled: Configuration | null = null
   /** This server's configuration when it last reported. */
-  private reported: Configuration | null = null
+  #reported: Configuration | null = null
 
   constructor(private readonly report: (rejected: Rejected) => void) {}
 
   /** Takes each state. The leader tells a server once, when its removal is committed. */
   follow(server: Server): void {
-    const { settled: before } = this
-    const { log, commitIndex, role } = (this.server = server)
+    const before = this.#settled
+    const { log, commitIndex, role } = (this.#server = server)
     if (log.configuration === before || log.configurationIndex > commitIndex) return
-    this.settled = log.configuration
-    if (before !== null && role._tag === 'Leader') for (const id of members(before)) this.tell(id)
+    this.#settled = log.configuration
+    if (before !== null && role._tag === 'Leader') for (const id of members(before)) this.#tell(id)
   }
 
   /** True for a notice. A server that missed its own is told by any member when it connects, or asks for a vote. */
   takes(event: NetworkEvent): boolean {
-    if (event._tag === 'RunHeard') this.tell(event.heard.id)
+    if (event._tag === 'RunHeard') this.#tell(event.heard.id)
     if (event._tag !== 'Received') return false
     const { message } = event
-    if (message._tag === 'PreVote' || message._tag === 'RequestVote') this.tell(message.from)
+    if (message._tag === 'PreVote' || message._tag === 'RequestVote') this.#tell(message.from)
     if (!isNotice(message)) return false
-    this.hear(message)
+    this.#hear(message)
     return true
   }
 
   /** Only a committed configuration is certain. A server that joins may know none yet. */
-  private tell(to: NodeId): void {
-    if (this.server === null) return
-    const { id: from, log, commitIndex } = this.server
+  #tell(to: NodeId): void {
+    if (this.#server === null) return
+    const { id: from, log, commitIndex } = this.#server
     const all = members(log.configuration)
     if (log.configurationIndex > commitIndex || commitIndex === 0 || all.length === 0 || all.includes(to) || to === from) return
-    this.message$.next(notice(this.server, to, withNumber(commitIndex, 8)))
+    this.message$.next(notice(this.#server, to, withNumber(commitIndex, 8)))
   }
 
   /**
    * The sender may be behind: its word counts only if it has committed as far as the entry that names this server. A
    * server without entries has not joined yet, whatever its first configuration says.
    */
-  private hear({ from, to, data }: Answer): void {
-    if (this.server?.id !== to || data.length !== 8) return
-    const { id, incarnation, log } = this.server
+  #hear({ from, to, data }: Answer): void {
+    if (this.#server?.id !== to || data.length !== 8) return
+    const { id, incarnation, log } = this.#server
     const isNewer = numberIn(data) >= log.configurationIndex
     const isMember = log.lastIndex > 0 && members(log.configuration).includes(id) && isNamed(log.configuration, id, incarnation)
-    if (!isNewer || !isMember || this.reported === log.configuration) return
-    this.reported = log.configuration
+    if (!isNewer || !isMember || this.#reported === log.configuration) return
+    this.#reported = log.configuration
     const reason = `${from} says that ${id} was removed from the cluster. It gets no entries and answers no commands, unless it is added again.`
     this.report({ _tag: 'Rejected', from, kind: 'removed', reason })
   }

@@ -124,16 +124,16 @@ interface Seen<C, R> extends Pick<AppliedSink<C, R>, 'apply$' | 'restore$' | 're
 
 /** One run of the state machine's sink. */
 class Applying<C, R> {
-  private readonly queue = new ApplyQueue()
-  private apply$ = new MachineInput<C>(() => this.schedule())
-  private machine: Subscription | undefined
-  private turn: Subscription | undefined
-  private inTurn = false
-  private restoring = false
+  readonly #queue = new ApplyQueue()
+  #apply$ = new MachineInput<C>(() => this.#schedule())
+  #machine: Subscription | undefined
+  #turn: Subscription | undefined
+  #inTurn = false
+  #restoring = false
   /** Answered commands that were not yet reported to the core. */
-  private reached: LogIndex | null = null
+  #reached: LogIndex | null = null
   /** The entries that only a `scanMachine` reads. They count as answered when their turn comes. */
-  private readonly skipped = new Set<LogIndex | null>()
+  readonly #skipped = new Set<LogIndex | null>()
 
   constructor(
     private readonly options: AppliedOptions<C, R>,
@@ -141,53 +141,53 @@ class Applying<C, R> {
     private readonly subscriber: Subscriber<RaftEvent>,
   ) {
     subscriber.add(() => {
-      this.turn?.unsubscribe()
-      this.machine?.unsubscribe()
+      this.#turn?.unsubscribe()
+      this.#machine?.unsubscribe()
     })
   }
 
   /** With `awaitsSnapshot`, the state machine begins with a snapshot. */
   start(awaitsSnapshot: boolean): void {
-    if (!awaitsSnapshot) this.begin(null)
+    if (!awaitsSnapshot) this.#begin(null)
   }
 
   handOver(effect: Parameters<ApplyQueue['add']>[0]): void {
-    this.queue.add(effect)
-    this.schedule()
+    this.#queue.add(effect)
+    this.#schedule()
   }
 
-  private schedule(): void {
-    this.turn ??= this.options.scheduler.schedule(this.takeTurn)
+  #schedule(): void {
+    this.#turn ??= this.options.scheduler.schedule(this.#takeTurn)
   }
 
-  private readonly takeTurn = (): void => {
-    this.turn = undefined
-    this.inTurn = true
-    const goesOn = this.limitTurn()
-    const left = this.queue.giveTo(this.give, this.apply$.flush(this.options.maxAppliesPerTurn), goesOn)
-    this.inTurn = false
-    this.reportReached()
-    if (left === 0 || (this.queue.hasUngiven && !this.subscriber.closed)) this.schedule()
-    else this.restoreNext()
+  readonly #takeTurn = (): void => {
+    this.#turn = undefined
+    this.#inTurn = true
+    const goesOn = this.#limitTurn()
+    const left = this.#queue.giveTo(this.#give, this.#apply$.flush(this.options.maxAppliesPerTurn), goesOn)
+    this.#inTurn = false
+    this.#reportReached()
+    if (left === 0 || (this.#queue.hasUngiven && !this.subscriber.closed)) this.#schedule()
+    else this.#restoreNext()
   }
 
-  private readonly isOpen = (): boolean => !this.subscriber.closed
+  readonly #isOpen = (): boolean => !this.subscriber.closed
 
   /** Returns a function that says whether the turn that begins now may go on. */
-  private limitTurn(): () => boolean {
+  #limitTurn(): () => boolean {
     const { maxApplyMsPerTurn, scheduler } = this.options
-    if (maxApplyMsPerTurn === undefined) return this.isOpen
+    if (maxApplyMsPerTurn === undefined) return this.#isOpen
     const now = wallNowOf(scheduler)
     const deadline = now() + maxApplyMsPerTurn
-    return () => this.isOpen() && now() < deadline
+    return () => this.#isOpen() && now() < deadline
   }
 
-  private readonly give = (index: LogIndex, term: Term, bytes: Uint8Array): void => {
+  readonly #give = (index: LogIndex, term: Term, bytes: Uint8Array): void => {
     const { stateMachine, decode, isAnnotated = false } = this.options
     const isCommand = hasCommand(bytes)
     if (!isCommand && !isAnnotated) {
-      this.skipped.add(index)
-      return this.answerSkipped()
+      this.#skipped.add(index)
+      return this.#answerSkipped()
     }
     let command: C
     let copy: ApplyMsg<C> | undefined
@@ -196,102 +196,102 @@ class Applying<C, R> {
       // Without a listener, make no message: these messages were a third of the allocations of a commit.
       if (this.seen.apply$.observed && isCommand) copy = { index, term, command: decode(new Uint8Array(contentIn(bytes))) }
     } catch (cause) {
-      return this.fail(
+      return this.#fail(
         `The command at index ${index} cannot be decoded: every server of a cluster must use the same codec. What \`decode\` threw is the cause.`,
         cause,
       )
     }
     this.seen.given(index)
     if (copy !== undefined) this.seen.apply$.next(copy)
-    if (stateMachine === null) this.answer(index, undefined as R)
-    else this.apply$.next({ index, term, command })
+    if (stateMachine === null) this.#answer(index, undefined as R)
+    else this.#apply$.next({ index, term, command })
   }
 
-  private answer(index: LogIndex, result: R): void {
-    const { expected } = this.queue
+  #answer(index: LogIndex, result: R): void {
+    const { expected } = this.#queue
     if (index !== expected) {
-      return this.fail(
+      return this.#fail(
         `The state machine answered for index ${index} where ${expected === null ? 'nothing was asked' : `${expected} was next`}: answer each command once, in order.`,
       )
     }
-    const term = this.queue.answered()
-    this.apply$.dropUpTo(index)
-    this.reached = index
+    const term = this.#queue.answered()
+    this.#apply$.dropUpTo(index)
+    this.#reached = index
     this.seen.result$.next(result === hadBefore ? { _tag: 'Restored', index } : { _tag: 'Applied', index, term, result })
     // A state machine may answer hundreds of commands in a row: the core is notified once, in the next turn.
-    if (!this.inTurn) this.schedule()
+    if (!this.#inTurn) this.#schedule()
   }
 
-  private answerSkipped(): void {
-    while (this.skipped.size > 0 && this.skipped.delete(this.queue.expected)) this.answer(this.queue.expected!, undefined as R)
+  #answerSkipped(): void {
+    while (this.#skipped.size > 0 && this.#skipped.delete(this.#queue.expected)) this.#answer(this.#queue.expected!, undefined as R)
   }
 
-  private reportReached(): void {
-    const index = this.reached
+  #reportReached(): void {
+    const index = this.#reached
     if (index === null) return
-    this.reached = null
+    this.#reached = null
     this.subscriber.next({ _tag: 'Applied', index })
   }
 
-  private restoreNext(): void {
-    const { restore } = this.queue
-    if (restore === null || this.restoring || this.subscriber.closed) return
+  #restoreNext(): void {
+    const { restore } = this.#queue
+    if (restore === null || this.#restoring || this.subscriber.closed) return
     const { readSnapshot } = this.options
     if (readSnapshot === undefined)
-      return this.fail(
+      return this.#fail(
         'The log begins after a snapshot, and this server has no option `snapshots`: all servers of a cluster need it, or none.',
       )
-    this.restoring = true
+    this.#restoring = true
     const { snapshot, base } = restore
     this.subscriber.add(
       defer(() => readSnapshot(snapshot.ref, snapshot.size, base.index))
         .pipe(throwIfEmpty(() => withoutValue(base.index)))
         .subscribe({
           next: (data) => {
-            this.restoring = false
-            this.queue.restored()
-            this.begin({ index: base.index, data })
+            this.#restoring = false
+            this.#queue.restored()
+            this.#begin({ index: base.index, data })
             this.subscriber.next({ _tag: 'Applied', index: base.index })
-            this.schedule()
+            this.#schedule()
           },
           error: (error: unknown) => this.subscriber.error(error),
         }),
     )
   }
 
-  private begin(snapshot: Snapshot | null): void {
-    this.machine?.unsubscribe()
+  #begin(snapshot: Snapshot | null): void {
+    this.#machine?.unsubscribe()
     const plain = snapshot && { ...snapshot, data: contentIn(snapshot.data) }
-    if (plain !== null) this.reportRestored(plain)
-    this.apply$ = new MachineInput<C>(() => this.schedule())
-    this.machine = this.answersAfter(this.options.isAnnotated === true ? snapshot : plain).subscribe({
+    if (plain !== null) this.#reportRestored(plain)
+    this.#apply$ = new MachineInput<C>(() => this.#schedule())
+    this.#machine = this.#answersAfter(this.options.isAnnotated === true ? snapshot : plain).subscribe({
       next: (answer: Applied<R> | undefined) => {
-        if (typeof answer?.index === 'number') this.answer(answer.index, answer.result)
-        else this.fail(`The state machine emitted ${kindOf(answer)} without an index: emit { index, result } for each command.`)
-        this.answerSkipped()
+        if (typeof answer?.index === 'number') this.#answer(answer.index, answer.result)
+        else this.#fail(`The state machine emitted ${kindOf(answer)} without an index: emit { index, result } for each command.`)
+        this.#answerSkipped()
       },
       error: (error: unknown) => {
         if (saysWhy(error)) this.subscriber.error(error)
-        else this.fail('The state machine failed; what it threw is the cause.', error)
+        else this.#fail('The state machine failed; what it threw is the cause.', error)
       },
-      complete: () => this.fail('The state machine completed while its server runs: it must answer as long as it is subscribed to.'),
+      complete: () => this.#fail('The state machine completed while its server runs: it must answer as long as it is subscribed to.'),
     })
   }
 
   /** No closure in `begin` may name the snapshot: they share their variables, so the observer would keep its bytes. */
-  private answersAfter(snapshot: Snapshot | null): Observable<Applied<R>> {
+  #answersAfter(snapshot: Snapshot | null): Observable<Applied<R>> {
     const { stateMachine } = this.options
-    return defer(() => (stateMachine === null ? NEVER : stateMachine(this.apply$, snapshot)))
+    return defer(() => (stateMachine === null ? NEVER : stateMachine(this.#apply$, snapshot)))
   }
 
-  private reportRestored(snapshot: Snapshot): void {
+  #reportRestored(snapshot: Snapshot): void {
     const { index } = snapshot
     this.seen.given(index)
     this.seen.result$.next({ _tag: 'Restored', index })
     this.seen.restore$.next(snapshot)
   }
 
-  private fail(message: string, cause?: unknown): void {
+  #fail(message: string, cause?: unknown): void {
     this.subscriber.error(stateMachineFailed(message, cause))
   }
 }

@@ -3,7 +3,7 @@ import type { SchedulerLike, Subscription } from 'rxjs'
 /** Calls that wait until a leader is known, each for at most `leaderWaitMs`. Their sink bounds their number. */
 export class LeaderWait<Call> {
   /** The timer of each call, oldest first. */
-  private readonly timers = new Map<Call, Subscription>()
+  readonly #timers = new Map<Call, Subscription>()
 
   constructor(
     private readonly options: { readonly scheduler: SchedulerLike; readonly leaderWaitMs?: number | undefined },
@@ -15,22 +15,22 @@ export class LeaderWait<Call> {
   }
 
   get isEmpty(): boolean {
-    return this.timers.size === 0
+    return this.#timers.size === 0
   }
 
   add(call: Call): void {
     const giveUp = (): void => {
-      this.timers.delete(call)
+      this.#timers.delete(call)
       this.refuse(call)
     }
-    this.timers.set(call, this.options.scheduler.schedule(giveUp, this.options.leaderWaitMs))
+    this.#timers.set(call, this.options.scheduler.schedule(giveUp, this.options.leaderWaitMs))
   }
 
   /** Ends the wait of all calls, and returns them in their order. */
   release(): Call[] {
-    const calls = [...this.timers.keys()]
-    for (const timer of this.timers.values()) timer.unsubscribe()
-    this.timers.clear()
+    const calls = [...this.#timers.keys()]
+    for (const timer of this.#timers.values()) timer.unsubscribe()
+    this.#timers.clear()
     return calls
   }
 }

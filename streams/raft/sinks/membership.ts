@@ -46,11 +46,11 @@ export const membership = (options: MembershipOptions): MembershipSink => {
 }
 
 class Operators {
-  private readonly plans = new Map<RequestId, MembershipPlan>()
-  private requests = 0
-  private state$: Observable<Server> = EMPTY
-  private readonly states = new Following<Server>((now) => this.onState(now))
-  private out: Subscriber<RaftEvent> | null = null
+  readonly #plans = new Map<RequestId, MembershipPlan>()
+  #requests = 0
+  #state$: Observable<Server> = EMPTY
+  readonly #states = new Following<Server>((now) => this.#onState(now))
+  #out: Subscriber<RaftEvent> | null = null
 
   constructor(private readonly options: MembershipOptions) {}
 
@@ -58,56 +58,57 @@ class Operators {
     ['ConfigurationAppended', 'MembershipRefused'],
     (effect$, state$) =>
       new Observable<RaftEvent>((subscriber) => {
-        this.out = subscriber
-        this.state$ = state$
-        subscriber.add(effect$.subscribe({ next: (effect) => this.onEffect(effect), error: (error: unknown) => subscriber.error(error) }))
-        subscriber.add(() => this.stop())
+        this.#out = subscriber
+        this.#state$ = state$
+        subscriber.add(effect$.subscribe({ next: (effect) => this.#onEffect(effect), error: (error: unknown) => subscriber.error(error) }))
+        subscriber.add(() => this.#stop())
       }),
   )
 
   changeMembership(request: MembershipRequest): MembershipStory {
     const progress = new MembershipStory()
-    const { out, plans } = this
-    const server = present(this.state$)
+    const out = this.#out
+    const plans = this.#plans
+    const server = present(this.#state$)
     if (server === null || out === null) progress.tell({ _tag: 'NotLeader', leader: null })
     else if (server.role._tag !== 'Leader') progress.tell({ _tag: 'NotLeader', leader: leaderOf(server) })
     else if (plans.size >= maxChanges) progress.tell({ _tag: 'ChangeInFlight', index: server.log.configurationIndex })
     else {
-      const number = ++this.requests
+      const number = ++this.#requests
       const plan = new MembershipPlan(request, progress, {
         ...this.options,
-        ask: (change) => this.out?.next({ _tag: 'MembershipRequested', request: number, change }),
+        ask: (change) => this.#out?.next({ _tag: 'MembershipRequested', request: number, change }),
         ended: () => {
           plans.delete(number)
-          if (plans.size === 0) this.states.leave()
+          if (plans.size === 0) this.#states.leave()
         },
       })
       plans.set(number, plan)
-      this.states.follow(this.state$)
+      this.#states.follow(this.#state$)
       this.options.scheduler.schedule(() => {
-        const now = present(this.state$)
+        const now = present(this.#state$)
         if (now !== null) plan.begin(now)
       })
     }
     return progress
   }
 
-  private onState(now: Server): void {
-    for (const plan of [...this.plans.values()]) plan.onState(now)
+  #onState(now: Server): void {
+    for (const plan of [...this.#plans.values()]) plan.onState(now)
   }
 
-  private onEffect(effect: EffectOf<'ConfigurationAppended' | 'MembershipRefused'>): void {
-    const plan = this.plans.get(effect.request)
+  #onEffect(effect: EffectOf<'ConfigurationAppended' | 'MembershipRefused'>): void {
+    const plan = this.#plans.get(effect.request)
     if (effect._tag === 'MembershipRefused') plan?.refused(effect.refusal)
     else {
-      const now = present(this.state$)
+      const now = present(this.#state$)
       if (now !== null) plan?.appended(effect, now)
     }
   }
 
-  private stop(): void {
-    this.out = null
-    this.state$ = EMPTY
-    for (const plan of [...this.plans.values()]) plan.stopped()
+  #stop(): void {
+    this.#out = null
+    this.#state$ = EMPTY
+    for (const plan of [...this.#plans.values()]) plan.stopped()
   }
 }

@@ -53,18 +53,18 @@ const maxExtensions = 60
 
 /** The plan of one request. New servers come first, then everything else. */
 export class MembershipPlan {
-  private readonly newcomers: ReadonlyArray<NewServer>
-  private readonly voters: ReadonlyArray<NodeId>
-  private phase: 'adding' | 'catching up' | 'changing' = 'adding'
+  readonly #newcomers: ReadonlyArray<NewServer>
+  readonly #voters: ReadonlyArray<NodeId>
+  #phase: 'adding' | 'catching up' | 'changing' = 'adding'
   /** The entry that waits to be committed. */
-  private entry: Appended | null = null
-  private readonly reached = new Map<NodeId, Reached>()
+  #entry: Appended | null = null
+  readonly #reached = new Map<NodeId, Reached>()
   /** The commitIndex when the new voters began to catch up. */
-  private committedBefore = 0
-  private deadline: Subscription | undefined
-  private last: Server | null = null
-  private extensions = 0
-  private over = false
+  #committedBefore = 0
+  #deadline: Subscription | undefined
+  #last: Server | null = null
+  #extensions = 0
+  #over = false
 
   constructor(
     private readonly request: MembershipRequest,
@@ -72,128 +72,128 @@ export class MembershipPlan {
     private readonly context: PlanContext,
   ) {
     const { add = [], promote = [] } = request
-    this.newcomers = add
-    this.voters = [...add.filter(({ learner }) => learner !== true).map(({ id }) => id), ...promote]
+    this.#newcomers = add
+    this.#voters = [...add.filter(({ learner }) => learner !== true).map(({ id }) => id), ...promote]
   }
 
   begin(server: Server): void {
-    if (this.newcomers.length === 0) return this.catchUp(server)
-    const add = this.newcomers.map(({ learner: _, ...member }) => member)
-    this.ask({ add, remove: (this.request.remove ?? []).filter((id) => this.isNewcomer(id)) })
+    if (this.#newcomers.length === 0) return this.#catchUp(server)
+    const add = this.#newcomers.map(({ learner: _, ...member }) => member)
+    this.#ask({ add, remove: (this.request.remove ?? []).filter((id) => this.#isNewcomer(id)) })
   }
 
   appended({ index, term }: EffectOf<'ConfigurationAppended'>, server: Server): void {
-    this.entry = { index, term }
+    this.#entry = { index, term }
     this.onState(server)
   }
 
   refused(refusal: MembershipRefusal): void {
-    const isSecond = this.phase === 'changing' && this.newcomers.length > 0
-    if (!isSecond || refusal._tag !== 'ChangeInFlight') return this.end(refusal)
-    this.phase = 'catching up'
-    this.hurry()
+    const isSecond = this.#phase === 'changing' && this.#newcomers.length > 0
+    if (!isSecond || refusal._tag !== 'ChangeInFlight') return this.#end(refusal)
+    this.#phase = 'catching up'
+    this.#hurry()
   }
 
   stopped(): void {
-    this.end({ _tag: 'Indeterminate', index: this.entry?.index ?? null })
+    this.#end({ _tag: 'Indeterminate', index: this.#entry?.index ?? null })
   }
 
   onState(server: Server): void {
     const leads = server.role._tag === 'Leader'
-    if (this.entry !== null) {
-      if (isCommitted(server, this.entry)) this.committed(server)
-      else if (!leads || server.currentTerm !== this.entry.term) this.end({ _tag: 'Indeterminate', index: this.entry.index })
-    } else if (this.phase === 'catching up') {
-      if (leads) this.watch(server)
-      else this.end({ _tag: 'NotLeader', leader: leaderOf(server) })
+    if (this.#entry !== null) {
+      if (isCommitted(server, this.#entry)) this.#committed(server)
+      else if (!leads || server.currentTerm !== this.#entry.term) this.#end({ _tag: 'Indeterminate', index: this.#entry.index })
+    } else if (this.#phase === 'catching up') {
+      if (leads) this.#watch(server)
+      else this.#end({ _tag: 'NotLeader', leader: leaderOf(server) })
     }
   }
 
-  private committed(server: Server): void {
-    const { index, term } = this.entry!
+  #committed(server: Server): void {
+    const { index, term } = this.#entry!
     const configuration = server.log.configurationAt(index)
-    this.entry = null
+    this.#entry = null
     if (configuration._tag === 'Joint') {
       this.stages.tell({ _tag: 'Joint', index, configuration })
       // The leader appended the new configuration in the same step in which it committed this one.
       const next = server.log.configurationIndex
-      this.entry = { index: next > index ? next : index, term }
-      if (next <= index) this.end({ _tag: 'Indeterminate', index })
+      this.#entry = { index: next > index ? next : index, term }
+      if (next <= index) this.#end({ _tag: 'Indeterminate', index })
       else this.onState(server)
-    } else if (this.phase === 'adding') {
-      this.stages.tell({ _tag: 'Added', ids: this.newcomers.map(({ id }) => id), index })
-      if (this.hasMore) this.catchUp(server)
-      else this.end({ _tag: 'Committed', index, configuration })
-    } else this.end({ _tag: 'Committed', index, configuration })
+    } else if (this.#phase === 'adding') {
+      this.stages.tell({ _tag: 'Added', ids: this.#newcomers.map(({ id }) => id), index })
+      if (this.#hasMore) this.#catchUp(server)
+      else this.#end({ _tag: 'Committed', index, configuration })
+    } else this.#end({ _tag: 'Committed', index, configuration })
   }
 
   /** True if more changes follow after the new servers have joined as learners. */
-  private get hasMore(): boolean {
+  get #hasMore(): boolean {
     const { demote = [], remove = [], move = [] } = this.request
-    return this.voters.length + demote.length + move.length + remove.filter((id) => !this.isNewcomer(id)).length > 0
+    return this.#voters.length + demote.length + move.length + remove.filter((id) => !this.#isNewcomer(id)).length > 0
   }
 
-  private catchUp(server: Server): void {
-    this.phase = 'catching up'
-    this.committedBefore = server.commitIndex
-    this.hurry()
+  #catchUp(server: Server): void {
+    this.#phase = 'catching up'
+    this.#committedBefore = server.commitIndex
+    this.#hurry()
     this.onState(server)
   }
 
   /** Starts the time limit again. */
-  private hurry(): void {
+  #hurry(): void {
     const { scheduler, catchUpTimeoutMs } = this.context
-    this.deadline?.unsubscribe()
-    this.deadline = scheduler.schedule(() => this.giveUp(), catchUpTimeoutMs)
+    this.#deadline?.unsubscribe()
+    this.#deadline = scheduler.schedule(() => this.#giveUp(), catchUpTimeoutMs)
   }
 
-  private watch(server: Server): void {
+  #watch(server: Server): void {
     const { role, log, commitIndex } = server
     if (role._tag !== 'Leader') return
-    this.last = server
+    this.#last = server
     // The leader changes the configuration too, when the newcomers let it raise the version of the cluster.
-    let isReady = this.newcomers.length === 0 || log.configurationIndex <= commitIndex
-    for (const id of this.voters) {
+    let isReady = this.#newcomers.length === 0 || log.configurationIndex <= commitIndex
+    for (const id of this.#voters) {
       const progress = role.follower(id)
       // The core refuses all but learners, and says what is wrong.
       if (progress === undefined || isVoter(log.configuration, progress)) continue
-      this.follow(progress, role.sending(id), log.lastIndex)
-      if (this.over) return
-      isReady &&= this.hasCaughtUp(progress, server)
+      this.#follow(progress, role.sending(id), log.lastIndex)
+      if (this.#over) return
+      isReady &&= this.#hasCaughtUp(progress, server)
     }
-    if (isReady) this.change()
+    if (isReady) this.#change()
   }
 
   /** A learner whose disk hangs may lack only a few entries, but it never stores them. */
-  private hasCaughtUp(progress: Progress, { log, settings }: Server): boolean {
-    return progress.matchIndex >= this.committedBefore && isCaughtUp(progress, log, settings)
+  #hasCaughtUp(progress: Progress, { log, settings }: Server): boolean {
+    return progress.matchIndex >= this.#committedBefore && isCaughtUp(progress, log, settings)
   }
 
   /** Reports how far a new voter is. Each step of it starts the time limit again. */
-  private follow({ id, matchIndex }: Progress, sending: Sending | undefined, lastIndex: LogIndex): void {
+  #follow({ id, matchIndex }: Progress, sending: Sending | undefined, lastIndex: LogIndex): void {
     const now = this.context.scheduler.now()
-    const known = this.reached.get(id)
+    const known = this.#reached.get(id)
     const sentBytes = sending?.offset ?? 0
     const hasMoreLog = known?.matchIndex !== matchIndex
     // A snapshot that was refused begins again, and that is no progress.
     if (!hasMoreLog && sentBytes <= known.sentBytes) return
     const isReported = hasMoreLog || now - known.reportedAt >= reportEveryMs
-    this.reached.set(id, { matchIndex, sentBytes, reportedAt: isReported ? now : known.reportedAt })
-    this.hurry()
+    this.#reached.set(id, { matchIndex, sentBytes, reportedAt: isReported ? now : known.reportedAt })
+    this.#hurry()
     const snapshot = sending && !hasMoreLog && { snapshot: { sentBytes, size: sending.snapshot.size } }
     if (isReported) this.stages.tell({ _tag: 'CatchingUp', id, matchIndex, lastIndex, ...snapshot })
   }
 
-  private change(): void {
+  #change(): void {
     const { demote = [], remove = [], move = [] } = this.request
-    this.deadline?.unsubscribe()
-    this.phase = 'changing'
-    const ids = this.voters.filter((id) => this.reached.has(id))
+    this.#deadline?.unsubscribe()
+    this.#phase = 'changing'
+    const ids = this.#voters.filter((id) => this.#reached.has(id))
     if (ids.length > 0) this.stages.tell({ _tag: 'CaughtUp', ids })
-    this.ask({ promote: this.voters, demote, remove: remove.filter((id) => !this.isNewcomer(id)), move })
+    this.#ask({ promote: this.#voters, demote, remove: remove.filter((id) => !this.#isNewcomer(id)), move })
   }
 
-  private ask(change: MembershipChange): void {
+  #ask(change: MembershipChange): void {
     const { mayReturn, force, versions } = this.request
     this.context.ask({
       ...change,
@@ -203,35 +203,35 @@ export class MembershipPlan {
     })
   }
 
-  private giveUp(): void {
-    const { last } = this
+  #giveUp(): void {
+    const last = this.#last
     const role = last?.role
-    if (last === null || role?._tag !== 'Leader') return this.end({ _tag: 'NotLeader', leader: null })
+    if (last === null || role?._tag !== 'Leader') return this.#end({ _tag: 'NotLeader', leader: null })
     // The leader copies a large state before it sends the first chunk, and the newcomer reads it before any entry.
     const isAtWork = (progress: Progress): boolean =>
-      this.voters.includes(progress.id) &&
+      this.#voters.includes(progress.id) &&
       !isSilent(progress) &&
       (role.sending(progress.id)?.chunk === 'Reading' || (progress.matchIndex > 0 && progress.matchIndex === last.log.base.index))
-    if (role.followers.some(isAtWork) && this.extensions++ < maxExtensions) return this.hurry()
+    if (role.followers.some(isAtWork) && this.#extensions++ < maxExtensions) return this.#hurry()
     const isBehind = (id: NodeId): boolean => {
       const progress = role.follower(id)
-      return progress !== undefined && !this.hasCaughtUp(progress, last)
+      return progress !== undefined && !this.#hasCaughtUp(progress, last)
     }
-    const learners = [...this.reached]
+    const learners = [...this.#reached]
     const awaited = learners.find(([id]) => isBehind(id)) ?? learners[0]
-    if (awaited === undefined) return this.end({ _tag: 'ChangeInFlight', index: last.log.configurationIndex })
+    if (awaited === undefined) return this.#end({ _tag: 'ChangeInFlight', index: last.log.configurationIndex })
     const [id, { matchIndex }] = awaited
-    this.end({ _tag: 'NotCaughtUp', id, matchIndex, lastIndex: last.log.lastIndex })
+    this.#end({ _tag: 'NotCaughtUp', id, matchIndex, lastIndex: last.log.lastIndex })
   }
 
-  private isNewcomer(id: NodeId): boolean {
-    return this.newcomers.some((newcomer) => newcomer.id === id)
+  #isNewcomer(id: NodeId): boolean {
+    return this.#newcomers.some((newcomer) => newcomer.id === id)
   }
 
-  private end(stage: MembershipStage): void {
-    if (this.over) return
-    this.over = true
-    this.deadline?.unsubscribe()
+  #end(stage: MembershipStage): void {
+    if (this.#over) return
+    this.#over = true
+    this.#deadline?.unsubscribe()
     this.context.ended()
     this.stages.tell(stage)
   }

@@ -7,35 +7,35 @@ export type End<R> = (proposal: Proposal<R>, event: ProposalEvent<R>) => void
 
 /** Appended proposals that have not ended, in the order of their indexes. At most `maxProposals`. */
 export class ProposalQueue<R> {
-  private waiting: Proposal<R>[] = []
+  #waiting: Proposal<R>[] = []
   /** The position of the first proposal that waits. */
-  private head = 0
+  #head = 0
   /** The position after the last proposal that is known to be committed. */
-  private committed = 0
+  #committed = 0
 
   constructor(private readonly end: End<R>) {}
 
   add(proposal: Proposal<R>): void {
-    this.waiting.push(proposal)
+    this.#waiting.push(proposal)
   }
 
   notifyCommitted(server: Server): void {
-    while (this.committed < this.waiting.length && isCommitted(server, this.waiting[this.committed]!)) {
-      this.waiting[this.committed++]!.tellCommitted()
+    while (this.#committed < this.#waiting.length && isCommitted(server, this.#waiting[this.#committed]!)) {
+      this.#waiting[this.#committed++]!.tellCommitted()
     }
   }
 
   /** The state machine answered for the entry of `term` at `index`. */
   applied(index: LogIndex, term: Term, result: R): void {
-    const next = this.waiting[this.head]
+    const next = this.#waiting[this.#head]
     if (next === undefined || next.index !== index || next.term !== term) return
     // A snapshot may have replaced the entry before the leader's answer came. Then only this result shows the commit.
-    const isUnreported = this.committed === this.head++
-    if (isUnreported) this.committed++
-    if (this.head === this.waiting.length || this.head === keptSlots) {
-      this.waiting = this.waiting.slice(this.head)
-      this.committed -= this.head
-      this.head = 0
+    const isUnreported = this.#committed === this.#head++
+    if (isUnreported) this.#committed++
+    if (this.#head === this.#waiting.length || this.#head === keptSlots) {
+      this.#waiting = this.#waiting.slice(this.#head)
+      this.#committed -= this.#head
+      this.#head = 0
     }
     if (isUnreported) next.tellCommitted()
     this.end(next, { _tag: 'Applied', index, result })
@@ -43,27 +43,27 @@ export class ProposalQueue<R> {
 
   /** The state machine goes on after `index` with a snapshot. The results of the commands up to there are unknown. */
   restored(index: LogIndex): void {
-    const first = this.waiting.findIndex((proposal, i) => i >= this.head && proposal.index > index)
-    const lost = this.waiting.splice(this.head, (first === -1 ? this.waiting.length : first) - this.head)
-    this.committed = Math.max(this.head, this.committed - lost.length)
-    this.endUnknown(lost)
+    const first = this.#waiting.findIndex((proposal, i) => i >= this.#head && proposal.index > index)
+    const lost = this.#waiting.splice(this.#head, (first === -1 ? this.#waiting.length : first) - this.#head)
+    this.#committed = Math.max(this.#head, this.#committed - lost.length)
+    this.#endUnknown(lost)
   }
 
   /**
    * The server no longer leads. Commands that are not known to be committed may still be committed by another leader.
    */
   abandonUncommitted(): void {
-    this.endUnknown(this.waiting.splice(this.committed))
+    this.#endUnknown(this.#waiting.splice(this.#committed))
   }
 
   abandonAll(): void {
-    const lost = this.waiting.slice(this.head)
-    this.waiting = []
-    this.head = this.committed = 0
-    this.endUnknown(lost)
+    const lost = this.#waiting.slice(this.#head)
+    this.#waiting = []
+    this.#head = this.#committed = 0
+    this.#endUnknown(lost)
   }
 
-  private endUnknown(lost: ReadonlyArray<Proposal<R>>): void {
+  #endUnknown(lost: ReadonlyArray<Proposal<R>>): void {
     for (const proposal of lost) this.end(proposal, { _tag: 'Indeterminate', index: proposal.index })
   }
 }

@@ -90,41 +90,41 @@ export const proposals = <R>(options: ProposalsOptions<R>): ProposalsSink<R> => 
 
 class Clients<R> {
   /** The proposals of this turn. */
-  private gathered: Proposal<R>[] = []
+  #gathered: Proposal<R>[] = []
   /** The batches that the core has received. It answers within the turn, or when the leader has answered a follower. */
-  private readonly asked = new Map<RequestId, ReadonlyArray<Proposal<R>>>()
-  private readonly appended: ProposalQueue<R>
-  private readonly leaderless: LeaderWait<Proposal<R>>
-  private readonly early: EarlyResults<R>
+  readonly #asked = new Map<RequestId, ReadonlyArray<Proposal<R>>>()
+  readonly #appended: ProposalQueue<R>
+  readonly #leaderless: LeaderWait<Proposal<R>>
+  readonly #early: EarlyResults<R>
   /** The last index that this server's state machine has applied, or has from a snapshot. */
-  private reached = logIndex(0)
-  private requests = 0
-  private pending = 0
-  private readonly ended = { applied: 0, refused: 0, indeterminate: 0 }
-  private server: Server | null = null
-  private out: Subscriber<RaftEvent> | null = null
-  private turn: Subscription | undefined
+  #reached = logIndex(0)
+  #requests = 0
+  #pending = 0
+  readonly #ended = { applied: 0, refused: 0, indeterminate: 0 }
+  #server: Server | null = null
+  #out: Subscriber<RaftEvent> | null = null
+  #turn: Subscription | undefined
 
   constructor(private readonly options: ProposalsOptions<R>) {
-    this.appended = new ProposalQueue(this.end)
-    this.leaderless = new LeaderWait(options, (proposal) => this.end(proposal, { _tag: 'NotLeader', leader: null }))
-    this.early = new EarlyResults(options.maxProposals)
+    this.#appended = new ProposalQueue(this.#end)
+    this.#leaderless = new LeaderWait(options, (proposal) => this.#end(proposal, { _tag: 'NotLeader', leader: null }))
+    this.#early = new EarlyResults(options.maxProposals)
   }
 
   readonly sink: Sink = sinkOf(
     ['Appended', 'Refused', 'Unanswered'],
     (effect$, state$) =>
       new Observable<RaftEvent>((subscriber) => {
-        this.out = subscriber
-        subscriber.add(state$.subscribe((now) => this.onState(now)))
-        subscriber.add(this.options.result$.subscribe((result) => this.onResult(result)))
+        this.#out = subscriber
+        subscriber.add(state$.subscribe((now) => this.#onState(now)))
+        subscriber.add(this.options.result$.subscribe((result) => this.#onResult(result)))
         subscriber.add(
           effect$.subscribe({
-            next: (effect) => this.onAnswer(effect),
+            next: (effect) => this.#onAnswer(effect),
             error: (error: unknown) => subscriber.error(error),
           }),
         )
-        subscriber.add(() => this.stop())
+        subscriber.add(() => this.#stop())
       }),
   )
 
@@ -132,147 +132,149 @@ class Clients<R> {
     byteArray('command', command)
     const { maxCommandBytes, maxProposals } = this.options
     const proposal = new Proposal<R>(command)
-    this.pending++
-    if (this.out === null) this.end(proposal, { _tag: 'NotLeader', leader: null })
-    else if (command.length > maxCommandBytes) this.end(proposal, { _tag: 'Overloaded', limit: 'maxCommandBytes' })
-    else if (this.pending > maxProposals) this.end(proposal, { _tag: 'Overloaded', limit: 'maxProposals' })
+    this.#pending++
+    if (this.#out === null) this.#end(proposal, { _tag: 'NotLeader', leader: null })
+    else if (command.length > maxCommandBytes) this.#end(proposal, { _tag: 'Overloaded', limit: 'maxCommandBytes' })
+    else if (this.#pending > maxProposals) this.#end(proposal, { _tag: 'Overloaded', limit: 'maxProposals' })
     else {
-      this.gathered.push(proposal)
-      this.offerInTurn()
+      this.#gathered.push(proposal)
+      this.#offerInTurn()
     }
     return proposal
   }
 
   counts(): ProposalCounts {
-    return { pending: this.pending, ...this.ended }
+    return { pending: this.#pending, ...this.#ended }
   }
 
-  private offerInTurn(): void {
+  #offerInTurn(): void {
     const { forwards, scheduler } = this.options
-    const isWaiting = forwards !== undefined && this.asked.size > 0
-    if (this.gathered.length > 0 && !isWaiting) this.turn ??= scheduler.schedule(this.offerGathered)
+    const isWaiting = forwards !== undefined && this.#asked.size > 0
+    if (this.#gathered.length > 0 && !isWaiting) this.#turn ??= scheduler.schedule(this.#offerGathered)
   }
 
-  private readonly offerGathered = (): void => {
-    this.turn = undefined
-    if (this.leaderless.isEnabled && this.server !== null && this.lacksLeader(this.server)) {
-      for (const proposal of this.gathered.splice(0)) this.leaderless.add(proposal)
+  readonly #offerGathered = (): void => {
+    this.#turn = undefined
+    if (this.#leaderless.isEnabled && this.#server !== null && this.#lacksLeader(this.#server)) {
+      for (const proposal of this.#gathered.splice(0)) this.#leaderless.add(proposal)
       return
     }
-    const batch = this.gathered.splice(0, this.batchLength())
-    this.asked.set(++this.requests, batch)
-    this.out?.next({ _tag: 'Proposed', request: this.requests, commands: batch.map(({ command }) => command) })
+    const batch = this.#gathered.splice(0, this.#batchLength())
+    this.#asked.set(++this.#requests, batch)
+    this.#out?.next({ _tag: 'Proposed', request: this.#requests, commands: batch.map(({ command }) => command) })
   }
 
-  private lacksLeader(server: Server): boolean {
+  #lacksLeader(server: Server): boolean {
     return leaderOf(server) === null || this.options.isLeaderClosing?.(server.currentTerm) === true
   }
 
   /** The number of gathered commands that go into one batch. */
-  private batchLength(): number {
+  #batchLength(): number {
     const { forwards } = this.options
-    if (forwards === undefined || this.server?.role._tag === 'Leader') return this.gathered.length
+    if (forwards === undefined || this.#server?.role._tag === 'Leader') return this.#gathered.length
     let bytes = 0
-    const tooMany = this.gathered.findIndex(({ command }, i) => i === forwards.maxCommands || (bytes += command.length) > forwards.maxBytes)
-    return tooMany === -1 ? this.gathered.length : Math.max(1, tooMany)
+    const tooMany = this.#gathered.findIndex(
+      ({ command }, i) => i === forwards.maxCommands || (bytes += command.length) > forwards.maxBytes,
+    )
+    return tooMany === -1 ? this.#gathered.length : Math.max(1, tooMany)
   }
 
-  private onState(now: Server): void {
-    const before = this.server
-    this.server = now
+  #onState(now: Server): void {
+    const before = this.#server
+    this.#server = now
     if (before === null) return
-    if (now.commitIndex !== before.commitIndex) this.appended.notifyCommitted(now)
-    if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
-    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.refuseGathered(now)
-    if (this.leaderless.isEmpty || this.lacksLeader(now)) return
-    this.gathered = [...this.leaderless.release(), ...this.gathered]
-    this.offerInTurn()
+    if (now.commitIndex !== before.commitIndex) this.#appended.notifyCommitted(now)
+    if (hasLostLeader(before, now)) this.#appended.abandonUncommitted()
+    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.#refuseGathered(now)
+    if (this.#leaderless.isEmpty || this.#lacksLeader(now)) return
+    this.#gathered = [...this.#leaderless.release(), ...this.#gathered]
+    this.#offerInTurn()
   }
 
   /** A leader's own decisions, such as the end of a lease, must not reach the next leader. So none is forwarded. */
-  private refuseGathered(now: Server): void {
-    this.turn?.unsubscribe()
-    this.turn = undefined
-    for (const proposal of this.gathered.splice(0)) this.end(proposal, { _tag: 'NotLeader', leader: leaderOf(now) })
+  #refuseGathered(now: Server): void {
+    this.#turn?.unsubscribe()
+    this.#turn = undefined
+    for (const proposal of this.#gathered.splice(0)) this.#end(proposal, { _tag: 'NotLeader', leader: leaderOf(now) })
   }
 
-  private onResult(result: Result<R>): void {
-    this.reached = result.index
-    if (result._tag === 'Restored') return this.appended.restored(result.index)
-    if (this.asked.size > 0) this.early.add(result.index, result.term, result.result)
-    this.appended.applied(result.index, result.term, result.result)
+  #onResult(result: Result<R>): void {
+    this.#reached = result.index
+    if (result._tag === 'Restored') return this.#appended.restored(result.index)
+    if (this.#asked.size > 0) this.#early.add(result.index, result.term, result.result)
+    this.#appended.applied(result.index, result.term, result.result)
   }
 
-  private onAnswer(effect: EffectOf<'Appended' | 'Refused' | 'Unanswered'>): void {
+  #onAnswer(effect: EffectOf<'Appended' | 'Refused' | 'Unanswered'>): void {
     switch (effect._tag) {
       case 'Appended':
-        this.onAppended(effect)
+        this.#onAppended(effect)
         break
       case 'Refused':
-        this.endAsked(effect.request, effect.refusal)
+        this.#endAsked(effect.request, effect.refusal)
         break
       case 'Unanswered':
-        this.endAsked(effect.request, { _tag: 'Indeterminate', index: null })
+        this.#endAsked(effect.request, { _tag: 'Indeterminate', index: null })
     }
-    if (this.asked.size > 0) return
-    this.early.clear()
-    this.offerInTurn()
+    if (this.#asked.size > 0) return
+    this.#early.clear()
+    this.#offerInTurn()
   }
 
-  private onAppended({ request, term, firstIndex, count, returnsRest }: EffectOf<'Appended'>): void {
-    const batch = this.asked.get(request)
-    const { server } = this
+  #onAppended({ request, term, firstIndex, count, returnsRest }: EffectOf<'Appended'>): void {
+    const batch = this.#asked.get(request)
+    const server = this.#server
     if (batch === undefined || server === null) return
-    if (count === batch.length) this.asked.delete(request)
-    else this.asked.set(request, batch.slice(count))
+    if (count === batch.length) this.#asked.delete(request)
+    else this.#asked.set(request, batch.slice(count))
     const isLed = leaderOf(server) !== null && server.currentTerm === term
     for (let i = 0; i < count; i++) {
       const index = after(firstIndex, i)
       const proposal = batch[i]!
-      const early = this.early.find(index, term)
+      const early = this.#early.find(index, term)
       proposal.tellAppended(index, term)
       if (early !== null) {
         proposal.tellCommitted()
-        this.end(proposal, { _tag: 'Applied', index, result: early.result })
+        this.#end(proposal, { _tag: 'Applied', index, result: early.result })
       }
       // A listener may have stopped the server.
-      else if (isLed && index > this.reached && this.out !== null) this.appended.add(proposal)
-      else this.end(proposal, { _tag: 'Indeterminate', index })
+      else if (isLed && index > this.#reached && this.#out !== null) this.#appended.add(proposal)
+      else this.#end(proposal, { _tag: 'Indeterminate', index })
     }
-    this.appended.notifyCommitted(server)
-    if (returnsRest !== true || !this.asked.has(request)) return
-    if (!isLed) return this.endAsked(request, { _tag: 'NotLeader', leader: leaderOf(server) })
-    this.asked.delete(request)
-    this.gathered = [...batch.slice(count), ...this.gathered]
+    this.#appended.notifyCommitted(server)
+    if (returnsRest !== true || !this.#asked.has(request)) return
+    if (!isLed) return this.#endAsked(request, { _tag: 'NotLeader', leader: leaderOf(server) })
+    this.#asked.delete(request)
+    this.#gathered = [...batch.slice(count), ...this.#gathered]
   }
 
-  private endAsked(request: RequestId, event: ProposalFailure): void {
-    const batch = this.asked.get(request)
-    this.asked.delete(request)
-    for (const proposal of batch ?? []) this.end(proposal, event)
+  #endAsked(request: RequestId, event: ProposalFailure): void {
+    const batch = this.#asked.get(request)
+    this.#asked.delete(request)
+    for (const proposal of batch ?? []) this.#end(proposal, event)
   }
 
-  private readonly end = (proposal: Proposal<R>, event: ProposalEvent<R>): void => {
-    this.pending--
-    this.ended[event._tag === 'Applied' ? 'applied' : event._tag === 'Indeterminate' ? 'indeterminate' : 'refused']++
+  readonly #end = (proposal: Proposal<R>, event: ProposalEvent<R>): void => {
+    this.#pending--
+    this.#ended[event._tag === 'Applied' ? 'applied' : event._tag === 'Indeterminate' ? 'indeterminate' : 'refused']++
     proposal.end(event)
     // A client that awaits the result can then propose before the flush, and its command leaves with the commit.
-    if (this.pending === 0 && event._tag === 'Applied') endTimeSlice(this.options.scheduler)
+    if (this.#pending === 0 && event._tag === 'Applied') endTimeSlice(this.options.scheduler)
   }
 
-  private stop(): void {
-    this.out = null
-    this.server = null
-    this.turn?.unsubscribe()
-    this.turn = undefined
-    this.appended.abandonAll()
-    for (const batch of this.asked.values()) for (const proposal of batch) this.end(proposal, { _tag: 'Indeterminate', index: null })
-    this.asked.clear()
-    this.early.clear()
-    this.reached = logIndex(0)
-    const neverOffered = [...this.leaderless.release(), ...this.gathered]
-    this.gathered = []
-    for (const proposal of neverOffered) this.end(proposal, stopped)
+  #stop(): void {
+    this.#out = null
+    this.#server = null
+    this.#turn?.unsubscribe()
+    this.#turn = undefined
+    this.#appended.abandonAll()
+    for (const batch of this.#asked.values()) for (const proposal of batch) this.#end(proposal, { _tag: 'Indeterminate', index: null })
+    this.#asked.clear()
+    this.#early.clear()
+    this.#reached = logIndex(0)
+    const neverOffered = [...this.#leaderless.release(), ...this.#gathered]
+    this.#gathered = []
+    for (const proposal of neverOffered) this.#end(proposal, stopped)
   }
 }
 

@@ -95,156 +95,158 @@ const noServer: ReadRefusal = { _tag: 'NotLeader', leader: null }
 
 class Readers {
   /** The readers in the next request. */
-  private gathered: Waiting[] = []
+  #gathered: Waiting[] = []
   /** The readers in the request in flight. */
-  private asked: { readonly request: RequestId; readonly term: Term; readonly batch: Batch } | null = null
+  #asked: { readonly request: RequestId; readonly term: Term; readonly batch: Batch } | null = null
   /** The confirmed readers, in the order of their indexes. */
-  private confirmed: Confirmed[] = []
-  private requests = 0
-  private pending = 0
-  private readonly ended = { answered: 0, refused: 0 }
-  private server: Server | null = null
-  private out: Subscriber<RaftEvent> | null = null
-  private turn: Subscription | undefined
-  private readonly leaderless: LeaderWait<Waiting>
+  #confirmed: Confirmed[] = []
+  #requests = 0
+  #pending = 0
+  readonly #ended = { answered: 0, refused: 0 }
+  #server: Server | null = null
+  #out: Subscriber<RaftEvent> | null = null
+  #turn: Subscription | undefined
+  readonly #leaderless: LeaderWait<Waiting>
 
   constructor(private readonly options: ReadsOptions) {
-    this.leaderless = new LeaderWait(options, (reading) => this.refuse([reading], noServer))
+    this.#leaderless = new LeaderWait(options, (reading) => this.#refuse([reading], noServer))
   }
 
   readonly sink: Sink = sinkOf(
     ['ReadConfirmed', 'ReadRefused'],
     (effect$, state$) =>
       new Observable<RaftEvent>((subscriber) => {
-        this.out = subscriber
-        subscriber.add(state$.subscribe((now) => this.onState(now)))
+        this.#out = subscriber
+        subscriber.add(state$.subscribe((now) => this.#onState(now)))
         subscriber.add(
           effect$.subscribe({
-            next: (effect) => (effect._tag === 'ReadConfirmed' ? this.onConfirmed(effect) : this.onRefused(effect)),
+            next: (effect) => (effect._tag === 'ReadConfirmed' ? this.#onConfirmed(effect) : this.#onRefused(effect)),
             error: (error: unknown) => subscriber.error(error),
           }),
         )
-        subscriber.add(() => this.stop())
+        subscriber.add(() => this.#stop())
       }),
   )
 
   read<A>(read: (index: LogIndex) => A, { consistency = 'linearizable', waitsForLeader = false }: ReadOptions = {}): Reading<A> {
     const reading = new Reading(read)
-    this.pending++
-    if (this.server === null) this.refuse([reading], noServer)
-    else if (this.pending > this.options.maxReads) this.refuse([reading], { _tag: 'Overloaded', limit: 'maxReads' })
-    else if (consistency === 'stale') this.answer([reading], this.server.lastApplied)
-    else if (waitsForLeader && this.leaderless.isEnabled && leaderOf(this.server) === null) this.leaderless.add(reading)
+    this.#pending++
+    if (this.#server === null) this.#refuse([reading], noServer)
+    else if (this.#pending > this.options.maxReads) this.#refuse([reading], { _tag: 'Overloaded', limit: 'maxReads' })
+    else if (consistency === 'stale') this.#answer([reading], this.#server.lastApplied)
+    else if (waitsForLeader && this.#leaderless.isEnabled && leaderOf(this.#server) === null) this.#leaderless.add(reading)
     else {
-      const leased = consistency === 'lease' ? this.leaseIndex() : null
-      if (leased === null) this.gather(reading)
-      else this.confirm([reading], leased)
+      const leased = consistency === 'lease' ? this.#leaseIndex() : null
+      if (leased === null) this.#gather(reading)
+      else this.#confirm([reading], leased)
     }
     return reading
   }
 
-  private leaseIndex(): LogIndex | null {
+  #leaseIndex(): LogIndex | null {
     const { scheduler, checkPause } = this.options
-    return this.server === null || checkPause?.() === true ? null : leaseIndex(this.server, scheduler.now())
+    return this.#server === null || checkPause?.() === true ? null : leaseIndex(this.#server, scheduler.now())
   }
 
-  private gather(reading: Waiting): void {
-    this.gathered.push(reading)
-    this.askInTurn()
+  #gather(reading: Waiting): void {
+    this.#gathered.push(reading)
+    this.#askInTurn()
   }
 
   /** Answers the readers now, or as soon as the state machine has applied enough. */
-  private confirm(batch: Batch, index: LogIndex): void {
-    if (this.server !== null && index <= this.server.lastApplied) this.answer(batch, index)
-    else this.confirmed.push({ index, batch })
+  #confirm(batch: Batch, index: LogIndex): void {
+    if (this.#server !== null && index <= this.#server.lastApplied) this.#answer(batch, index)
+    else this.#confirmed.push({ index, batch })
   }
 
   counts(): ReadCounts {
-    return { pending: this.pending, ...this.ended }
+    return { pending: this.#pending, ...this.#ended }
   }
 
-  private askInTurn(): void {
-    if (this.asked === null && this.gathered.length > 0) this.turn ??= this.options.scheduler.schedule(this.ask)
+  #askInTurn(): void {
+    if (this.#asked === null && this.#gathered.length > 0) this.#turn ??= this.options.scheduler.schedule(this.#ask)
   }
 
-  private readonly ask = (): void => {
-    this.turn = undefined
-    const { out, server } = this
+  readonly #ask = (): void => {
+    this.#turn = undefined
+    const out = this.#out
+    const server = this.#server
     if (out === null || server === null) return
-    const request = ++this.requests
-    this.asked = { request, term: server.currentTerm, batch: this.gathered }
-    this.gathered = []
+    const request = ++this.#requests
+    this.#asked = { request, term: server.currentTerm, batch: this.#gathered }
+    this.#gathered = []
     out.next({ _tag: 'ReadRequested', request })
   }
 
-  private onState(now: Server): void {
-    const before = this.server
-    this.server = now
+  #onState(now: Server): void {
+    const before = this.#server
+    this.#server = now
     if (before === null) return
-    if (now.lastApplied !== before.lastApplied) this.answerConfirmed(now.lastApplied)
+    if (now.lastApplied !== before.lastApplied) this.#answerConfirmed(now.lastApplied)
     // The entry at a confirmed index may be lost with its term. The log may then need a long time to reach that index
     // again.
-    if (now.currentTerm !== before.currentTerm) this.refuseConfirmed()
-    if (!this.leaderless.isEmpty && leaderOf(now) !== null) for (const reading of this.leaderless.release()) this.gather(reading)
+    if (now.currentTerm !== before.currentTerm) this.#refuseConfirmed()
+    if (!this.#leaderless.isEmpty && leaderOf(now) !== null) for (const reading of this.#leaderless.release()) this.#gather(reading)
   }
 
-  private onConfirmed({ request, index }: EffectOf<'ReadConfirmed'>): void {
-    const asked = this.settled(request)
-    const { server } = this
+  #onConfirmed({ request, index }: EffectOf<'ReadConfirmed'>): void {
+    const asked = this.#settled(request)
+    const server = this.#server
     if (asked === null || server === null) return
-    if (index <= server.lastApplied || asked.term === server.currentTerm) this.confirm(asked.batch, index)
-    else this.refuse(asked.batch, noServer)
+    if (index <= server.lastApplied || asked.term === server.currentTerm) this.#confirm(asked.batch, index)
+    else this.#refuse(asked.batch, noServer)
   }
 
-  private onRefused({ request, refusal }: EffectOf<'ReadRefused'>): void {
-    const asked = this.settled(request)
-    if (asked !== null) this.refuse(asked.batch, refusal)
+  #onRefused({ request, refusal }: EffectOf<'ReadRefused'>): void {
+    const asked = this.#settled(request)
+    if (asked !== null) this.#refuse(asked.batch, refusal)
   }
 
   /** The core has answered the request in flight, so the next one may follow. */
-  private settled(request: RequestId): Readers['asked'] {
-    const { asked } = this
+  #settled(request: RequestId): Readers['asked'] {
+    const asked = this.#asked
     if (asked?.request !== request) return null
-    this.asked = null
-    this.askInTurn()
+    this.#asked = null
+    this.#askInTurn()
     return asked
   }
 
-  private answerConfirmed(lastApplied: LogIndex): void {
-    while (this.confirmed.length > 0 && this.confirmed[0]!.index <= lastApplied) {
-      const { index, batch } = this.confirmed.shift()!
-      this.answer(batch, index)
+  #answerConfirmed(lastApplied: LogIndex): void {
+    while (this.#confirmed.length > 0 && this.#confirmed[0]!.index <= lastApplied) {
+      const { index, batch } = this.#confirmed.shift()!
+      this.#answer(batch, index)
     }
   }
 
-  private refuseConfirmed(refusal: ReadRefusal | Stopped = noServer): void {
-    const { confirmed } = this
-    this.confirmed = []
-    for (const { batch } of confirmed) this.refuse(batch, refusal)
+  #refuseConfirmed(refusal: ReadRefusal | Stopped = noServer): void {
+    const confirmed = this.#confirmed
+    this.#confirmed = []
+    for (const { batch } of confirmed) this.#refuse(batch, refusal)
   }
 
-  private answer(batch: Batch, index: LogIndex): void {
-    this.pending -= batch.length
-    this.ended.answered += batch.length
+  #answer(batch: Batch, index: LogIndex): void {
+    this.#pending -= batch.length
+    this.#ended.answered += batch.length
     for (const reading of batch) reading.answer(index)
   }
 
-  private refuse(batch: Batch, refusal: ReadRefusal | Stopped): void {
-    this.pending -= batch.length
-    this.ended.refused += batch.length
+  #refuse(batch: Batch, refusal: ReadRefusal | Stopped): void {
+    this.#pending -= batch.length
+    this.#ended.refused += batch.length
     for (const reading of batch) reading.refuse(refusal)
   }
 
-  private stop(): void {
-    const { asked, gathered } = this
-    this.out = null
-    this.server = null
-    this.turn?.unsubscribe()
-    this.turn = undefined
-    this.asked = null
-    this.gathered = []
-    this.refuseConfirmed(stopped)
-    if (asked !== null) this.refuse(asked.batch, stopped)
-    this.refuse([...this.leaderless.release(), ...gathered], stopped)
+  #stop(): void {
+    const asked = this.#asked
+    const gathered = this.#gathered
+    this.#out = null
+    this.#server = null
+    this.#turn?.unsubscribe()
+    this.#turn = undefined
+    this.#asked = null
+    this.#gathered = []
+    this.#refuseConfirmed(stopped)
+    if (asked !== null) this.#refuse(asked.batch, stopped)
+    this.#refuse([...this.#leaderless.release(), ...gathered], stopped)
   }
 }

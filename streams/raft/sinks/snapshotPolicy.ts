@@ -157,19 +157,19 @@ export const partOf = (id: NodeId, configuration: Configuration): number => {
 
 class Policy {
   /** Begins with the present state. */
-  private state$: Observable<Server> = EMPTY
-  private out: Subscriber<RaftEvent> | null = null
-  private taking: Subscription | undefined
+  #state$: Observable<Server> = EMPTY
+  #out: Subscriber<RaftEvent> | null = null
+  #taking: Subscription | undefined
   /**
    * The applied index at the last attempt. The next attempt waits for a higher one, so a failed attempt is not repeated
    * at once.
    */
-  private tried = logIndex(0)
-  private beyond = logIndex(0)
+  #tried = logIndex(0)
+  #beyond = logIndex(0)
   /** The last snapshot with such a state: it came from a leader, or was copied for a follower. */
-  private bulky: SnapshotRef | null = null
+  #bulky: SnapshotRef | null = null
   /** The followers that have taken a chunk of a snapshot, and have not caught up since. */
-  private readonly catchingUp = new Set<NodeId>()
+  readonly #catchingUp = new Set<NodeId>()
 
   constructor(
     private readonly options: SnapshotPolicyOptions,
@@ -181,20 +181,21 @@ class Policy {
     [],
     (_, state$) =>
       new Observable<RaftEvent>((subscriber) => {
-        this.out = subscriber
-        this.state$ = state$
-        if (this.options.take !== undefined) subscriber.add(state$.subscribe((now) => this.onState(now)))
+        this.#out = subscriber
+        this.#state$ = state$
+        if (this.options.take !== undefined) subscriber.add(state$.subscribe((now) => this.#onState(now)))
         subscriber.add(() => {
-          this.out = null
-          this.state$ = EMPTY
-          this.taking?.unsubscribe()
+          this.#out = null
+          this.#state$ = EMPTY
+          this.#taking?.unsubscribe()
         })
       }),
   )
 
   offer(index: number, data: Uint8Array): SnapshotAnswer {
     byteArray('data', data)
-    const { server, out } = this
+    const server = this.#server
+    const out = this.#out
     if (server === null || out === null || !Number.isSafeInteger(index) || index > server.applyingIndex) return { _tag: 'NotGiven' }
     if (index <= server.log.base.index) return { _tag: 'NotNewer' }
     if (server.snapshots.restoring !== null) return { _tag: 'NotGiven' }
@@ -205,19 +206,19 @@ class Policy {
     return { _tag: 'Taking' }
   }
 
-  private get server(): Server | null {
-    return present(this.state$)
+  get #server(): Server | null {
+    return present(this.#state$)
   }
 
-  private onState(now: Server): void {
-    if (this.options.isTrailing === true) this.noteBulky(now)
-    else this.noteCatchingUp(now)
-    const isFree = this.taking?.closed !== false
-    if (isFree && this.isDue(now)) this.taking = this.options.scheduler.schedule(this.begin)
+  #onState(now: Server): void {
+    if (this.options.isTrailing === true) this.#noteBulky(now)
+    else this.#noteCatchingUp(now)
+    const isFree = this.#taking?.closed !== false
+    if (isFree && this.#isDue(now)) this.#taking = this.options.scheduler.schedule(this.#begin)
   }
 
-  private noteCatchingUp({ role, log, lastApplied, settings }: Server): void {
-    const { catchingUp } = this
+  #noteCatchingUp({ role, log, lastApplied, settings }: Server): void {
+    const catchingUp = this.#catchingUp
     if (role._tag === 'Leader') for (const { to, offset } of role.sendings) if (offset > 0) catchingUp.add(to)
     for (const id of catchingUp) {
       const follower = role._tag === 'Leader' ? role.follower(id) : undefined
@@ -230,39 +231,39 @@ class Policy {
    * A follower needs the entries after the snapshot that it gets. Without them it would get one snapshot after another.
    * A log that is much longer than a snapshot is not worth keeping.
    */
-  private isLogNeeded({ log, lastApplied, snapshots }: Server): boolean {
+  #isLogNeeded({ log, lastApplied, snapshots }: Server): boolean {
     return (
-      this.catchingUp.size > 0 &&
+      this.#catchingUp.size > 0 &&
       lastApplied - log.base.index < this.everyEntries + maxKeptEntries &&
       log.bytes < Math.min(this.options.maxEveryBytes, 2 * this.everyBytes + (snapshots.current?.size ?? 0))
     )
   }
 
-  private noteBulky({ snapshots: { current }, role }: Server): void {
-    const former = this.bulky
-    if (current !== null && current.size >= bulkyBytes) this.bulky = current.ref
-    if (role._tag === 'Leader') for (const { snapshot } of role.sendings) if (snapshot.size >= bulkyBytes) this.bulky = snapshot.ref
+  #noteBulky({ snapshots: { current }, role }: Server): void {
+    const former = this.#bulky
+    if (current !== null && current.size >= bulkyBytes) this.#bulky = current.ref
+    if (role._tag === 'Leader') for (const { snapshot } of role.sendings) if (snapshot.size >= bulkyBytes) this.#bulky = snapshot.ref
     // It must also go if no command has come since the last snapshot.
-    if (this.bulky !== former) this.tried = logIndex(0)
+    if (this.#bulky !== former) this.#tried = logIndex(0)
   }
 
   /** True if a bulky snapshot can go. The next one takes an entry from the log, so the followers must have that. */
-  private isBulkySpare({ snapshots, role, log }: Server): boolean {
-    if (snapshots.current?.ref !== this.bulky) return false
+  #isBulkySpare({ snapshots, role, log }: Server): boolean {
+    if (snapshots.current?.ref !== this.#bulky) return false
     return role._tag !== 'Leader' || role.followers.every(({ matchIndex }) => matchIndex > log.base.index)
   }
 
-  private isDue(server: Server): boolean {
+  #isDue(server: Server): boolean {
     const { log, lastApplied, snapshots } = server
     return (
       lastApplied > log.base.index &&
-      lastApplied > this.tried &&
+      lastApplied > this.#tried &&
       snapshots.taking === null &&
       snapshots.restoring === null &&
-      (this.isBulkySpare(server) ||
+      (this.#isBulkySpare(server) ||
         (this.options.isTrailing === true
-          ? this.isLong(log, lastApplied) && this.isLong(log, this.trailing(server), this.isSet ? 1 : trailingPart)
-          : this.isWorthIt(server) && !this.isLogNeeded(server)))
+          ? this.#isLong(log, lastApplied) && this.#isLong(log, this.#trailing(server), this.#isSet ? 1 : trailingPart)
+          : this.#isWorthIt(server) && !this.#isLogNeeded(server)))
     )
   }
 
@@ -270,23 +271,23 @@ class Policy {
    * True if the log up to `index` has reached this part of one of the bounds. Most logs are shorter, and there is
    * nothing to add up.
    */
-  private isLong(log: Server['log'], index: LogIndex, part = 1): boolean {
+  #isLong(log: Server['log'], index: LogIndex, part = 1): boolean {
     const [everyEntries, everyBytes] = [part * this.everyEntries, part * this.everyBytes]
     return index - log.base.index >= everyEntries || (log.bytes >= everyBytes && log.bytes - log.bytesFrom(after(index)) >= everyBytes)
   }
 
   /** By default the log must have grown in proportion to the last snapshot (thesis §5.1.2). */
-  private isWorthIt({ id, log, lastApplied, snapshots }: Server): boolean {
-    if (this.isSet) return this.isLong(log, lastApplied)
+  #isWorthIt({ id, log, lastApplied, snapshots }: Server): boolean {
+    if (this.#isSet) return this.#isLong(log, lastApplied)
     if (this.options.isReplayLong?.() === true) return true
-    if (!this.isLong(log, lastApplied, earliestPart)) return false
+    if (!this.#isLong(log, lastApplied, earliestPart)) return false
     const part = partOf(id, log.configuration)
     return (
-      this.isLong(log, lastApplied, part) && log.bytes >= part * Math.min(this.options.maxEveryBytes, (snapshots.current?.size ?? 0) / 2)
+      this.#isLong(log, lastApplied, part) && log.bytes >= part * Math.min(this.options.maxEveryBytes, (snapshots.current?.size ?? 0) / 2)
     )
   }
 
-  private get isSet(): boolean {
+  get #isSet(): boolean {
     return this.options.everyEntries !== undefined || this.options.everyBytes !== undefined
   }
 
@@ -294,9 +295,9 @@ class Policy {
    * The index up to which the log may be forgotten. As much as the bounds say stays after it. So does what a follower
    * needs that is being fed or catches up, as long as the limit allows.
    */
-  private trailing(server: Server): LogIndex {
+  #trailing(server: Server): LogIndex {
     const { log, role } = server
-    const low = this.beyondBounds(server)
+    const low = this.#beyondBounds(server)
     if (role._tag !== 'Leader' || log.bytes >= this.options.maxEveryBytes) return low
     // One that reads a snapshot takes no entries for minutes, and answers all the same.
     const catchingUp = role.followers
@@ -306,49 +307,50 @@ class Policy {
   }
 
   /** The last index that the bounds do not keep. It is asked at each step, and seldom moves. */
-  private beyondBounds({ log, lastApplied }: Server): LogIndex {
+  #beyondBounds({ log, lastApplied }: Server): LogIndex {
     const unapplied = log.bytesFrom(after(lastApplied))
     const fits = (index: number): boolean => log.bytesFrom(after(logIndex(index))) - unapplied <= this.everyBytes
-    let low: number = Math.max(log.base.index, lastApplied - this.everyEntries, Math.min(this.beyond, lastApplied))
+    let low: number = Math.max(log.base.index, lastApplied - this.everyEntries, Math.min(this.#beyond, lastApplied))
     for (let high: number = fits(low) ? low : lastApplied; low < high;) {
       const middle = Math.floor((low + high) / 2)
       if (fits(middle)) high = middle
       else low = middle + 1
     }
-    return (this.beyond = logIndex(low))
+    return (this.#beyond = logIndex(low))
   }
 
-  private forgettable(server: Server): LogIndex {
-    return maxIndex(this.trailing(server), after(server.log.base.index, this.isBulkySpare(server) ? 1 : 0))
+  #forgettable(server: Server): LogIndex {
+    return maxIndex(this.#trailing(server), after(server.log.base.index, this.#isBulkySpare(server) ? 1 : 0))
   }
 
-  private readonly begin = (): void => {
-    const { server, options } = this
+  readonly #begin = (): void => {
+    const { options } = this
+    const server = this.#server
     const { take: takeSnapshot } = options
-    if (takeSnapshot === undefined || server === null || !this.isDue(server)) return
+    if (takeSnapshot === undefined || server === null || !this.#isDue(server)) return
     const { lastApplied } = server
-    this.tried = lastApplied
-    this.taking = defer(() => takeSnapshot(lastApplied))
+    this.#tried = lastApplied
+    this.#taking = defer(() => takeSnapshot(lastApplied))
       .pipe(take(1))
       .subscribe({
         next: (snapshot: Partial<Snapshot> | undefined) => {
           const { index, data } = snapshot ?? {}
           if (!isWhole(index) || !isBytes(data))
-            return this.fail(
+            return this.#fail(
               `\`take\` must emit { index, data } with a whole number and a Uint8Array, not ${kindOf(index)} and ${kindOf(data)}.`,
             )
-          const upTo = options.isTrailing === true && this.server !== null ? minIndex(index, this.forgettable(this.server)) : index
+          const upTo = options.isTrailing === true && this.#server !== null ? minIndex(index, this.#forgettable(this.#server)) : index
           if (this.offer(upTo, data)._tag === 'NotGiven')
-            this.fail(
+            this.#fail(
               `The state machine gave a snapshot of index ${index}, and was not given that command yet: it must say up to where its state goes.`,
             )
         },
-        error: (error: unknown) => this.fail('The state machine gave no snapshot; what it threw is the cause.', error),
+        error: (error: unknown) => this.#fail('The state machine gave no snapshot; what it threw is the cause.', error),
       })
-    if (!this.taking.closed) this.taking.add(options.scheduler.schedule(() => options.warn?.(longTake), longTakeMs))
+    if (!this.#taking.closed) this.#taking.add(options.scheduler.schedule(() => options.warn?.(longTake), longTakeMs))
   }
 
-  private fail(message: string, cause?: unknown): void {
-    this.out?.error(stateMachineFailed(message, cause))
+  #fail(message: string, cause?: unknown): void {
+    this.#out?.error(stateMachineFailed(message, cause))
   }
 }

@@ -52,13 +52,13 @@ interface InFlight {
 }
 
 class Operators {
-  private requests = 0
-  private readonly asked = new Map<RequestId, LeadershipTransfer>()
+  #requests = 0
+  readonly #asked = new Map<RequestId, LeadershipTransfer>()
   /** The transfer in progress, and those of earlier terms that wait to hear of a leader. */
-  private readonly inFlight = new Map<RequestId, InFlight>()
-  private state$: Observable<Server> = EMPTY
-  private readonly states = new Following<Server>((now) => this.onState(now))
-  private out: Subscriber<RaftEvent> | null = null
+  readonly #inFlight = new Map<RequestId, InFlight>()
+  #state$: Observable<Server> = EMPTY
+  readonly #states = new Following<Server>((now) => this.#onState(now))
+  #out: Subscriber<RaftEvent> | null = null
 
   constructor(private readonly options: TransfersOptions) {}
 
@@ -66,68 +66,68 @@ class Operators {
     ['TransferStarted', 'TransferRefused', 'TransferTimedOut'],
     (effect$, state$) =>
       new Observable<RaftEvent>((subscriber) => {
-        this.out = subscriber
-        this.state$ = state$
-        subscriber.add(effect$.subscribe({ next: (effect) => this.onEffect(effect), error: (error: unknown) => subscriber.error(error) }))
-        subscriber.add(() => this.stop())
+        this.#out = subscriber
+        this.#state$ = state$
+        subscriber.add(effect$.subscribe({ next: (effect) => this.#onEffect(effect), error: (error: unknown) => subscriber.error(error) }))
+        subscriber.add(() => this.#stop())
       }),
   )
 
   transfer(to: NodeId | null): LeadershipTransfer {
     const transfer = new LeadershipTransfer()
-    if (this.out === null) transfer.tell({ _tag: 'NotLeader', leader: null })
+    if (this.#out === null) transfer.tell({ _tag: 'NotLeader', leader: null })
     else {
-      this.asked.set(++this.requests, transfer)
-      this.out.next({ _tag: 'TransferRequested', request: this.requests, to })
+      this.#asked.set(++this.#requests, transfer)
+      this.#out.next({ _tag: 'TransferRequested', request: this.#requests, to })
     }
     return transfer
   }
 
-  private onEffect(effect: EffectOf<'TransferStarted' | 'TransferRefused' | 'TransferTimedOut'>): void {
+  #onEffect(effect: EffectOf<'TransferStarted' | 'TransferRefused' | 'TransferTimedOut'>): void {
     const { request } = effect
-    const asked = this.asked.get(request)
-    this.asked.delete(request)
+    const asked = this.#asked.get(request)
+    this.#asked.delete(request)
     switch (effect._tag) {
       case 'TransferStarted':
         if (asked === undefined) return
-        this.inFlight.set(request, { to: effect.to, transfer: asked, patience: null })
+        this.#inFlight.set(request, { to: effect.to, transfer: asked, patience: null })
         asked.tell({ _tag: 'Started', to: effect.to })
-        return this.states.follow(this.state$)
+        return this.#states.follow(this.#state$)
       case 'TransferRefused':
         return asked?.tell(effect.refusal)
       case 'TransferTimedOut':
-        return this.end(request, { _tag: 'TimedOut', to: effect.to })
+        return this.#end(request, { _tag: 'TimedOut', to: effect.to })
     }
   }
 
-  private onState(now: Server): void {
-    for (const [request, inFlight] of [...this.inFlight]) this.look(request, inFlight, now)
+  #onState(now: Server): void {
+    for (const [request, inFlight] of [...this.#inFlight]) this.#look(request, inFlight, now)
   }
 
-  private look(request: RequestId, inFlight: InFlight, now: Server): void {
+  #look(request: RequestId, inFlight: InFlight, now: Server): void {
     const { role, currentTerm } = now
     if (role._tag === 'Leader' && inFlight.patience === null) return
     const leader = leaderOf(now)
-    if (leader !== null) this.end(request, { _tag: leader === inFlight.to ? 'Transferred' : 'OtherLeader', leader, term: currentTerm })
-    else inFlight.patience ??= this.options.scheduler.schedule(() => this.end(request, unknown), this.options.newLeaderWithinMs)
+    if (leader !== null) this.#end(request, { _tag: leader === inFlight.to ? 'Transferred' : 'OtherLeader', leader, term: currentTerm })
+    else inFlight.patience ??= this.options.scheduler.schedule(() => this.#end(request, unknown), this.options.newLeaderWithinMs)
   }
 
-  private end(request: RequestId, event: TransferEvent): void {
-    const ended = this.inFlight.get(request)
+  #end(request: RequestId, event: TransferEvent): void {
+    const ended = this.#inFlight.get(request)
     if (ended === undefined) return
-    this.inFlight.delete(request)
-    if (this.inFlight.size === 0) this.states.leave()
+    this.#inFlight.delete(request)
+    if (this.#inFlight.size === 0) this.#states.leave()
     ended.patience?.unsubscribe()
     ended.transfer.tell(event)
   }
 
-  private stop(): void {
-    this.out = null
-    this.state$ = EMPTY
-    const asked = [...this.asked.values()]
-    this.asked.clear()
+  #stop(): void {
+    this.#out = null
+    this.#state$ = EMPTY
+    const asked = [...this.#asked.values()]
+    this.#asked.clear()
     for (const transfer of asked) transfer.tell(unknown)
-    for (const request of [...this.inFlight.keys()]) this.end(request, unknown)
+    for (const request of [...this.#inFlight.keys()]) this.#end(request, unknown)
   }
 }
 

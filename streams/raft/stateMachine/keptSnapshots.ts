@@ -28,30 +28,30 @@ const readBytes = 1 << 20
  * includes. The bytes go to the storage first, so a slow follower holds up nothing.
  */
 export class KeptSnapshots implements SnapshotStorage {
-  private readonly bases = new Map<SnapshotRef, StoreSnapshot['base']>()
-  private readonly copied = new Map<SnapshotRef, StoredSnapshot>()
+  readonly #bases = new Map<SnapshotRef, StoreSnapshot['base']>()
+  readonly #copied = new Map<SnapshotRef, StoredSnapshot>()
 
   constructor(
     private readonly stored: SnapshotStorage,
     { snapshot, log }: OpenStorage['recovered'],
     private readonly state: () => Pieces,
   ) {
-    if (snapshot !== null) this.bases.set(snapshot.ref, log.base)
+    if (snapshot !== null) this.#bases.set(snapshot.ref, log.base)
   }
 
   store(piece: StoreSnapshot): ReturnType<SnapshotStorage['store']> {
-    this.bases.set(piece.ref, piece.base)
+    this.#bases.set(piece.ref, piece.base)
     return this.stored.store(piece)
   }
 
   read(ref: SnapshotRef, offset: number, maxBytes: number): Observable<Uint8Array> {
-    const copy = this.copied.get(ref)
+    const copy = this.#copied.get(ref)
     if (copy !== undefined) return from(this.stored.read(copy.ref, offset, maxBytes))
     return this.isKeptElsewhere(ref).pipe(
       mergeMap((isElsewhere) =>
         isElsewhere
           ? concat(
-              defer(() => this.copy(ref)),
+              defer(() => this.#copy(ref)),
               defer(() => this.read(ref, offset, maxBytes)),
             )
           : this.stored.read(ref, offset, maxBytes),
@@ -60,14 +60,14 @@ export class KeptSnapshots implements SnapshotStorage {
   }
 
   sizeOf(ref: SnapshotRef): number | undefined {
-    return this.copied.get(ref)?.size
+    return this.#copied.get(ref)?.size
   }
 
   discard(refs: ReadonlyArray<SnapshotRef>): ReturnType<SnapshotStorage['discard']> {
-    const all = refs.flatMap((ref) => [ref, ...(this.copied.has(ref) ? [this.copied.get(ref)!.ref] : [])])
+    const all = refs.flatMap((ref) => [ref, ...(this.#copied.has(ref) ? [this.#copied.get(ref)!.ref] : [])])
     for (const ref of refs) {
-      this.bases.delete(ref)
-      this.copied.delete(ref)
+      this.#bases.delete(ref)
+      this.#copied.delete(ref)
     }
     return this.stored.discard(all)
   }
@@ -86,9 +86,9 @@ export class KeptSnapshots implements SnapshotStorage {
   }
 
   /** Stores the present state as the bytes of snapshot `of`. */
-  private copy(of: SnapshotRef): Observable<never> {
+  #copy(of: SnapshotRef): Observable<never> {
     const ref = snapshotRef(copies + of)
-    const base = this.bases.get(of)!
+    const base = this.#bases.get(of)!
     const copying = async (): Promise<void> => {
       let offset = 0
       const store = async (data: Uint8Array, last: boolean): Promise<void> => {
@@ -99,7 +99,7 @@ export class KeptSnapshots implements SnapshotStorage {
       }
       for await (const piece of this.state()) await store(checkedPiece(piece), false)
       await store(new Uint8Array(0), true)
-      this.copied.set(of, { ref, size: offset })
+      this.#copied.set(of, { ref, size: offset })
     }
     return defer(copying).pipe(mergeMap(() => EMPTY))
   }

@@ -83,53 +83,53 @@ export class ServerConnection {
   maxCommandBytes = Number.MAX_SAFE_INTEGER
   /** That server's sentence for a longer command. */
   tooLong: string | undefined
-  private readonly outgoing$ = new Subject<string>()
-  private readonly answer$ = new Subject<Answer>()
-  private readonly backoff: Backoff
-  private readonly timer$ = new Subject<ArmTimer>()
-  private readonly woken$ = new Subject<void>()
-  private readonly renewed$ = new BehaviorSubject(null)
-  private readonly now: () => number
-  private readonly openedAt: number
+  readonly #outgoing$ = new Subject<string>()
+  readonly #answer$ = new Subject<Answer>()
+  readonly #backoff: Backoff
+  readonly #timer$ = new Subject<ArmTimer>()
+  readonly #woken$ = new Subject<void>()
+  readonly #renewed$ = new BehaviorSubject(null)
+  readonly #now: () => number
+  readonly #openedAt: number
   /** When the present token first came. Former ones count from `openedAt`. */
-  private foundAt = 0
-  private login = firstLogin
-  private state = initialClientState
-  private urlIndex: number
+  #foundAt = 0
+  #login = firstLogin
+  #state = initialClientState
+  #urlIndex: number
 
   constructor(private readonly options: ServerConnectionOptions) {
     const { urls, random, reconnectMs, scheduler } = options
-    this.now = wallNowOf(scheduler)
-    this.openedAt = this.now()
+    this.#now = wallNowOf(scheduler)
+    this.#openedAt = this.#now()
     // Pages begin with any server, so that no server has them all.
-    this.urlIndex = Math.floor(random() * urls.length)
-    this.connection$ = new BehaviorSubject<Connection>({ _tag: 'Connecting', url: urls[this.urlIndex]! })
-    this.backoff = new Backoff({ ...reconnectMs, random })
-    options.queries?.message$.subscribe((message) => this.outgoing$.next(toJson(message)))
+    this.#urlIndex = Math.floor(random() * urls.length)
+    this.connection$ = new BehaviorSubject<Connection>({ _tag: 'Connecting', url: urls[this.#urlIndex]! })
+    this.#backoff = new Backoff({ ...reconnectMs, random })
+    options.queries?.message$.subscribe((message) => this.#outgoing$.next(toJson(message)))
   }
 
   /** Follows the servers until it is unsubscribed. Emits nothing. */
   readonly run$: Observable<never> = merge(
     wakeUps().pipe(
-      tap(() => this.backoff.reset()),
-      tap(() => this.woken$.next()),
+      tap(() => this.#backoff.reset()),
+      tap(() => this.#woken$.next()),
     ),
-    this.renewed$.pipe(switchMap(() => this.followInTurn())),
+    this.#renewed$.pipe(switchMap(() => this.#followInTurn())),
   ).pipe(ignoreElements())
 
   /** Sends an entry over each connection, until one has answered. */
   readonly execute: Send = (entry, onAttempt, batch) =>
     defer(() => {
-      this.step({ _tag: 'Requested', batch })
-      onAttempt?.(this.state.tries > 0)
+      this.#step({ _tag: 'Requested', batch })
+      onAttempt?.(this.#state.tries > 0)
       const persisted$ = batch === undefined ? of(null) : defer(() => this.options.persistBatch(batch))
       const sending$ = this.connection$.pipe(
         switchMap(({ _tag }) => (_tag === 'Following' ? persisted$ : EMPTY)),
         tap(() => onAttempt?.(true)),
-        tap(() => this.step({ _tag: 'Sendable', entry })),
+        tap(() => this.#step({ _tag: 'Sendable', entry })),
         ignoreElements(),
       )
-      return merge(this.answer$, sending$).pipe(
+      return merge(this.#answer$, sending$).pipe(
         take(1),
         map(({ result, isUnsure }) => ({ result, mayBeApplied: isUnsure })),
       )
@@ -139,10 +139,10 @@ export class ServerConnection {
   renewToken(): Observable<Connection> {
     return timer(0, this.options.scheduler).pipe(
       switchMap(() => {
-        this.login = { ...this.login, phase: 'Renewing' }
-        this.backoff.reset()
+        this.#login = { ...this.#login, phase: 'Renewing' }
+        this.#backoff.reset()
         this.options.queries?.onDisconnect(null)
-        this.renewed$.next(null)
+        this.#renewed$.next(null)
         return this.connection$
       }),
       filter(({ _tag }) => _tag !== 'Connecting'),
@@ -151,140 +151,140 @@ export class ServerConnection {
 
   /** Ties a new command to the present token. */
   onCommand(): void {
-    this.login = noteCommand(this.login)
+    this.#login = noteCommand(this.#login)
   }
 
   /** One server after another. A wake-up ends the wait between two. */
-  private followInTurn(): Observable<never> {
-    return defer(() => this.follow(this.options.urls[this.urlIndex]!)).pipe(
-      catchError((error: unknown) => this.onDisconnect(error)),
-      repeat({ delay: () => merge(timer(this.backoff.nextMs(), this.options.scheduler), this.woken$) }),
+  #followInTurn(): Observable<never> {
+    return defer(() => this.#follow(this.options.urls[this.#urlIndex]!)).pipe(
+      catchError((error: unknown) => this.#onDisconnect(error)),
+      repeat({ delay: () => merge(timer(this.#backoff.nextMs(), this.options.scheduler), this.#woken$) }),
     )
   }
 
   /** Timers stand still while a device sleeps, so a tab that wakes up asks the wall clock. */
-  private timeOut({ ms, wokenMs = ms }: Omit<ArmTimer, '_tag'>): Observable<unknown> {
+  #timeOut({ ms, wokenMs = ms }: Omit<ArmTimer, '_tag'>): Observable<unknown> {
     const { scheduler } = this.options
-    const dueAt = this.now() + wokenMs
-    return merge(timer(ms, scheduler), this.woken$.pipe(mergeMap(() => timer(Math.max(0, dueAt - this.now()) + graceMs, scheduler))))
+    const dueAt = this.#now() + wokenMs
+    return merge(timer(ms, scheduler), this.#woken$.pipe(mergeMap(() => timer(Math.max(0, dueAt - this.#now()) + graceMs, scheduler))))
   }
 
   /** One connection. It fails with the reason of its end. */
-  private follow(url: string): Observable<never> {
+  #follow(url: string): Observable<never> {
     const { page$, countPending, connectTimeoutMs, inherits } = this.options
     this.connection$.next({ _tag: 'Connecting', url })
-    this.step({ _tag: 'Connecting', page: page$.value })
-    const timedOut$ = concat(of({ ms: connectTimeoutMs }), this.timer$).pipe(
-      switchMap((armed) => this.timeOut(armed)),
+    this.#step({ _tag: 'Connecting', page: page$.value })
+    const timedOut$ = concat(of({ ms: connectTimeoutMs }), this.#timer$).pipe(
+      switchMap((armed) => this.#timeOut(armed)),
       map((): ClientEvent => ({ _tag: 'TimedOut' })),
     )
-    const message$ = this.token().pipe(
+    const message$ = this.#token().pipe(
       switchMap((token) => {
-        if (token !== this.login.token) this.foundAt = this.now()
-        this.login = noteToken(this.login, token, countPending())
+        if (token !== this.#login.token) this.#foundAt = this.#now()
+        this.#login = noteToken(this.#login, token, countPending())
         // A page with offline storage has one user for all its life.
-        const former = inherits ? [] : this.login.unchecked.filter((other) => other !== token)
-        return concat(...former.map((other) => this.checkToken(url, other)), this.open(url, token))
+        const former = inherits ? [] : this.#login.unchecked.filter((other) => other !== token)
+        return concat(...former.map((other) => this.#checkToken(url, other)), this.#open(url, token))
       }),
       catchError(throwAsConnectionLost),
-      tap(() => this.connection$.value._tag === 'Following' && this.backoff.reset()),
+      tap(() => this.connection$.value._tag === 'Following' && this.#backoff.reset()),
       map(createMessageReader()),
     )
     return merge(timedOut$, message$).pipe(
-      tap((event) => this.step(event)),
+      tap((event) => this.#step(event)),
       ignoreElements(),
     )
   }
 
-  private open(url: string, token: Token): Observable<string> {
+  #open(url: string, token: Token): Observable<string> {
     return textsFrom(
       () => new this.options.webSocket(url),
-      () => this.step({ _tag: 'Opened', token }),
-      this.outgoing$,
+      () => this.#step({ _tag: 'Opened', token }),
+      this.#outgoing$,
     )
   }
 
   /** Learns the user of a former token, over a connection that ends with its welcome. */
-  private checkToken(url: string, token: Token): Observable<never> {
-    return this.open(url, token).pipe(
+  #checkToken(url: string, token: Token): Observable<never> {
+    return this.#open(url, token).pipe(
       map(createMessageReader()),
       filter((message) => message._tag === 'Welcome'),
       take(1),
       map(({ user = null }) => user),
       catchError((error: unknown) => (error instanceof ConnectionLost && error.isRefused ? of(null) : throwAsConnectionLost(error))),
       tap((user) => {
-        if (user === null) this.onRefusal(this.openedAt, token)
-        this.login = noteAuthor(this.login, token, user)
+        if (user === null) this.#onRefusal(this.#openedAt, token)
+        this.#login = noteAuthor(this.#login, token, user)
       }),
       ignoreElements(),
     )
   }
 
-  private onRefusal(since: number, token: Token = null): void {
-    this.login = noteRefusal(this.login, token, this.now() - since)
+  #onRefusal(since: number, token: Token = null): void {
+    this.#login = noteRefusal(this.#login, token, this.#now() - since)
   }
 
-  private step(event: ClientEvent): void {
-    const [state, effects] = stepClient(this.state, event)
-    this.state = state
-    for (const effect of effects) this.perform(effect)
+  #step(event: ClientEvent): void {
+    const [state, effects] = stepClient(this.#state, event)
+    this.#state = state
+    for (const effect of effects) this.#perform(effect)
   }
 
-  private perform(effect: ClientEffect): void {
+  #perform(effect: ClientEffect): void {
     const { page$, rootReducer, builtFor, urls } = this.options
     switch (effect._tag) {
       case 'Greet':
-        return this.outgoing$.next(toJson(this.hello(effect)))
+        return this.#outgoing$.next(toJson(this.#hello(effect)))
       case 'Propose':
-        return this.outgoing$.next(toJson(effect))
+        return this.#outgoing$.next(toJson(effect))
       case 'Welcome':
-        return this.welcome(effect)
+        return this.#welcome(effect)
       case 'Snapshot':
-        return this.receive(effect, effect.session)
+        return this.#receive(effect, effect.session)
       case 'Changes':
         if (!matchesVersion(page$.value.version, builtFor)) return
         return page$.next(receiveChanges(page$.value, effect.changes, effect.session, rootReducer.tables))
       case 'Answer':
-        return this.answer$.next(effect)
+        return this.#answer$.next(effect)
       case 'ArmTimer':
-        return this.timer$.next(effect)
+        return this.#timer$.next(effect)
       case 'Follow':
-        return this.connection$.next({ _tag: 'Following', url: urls[this.urlIndex]! })
+        return this.connection$.next({ _tag: 'Following', url: urls[this.#urlIndex]! })
       case 'Leave':
         throw new ConnectionLost(effect.reason)
     }
   }
 
-  private welcome({ maxCommandBytes, tooLong, user = null, queries: limits }: Welcome): void {
+  #welcome({ maxCommandBytes, tooLong, user = null, queries: limits }: Welcome): void {
     const { page$, rootReducer, onOtherUser, countPending, token, queries } = this.options
     const known = page$.value
-    const { login } = this
+    const login = this.#login
     const lacksFirstToken = known.phase === 'Unidentified' && token !== null && login.token === null
     const tries = countTries(login, { ...known, lacksFirstToken, pending: countPending() })
     if (user === null && tries > 0) {
-      if (login.triesLeft === undefined) this.backoff.reset()
-      this.login = { ...login, triesLeft: tries - 1 }
+      if (login.triesLeft === undefined) this.#backoff.reset()
+      this.#login = { ...login, triesLeft: tries - 1 }
       throw new ConnectionLost('The token names no user.')
     }
     if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
     else if (login.authors.some((author) => author !== user)) onOtherUser(user, 'The page has another user now, or its token has ended.')
-    this.login = { ...firstLogin, phase: 'Later', welcomed: login.token }
+    this.#login = { ...firstLogin, phase: 'Later', welcomed: login.token }
     this.maxCommandBytes = maxCommandBytes
     this.tooLong = tooLong
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loadingState(rootReducer.initial, user))
     queries?.onWelcome(limits)
   }
 
-  private receive(snapshot: WholeSnapshot, session: number | null): void {
+  #receive(snapshot: WholeSnapshot, session: number | null): void {
     const { page$, rootReducer, builtFor, queries } = this.options
-    this.backoff.reset()
+    this.#backoff.reset()
     // Without a place, each connection begins with a snapshot.
     if (!matchesVersion(snapshot.version, builtFor)) return page$.next({ ...page$.value, version: snapshot.version, place: null })
     const state = { ...page$.value.state, ...queries?.held() }
     page$.next(receiveSnapshot({ ...page$.value, state }, snapshot, session, rootReducer.tables, queries?.shareRows))
   }
 
-  private token(): Observable<Token> {
+  #token(): Observable<Token> {
     const { token } = this.options
     if (typeof token !== 'function') return of(token)
     return defer(async () => {
@@ -295,7 +295,7 @@ export class ServerConnection {
   }
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */
-  private hello({ token, session, proof }: Greet): Hello {
+  #hello({ token, session, proof }: Greet): Hello {
     const { page$, rootReducer, builtFor: version, queries, inherits } = this.options
     const { history, place, appliedIndex } = page$.value
     const has = history === null ? null : { history, place: place ?? { index: appliedIndex, term: 0 } }
@@ -315,15 +315,15 @@ export class ServerConnection {
     }
   }
 
-  private onDisconnect(error: unknown): Observable<never> {
+  #onDisconnect(error: unknown): Observable<never> {
     const { page$, urls, queries } = this.options
     queries?.onDisconnect(error)
-    this.urlIndex = (this.urlIndex + 1) % urls.length
+    this.#urlIndex = (this.#urlIndex + 1) % urls.length
     // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
     if (!(error instanceof ConnectionLost) || error instanceof WrongState) page$.next({ ...page$.value, place: null })
     else if (error.isRefused) {
-      this.backoff.exhaust()
-      this.onRefusal(this.foundAt, this.login.token)
+      this.#backoff.exhaust()
+      this.#onRefusal(this.#foundAt, this.#login.token)
     }
     this.connection$.next({ _tag: 'Waiting', reason: reasonOf(error) })
     return EMPTY
