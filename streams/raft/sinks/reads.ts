@@ -93,11 +93,18 @@ interface Confirmed {
 
 const noServer: ReadRefusal = { _tag: 'NotLeader', leader: null }
 
+/** The reads that wait for the answer to one request. */
+interface AskedReads {
+  readonly request: RequestId
+  readonly term: Term
+  readonly batch: Batch
+}
+
 class Readers {
   /** The readers in the next request. */
   #gathered: Waiting[] = []
   /** The readers in the request in flight. */
-  #asked: { readonly request: RequestId; readonly term: Term; readonly batch: Batch } | null = null
+  #asked: AskedReads | null = null
   /** The confirmed readers, in the order of their indexes. */
   #confirmed: Confirmed[] = []
   #requests = 0
@@ -203,7 +210,7 @@ class Readers {
   }
 
   /** The core has answered the request in flight, so the next one may follow. */
-  #settled(request: RequestId): Readers['asked'] {
+  #settled(request: RequestId): AskedReads | null {
     const asked = this.#asked
     if (asked?.request !== request) return null
     this.#asked = null
