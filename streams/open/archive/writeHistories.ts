@@ -19,6 +19,7 @@ import {
   takeUntil,
   takeWhile,
   tap,
+  timeout,
   timer,
 } from 'rxjs'
 import { voterSets } from '../../../src/raft/state/configuration.js'
@@ -74,8 +75,9 @@ export const writeHistories = (store: ArchivedStore, options: HistoryOptions): O
     options.notice(fork)
     fork$.next({ from, cause: 'Fork' })
   }
-  return followBranches(merge(fork$, bootstrapOf(store, options)), { ...options, scheduler }).pipe(
-    takeUntil(raft.stopped$),
+  // The last writer outlasts the server, to upload what is missing.
+  const branch$ = followBranches(merge(fork$, bootstrapOf(store, options)), { ...options, scheduler }).pipe(takeUntil(raft.stopped$))
+  return branch$.pipe(
     switchMap((branch, changes) =>
       (changes > 0 && branch.forkedFrom !== null ? writeAfterPause(branch) : write(branch)).pipe(
         tap((writer) => leaveAtFork(branch, writer)),
@@ -138,8 +140,8 @@ const isBeyondCluster = (store: ArchivedStore, index: number): Observable<boolea
   if (server === null || index <= server.commitIndex) return of(false)
   return store.raft.readIndex().pipe(
     map((event) => event._tag === 'Read' && event.value < index),
-    takeUntil(timer(readIndexLimitMs, internalsOfStore(store).scheduler)),
     first((isBeyond) => isBeyond, false),
+    timeout({ first: readIndexLimitMs, with: () => of(false), scheduler: internalsOfStore(store).scheduler }),
   )
 }
 

@@ -25,7 +25,7 @@ export const textFile = (path: string, fileSystem: FileSystem = nodeFileSystem):
   path,
   read: () =>
     using(fileSystem, (handles) => readWhole(handles, path)).pipe(
-      map(String),
+      map((bytes) => bytes.toString()),
       catchError((error: unknown) => (hasCode(error, 'ENOENT') ? of(null) : throwError(() => error))),
       whileReading(path),
     ),
