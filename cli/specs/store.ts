@@ -112,7 +112,7 @@ export const store: ReadonlyArray<CommandSpec> = [
       ['--at <TIME>', 'backup: the state at this time'],
       ['--index <N>', 'backup: the state after this entry'],
       ['--latest', 'backup: the last state that the archive has'],
-      ['--force', 'forget: delete the history even if it is the newest, or recent'],
+      ['--force', 'forget: delete the history even if it may still be written'],
     ],
     endsWithout: ['stdout'],
     load: async () => (await import('../archive/archive.js')).archive,

@@ -1,5 +1,6 @@
 import { activation } from './activation.js'
 import { applications, replicatedStore } from './application.js'
+import { idleArchive, twoClusters } from './archiveWriters.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
 import { commandLine } from './commandLine.js'
@@ -103,6 +104,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   dueRows,
   poisonRows,
   retention,
+  idleArchive,
+  twoClusters,
   reducers,
   activation,
   commandLine,
