@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { isBuiltin } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { transformSync } from 'esbuild'
@@ -54,12 +53,8 @@ it('the ledger of docs/streams.md is equal on three processes after kills, snaps
   expect(await readAll()).toEqual(Array(3).fill({ accounts: { 'ann@example.com': 25 } }))
 }, 120_000)
 
-const withSqlite = isBuiltin('node:sqlite') ? it : it.skip
-
-withSqlite(
-  'the SQLite projection of that ledger equals its state, without declined commands and across restarts',
-  () => {
-    const program = `
+it('the SQLite projection of that ledger equals its state, without declined commands and across restarts', () => {
+  const program = `
     Object.assign(process.env, { ID: 'alone', PEERS: 'local', PORT: '0' })
     ${ledger}${projection}
     let last
@@ -70,10 +65,8 @@ withSqlite(
       console.log(last.result, ...Object.values(db.prepare('SELECT * FROM accounts').get()))
       process.exit()
     }`
-    expect([printedBy(program), printedBy(program)]).toEqual(['7 zoë@example.com 7', '14 zoë@example.com 14'])
-  },
-  120_000,
-)
+  expect([printedBy(program), printedBy(program)]).toEqual(['7 zoë@example.com 7', '14 zoë@example.com 14'])
+}, 120_000)
 
 it('a replica whose codec cannot decode the state is not ready, and says why', () => {
   const programWith = (colours: string) => `
