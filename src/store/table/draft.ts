@@ -167,11 +167,10 @@ export class DraftedTable extends Searchable {
     const { immer } = this.#run
     const onAccess = (): void => this.#use(head)
     if (open?._tag === 'Given' && this.#isPlain && isSource(open.row)) {
+      const jsonOf = (row: unknown): string => this.#jsonOf(head, row)
       const draft = isBytes(open.row)
         ? draftWithBytes(immer, copyOfBytes(open.row), onAccess)
-        : this.#runs
-            .openGiven()
-            .draft(open.row, { immer, jsonOf: (row) => this.#jsonOf(head, row), onAccess, onMiss: this.#runs.onMissedSource })
+        : this.#runs.openGiven().draft(open.row, { immer, jsonOf, onAccess, onMiss: this.#runs.onMissedSource })
       return this.#hold(head, { _tag: 'Drafted', row: draft.row, draft, source: open.row }).row
     }
     if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row

@@ -2,6 +2,7 @@ import { current, freeze, type Immer, isDraft, original } from 'immer'
 import { fromJson, stateToJson } from '../values/json.js'
 import { isRecord } from '../values/state.js'
 import { isLarge, LargeField } from './largeField.js'
+import { ProxiedParts } from './proxiedParts.js'
 import { type Access, type AccessListener, draftWithBytes, type RowDraft } from './rowDraft.js'
 import { type FieldListener, WatchedObject } from './watchedObject.js'
 
@@ -15,7 +16,7 @@ import { type FieldListener, WatchedObject } from './watchedObject.js'
  * givenRows.ts decides whether forwarding was right.
  */
 
-/** What the reducer has done with a source since `get`. Only a forwarded read counts as `Read`. */
+/** The reducer's use of a source since `get`. Only a forwarded read counts as `Read`. */
 export type SourceUse = 'None' | 'Read' | 'Written'
 
 export interface GivenRowOptions {
@@ -61,7 +62,7 @@ export class GivenRow implements RowDraft {
       onAccess()
       this.#onUse?.(key, access)
     }
-    this.#draft = draftWithBytes(immer, this.#base, onUse, (key, value) => this.#show(key, value))
+    this.#draft = draftWithBytes(immer, this.#base, onUse, new ProxiedParts((key, value) => this.#show(key, value)))
     this.row = this.#draft.row
     this.given = this.#draft.given
     this.#watched = new WatchedObject(source, onForward === undefined ? null : this.#listen(onForward))
@@ -158,7 +159,8 @@ export class GivenRow implements RowDraft {
   }
 
   #followInUse(key: string): void {
-    if (this.#assigned.has(key) || this.#large.get(key)?.skipsComparison(this.#watched.peek(key)) !== true) this.#follow(key)
+    const large = this.#assigned.has(key) ? undefined : this.#large.get(key)
+    if (large?.skipsComparison(this.#watched.peek(key)) !== true) this.#follow(key)
   }
 
   #watchIfLarge(key: string): void {
@@ -193,10 +195,11 @@ export class GivenRow implements RowDraft {
     this.#forwarded.delete(key)
   }
 
-  /** A large copy is drafted, because a `LargeField` watches only drafts. `#retire` must keep each, so only a few are. */
+  /** A `LargeField` watches only drafts. `#retire` must keep each draft, so only the first large copies get one. */
   #copyIn(key: string, json: string): void {
     const copy = fromJson(json)
-    const isDrafted = this.#replaced.length < maxReplaced && isLarge(json) && (isRecord(copy) || Array.isArray(copy))
+    const mayDraft = this.#options.onMiss !== undefined && this.#replaced.length < maxReplaced
+    const isDrafted = mayDraft && isLarge(json) && (isRecord(copy) || Array.isArray(copy))
     Reflect.set(this.row, key, isDrafted ? this.#options.immer.createDraft(copy) : copy)
     this.#watchIfLarge(key)
   }

@@ -1,5 +1,6 @@
 import { isDraft, isDraftable, original } from 'immer'
 import { fromJson, stateToJson } from '../values/json.js'
+import { ProxiedParts, wholeDraft } from './proxiedParts.js'
 
 /*
  * A row compares a field with its source (givenRow.ts) at each use. For a large field in a loop, that is quadratic. So
@@ -15,8 +16,6 @@ export const isLarge = (json: string | undefined): json is string => json !== un
 /** A reducer that changes the source between its reads shows that early, and then needs no second run. */
 const wholeComparisons = 8
 
-/** Immer reads this key when it takes a whole draft, as in `current`. */
-const wholeDraft = Symbol.for('immer-state')
 const allKeys = Symbol('allKeys')
 
 /** A large field of a given row, from the moment at which its source and its draft have agreed. */
@@ -34,7 +33,8 @@ export class LargeField {
 
   /** Counts a use of the field, whose source is now `source`. True if the field needs no comparison as a whole. */
   skipsComparison(source: unknown): boolean {
-    return source === this.source && (typeof source === 'string' || (isDraft(this.draft) && ++this.#uses > wholeComparisons))
+    if (source !== this.source) return false
+    return typeof source === 'string' || (isDraft(this.draft) && ++this.#uses > wholeComparisons)
   }
 
   /** The value that the reducer gets in place of the draft's own. */
@@ -58,15 +58,23 @@ export class LargeField {
       this.check(() => agreeAt(key, source(), agreed))
       return value
     }
-    const partAt = (key: PropertyKey, value: unknown): unknown => {
-      const isPart = !this.#proxies.has(value) && isDraftedObject(value) && original(value) === fieldOf(original(draft), key)
-      return isPart ? this.#watch(value, () => fieldOf(source(), key), fieldOf(agreed, key)) : (this.#proxies.get(value) ?? value)
+    const parts = new ProxiedParts((key, value) => {
+      if (this.#proxies.has(value)) return this.#proxies.get(value)
+      const isPart = isDraftedObject(value) && original(value) === fieldOf(original(draft), key)
+      return isPart ? this.#watch(value, () => fieldOf(source(), key), fieldOf(agreed, key)) : value
+    })
+    // No draft can be frozen or take a descriptor, but the next run may have a plain copy in its place.
+    const refuse = (): boolean => {
+      this.onMiss()
+      return false
     }
     const proxy = new Proxy(draft, {
-      get: (_, key) => checked(key, partAt(key, fieldOf(draft, key))),
+      get: (_, key) => checked(key, parts.read(draft, key, fieldOf(draft, key))),
       has: (_, key) => checked(key, key in draft),
       getOwnPropertyDescriptor: (_, key) => checked(key, Reflect.getOwnPropertyDescriptor(draft, key)),
       ownKeys: () => checked(allKeys, Reflect.ownKeys(draft)),
+      preventExtensions: refuse,
+      defineProperty: refuse,
     })
     this.#proxies.set(draft, proxy).set(proxy, proxy)
     return proxy

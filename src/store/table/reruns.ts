@@ -28,7 +28,7 @@ export class Runs {
   #purpose: RunPurpose = 'Result'
   #given: GivenRows | undefined
 
-  /** For a `LargeField` that has missed a change. Undefined from then on. */
+  /** Lets a `LargeField` ask for another run. It is undefined afterwards, so that run compares whole fields. */
   get onMissedSource(): (() => void) | undefined {
     if (this.#missedSources > 0) return undefined
     return () => {

@@ -1,6 +1,7 @@
 import { type Immer, isDraft, original } from 'immer'
 import { currentOf } from '../values/current.js'
 import { isBytes } from '../values/plain.js'
+import type { ProxiedParts } from './proxiedParts.js'
 import { inspectKey } from './reads.js'
 
 /** The draft of one row. */
@@ -21,9 +22,6 @@ export type Access = 'Read' | 'Write'
 
 /** Is called before the access. The key is null if the reducer lists all keys. */
 export type AccessListener = (key: PropertyKey | null, access: Access) => void
-
-/** Gives the reducer a value in place of a field's own. */
-type ShowField = (key: PropertyKey, value: unknown) => unknown
 
 type MutableRecord = Record<PropertyKey, unknown>
 
@@ -57,7 +55,7 @@ class WatchedRow implements RowDraft, ProxyHandler<MutableRecord> {
     private readonly base: object,
     private readonly onAccess: AccessListener,
     private written?: object,
-    private readonly show?: ShowField,
+    private readonly parts?: ProxiedParts,
   ) {
     if (Object.getPrototypeOf(base) === Object.prototype) this.#copy = { ...base }
     this.#fields = this.#copy ?? this.#createDraft()
@@ -81,7 +79,8 @@ class WatchedRow implements RowDraft, ProxyHandler<MutableRecord> {
 
   get(_: object, key: PropertyKey): unknown {
     this.onAccess(key, 'Read')
-    return this.show === undefined ? this.peek(key) : this.show(key, this.peek(key))
+    const value = this.peek(key)
+    return this.parts === undefined ? value : this.parts.read(this.#fields, key, value)
   }
 
   set(_: object, key: PropertyKey, value: unknown): boolean {
@@ -139,7 +138,7 @@ class WatchedRow implements RowDraft, ProxyHandler<MutableRecord> {
 export const draftRow = (immer: Immer, base: object, onAccess: AccessListener): RowDraft => new WatchedRow(immer, base, onAccess)
 
 /** The same for a row that is bytes, or has some. No draft notices a write into them, so it is always written. */
-export const draftWithBytes = (immer: Immer, base: object, onAccess: AccessListener, show?: ShowField): RowDraft => {
+export const draftWithBytes = (immer: Immer, base: object, onAccess: AccessListener, parts?: ProxiedParts): RowDraft => {
   if (isBytes(base)) return { row: base, changed: () => base, given: [], peek: () => undefined, isFlat: () => true }
-  return new WatchedRow(immer, base, onAccess, base, show)
+  return new WatchedRow(immer, base, onAccess, base, parts)
 }

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
+import { produce } from 'immer'
 import { RootReducer, newestRules } from '../../../src/store/reduce/rootReducer.js'
 import { toJson } from '../../../src/store/values/json.js'
 import { answer, slice, type SliceDraft, table } from '../../../streams/store.js'
@@ -50,6 +51,7 @@ describe('a loop over a row that its reducer has set', () => {
     ['spreads the row', (row, i) => ({ ...row }).lines[i]!.n],
     ['reads a long text', (row, i) => row.note![i]],
     ['reads the source too', (row, i, source) => (row.lines[i]!.n += source.lines[i]!.n)],
+    ['only reads both', (row, i, source) => row.lines[i]!.n + source.lines[i]!.n],
     ['has changed the source first', (row, i, source) => (i === 0 ? source.lines.push({ n: row.lines.length }) : row.lines[i]!.n++)],
   ])('takes linear work if it %s', (_, body) => {
     expect(serializedBy(800, body)).toBeLessThan(5 * serializedBy(200, body))
@@ -95,6 +97,31 @@ describe('a large field of such a row', () => {
         return [before, during]
       })
     }
+
+  it.each<[string, (row: Order) => Line[]]>([
+    ['the row', (row) => produce(row, ({ lines }) => void (lines[0]!.n = 7)).lines],
+    ['the field', (row) => produce(row.lines, (lines) => void (lines[0]!.n = 7))],
+  ])('stays as it is if the reducer changes a copy of %s with `produce`', (_, copyOf) => {
+    const reduced = reduce((orders) => {
+      orders.set('a', { lines: linesOf(200) })
+      return copyOf(orders.get('a')!)[0]!.n
+    })
+    expect(reduced).toEqual({ rows: toJson({ a: { lines: linesOf(200) } }), problem: null, answer: '7' })
+  })
+
+  it.each<[string, (line: Line) => Line]>([
+    ['freeze', (line) => Object.freeze(line)],
+    ['defineProperty', (line) => Object.defineProperty(line, 'n', { value: 0 })],
+  ])('allows `Object.%s` after a change of its source', (_, use) => {
+    const reduced = reduce((orders) => {
+      const lines = linesOf(200)
+      orders.set('a', { lines })
+      const row = orders.get('a')!
+      lines.pop()
+      return use(row.lines[0]!).n
+    })
+    expect(reduced).toEqual({ rows: toJson({ a: { lines: linesOf(199) } }), problem: null, answer: '0' })
+  })
 
   it('behaves as a small one does, also if a change of the source is read and then undone', () => {
     const long = 'x'.repeat(1_000)
