@@ -1,5 +1,5 @@
 import { absurd } from '../absurd.js'
-import { annotate, annotationIn, contentIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
@@ -142,12 +142,15 @@ const settle = (state: Extract<Resend, { readonly _tag: 'Awaited' }>, context: R
   return context.now < until ? [state, []] : giveUp(sent)
 }
 
-const mayBeIn = (log: Server['log'], sent: Sent): boolean =>
-  sent.since < log.base.index || log.from(after(sent.since)).some(({ term, command }) => term === sent.term && mayBegin(sent, command))
+const mayBeIn = (log: Server['log'], sent: Sent): boolean => {
+  if (sent.since < log.base.index) return true
+  return log.from(after(sent.since)).some(({ term, command }) => term === sent.term && mayBegin(sent, command))
+}
 
 /** An entry without an annotation of its own does not say which message has brought it, so any equal one counts. */
 const mayBegin = ({ batch, seq }: Sent, entry: Uint8Array): boolean => {
-  if (!areEqual(contentIn(entry), contentIn(batch.commands[0]!))) return false
+  const holdsCommand = kindIn(entry) < Kind.State
+  if (!holdsCommand || !areEqual(contentIn(entry), contentIn(batch.commands[0]!))) return false
   return lacksOutcome(entry) || annotationIn(entry).length === 0 || readAnnotation(annotationIn(entry)).re === seq
 }
 

@@ -20,7 +20,7 @@ export interface DeposedNotice {
 
 export type SlowNotice = GraceNotice | DeposedNotice
 
-/** A server's knowledge of slow commands. It decides when its own lead needs an election grace, and when it grants one. */
+/** A server's knowledge of slow commands. It decides when the server asks for an election grace, or grants one. */
 export interface SlowWork {
   readonly lastBlock: { readonly forMs: number; readonly at: number }
   /** True once a slow command has deposed any leader. */
@@ -40,7 +40,9 @@ export type SlowEvent =
   | { readonly _tag: 'WorkDone' }
 
 export type SlowEffect =
-  { readonly _tag: 'Tell'; readonly notice: DeposedNotice } | { readonly _tag: 'Grant'; readonly grace: GraceNotice | null }
+  | { readonly _tag: 'Tell'; readonly notice: DeposedNotice }
+  /** Null ends the grace. */
+  | { readonly _tag: 'Grant'; readonly grace: GraceNotice | null }
 
 /** An announcement costs a round trip, and delays a failover. So leaders stop announcing after this time. */
 const cautiousMs = 60_000

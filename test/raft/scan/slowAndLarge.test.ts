@@ -108,6 +108,23 @@ describe('a command that blocks the leader', () => {
     expect([now(proposal)?._tag, values()[1]]).toEqual(['Indeterminate', 1])
   })
 
+  it('is not taken for a piece of a large change if it has no bytes', () => {
+    const { deploy, servers, network, run, values } = scanCluster()
+    const codec = { encode: () => new Uint8Array(0), decode: () => 'grow' }
+    const added = 'x'.repeat(3_000)
+    const limits = { maxCommandBytes: 1_000, maxBytesPerMessage: 1_000 }
+    deploy(
+      { codec, ...limits, stateMachine: scanMachine((text: string) => text + added, '') },
+      losing(({ _tag }) => _tag === 'ProposeReply'),
+    )
+    const proposal = servers[1]!.propose('grow')
+    run(100)
+    network.isolate('n1')
+    run(5_000)
+    expect(now(servers[1]!.stopped$)).toBeUndefined()
+    expect([now(proposal)?._tag, values()[1]]).toEqual(['Indeterminate', added])
+  })
+
   const endsGrace = (message: Message) =>
     isNotice(message) && message.data.length === 21 && Buffer.from(message.data).readUint32BE(9) < 1_000
 
