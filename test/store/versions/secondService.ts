@@ -28,8 +28,16 @@ const readingSlowly = (storage: Storage, scheduler: SchedulerLike): Storage => (
     ),
 })
 
-/** Three voters and the service n4, with a counter of 3. All report this cluster version to each other. */
-export const withSecondService = ({ seed = 1, clusterVersion = 6 } = {}) => {
+interface ServiceOptions {
+  readonly seed?: number
+  /** All members report this version to each other. */
+  readonly clusterVersion?: number
+  readonly sessionTtlMs?: number
+  readonly beforeStart?: (store: Counting) => void
+}
+
+/** Three voters and the service n4, with a counter of 3. */
+export const withSecondService = ({ seed = 1, clusterVersion = 6, beforeStart, ...tuning }: ServiceOptions = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seededRandom(seed)
   const links = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
@@ -49,8 +57,9 @@ export const withSecondService = ({ seed = 1, clusterVersion = 6 } = {}) => {
       from(links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)).pipe(map(withVersion))
     const { hooks } = createAbstention({ id, mayVote: id !== 'n4', network, raft: () => store.raft, warn, scheduler })
     const options = { id, slices, storage: readingSlowly(disks.get(id)!, scheduler), scheduler, random, onTrouble: warn }
-    const store: Counting = createStore({ ...options, ...code, ...hooks })
+    const store: Counting = createStore({ ...options, ...tuning, ...code, ...hooks })
     stores.set(id, store)
+    beforeStart?.(store)
     store.start()
     return store
   }
