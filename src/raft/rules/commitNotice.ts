@@ -5,8 +5,8 @@ import type { LeaderDraft, ServerDraft } from '../state/server.js'
 
 /*
  * Not in the paper: with `oneWayCommits`, the leader sends its new commitIndex at once, in an empty AppendEntries that
- * needs no answer. Such a commit notice is never in flight, so it confirms no read, no lease and no quorum. If it is
- * lost or refused, the next request brings the commitIndex.
+ * needs no answer. Such a commit notice is never in flight, so it confirms neither a read nor a lease. If it is lost
+ * or refused, the next request brings the commitIndex.
  */
 
 /** No request has this number. So a follower without the setting may answer, and its answer frees no slot. */

@@ -81,8 +81,9 @@ export const createHandOver =
         const server = state$.value
         if (!drainsFollowers || server === null || !leads(server)) return false
         if (draining === null) for (const { id } of server.role.followers) send(server, id, new Uint8Array(0))
+        const { commitIndex, counters } = server
         // A commit notice may get no answer, so only a request after the last commit shows that a follower knows it.
-        if (draining?.commitIndex !== server.commitIndex) draining = { commitIndex: server.commitIndex, since: server.counters.messages }
+        if (draining?.commitIndex !== commitIndex) draining = { commitIndex, since: counters.messages }
         return !areFollowersSettled(server, draining.since)
       },
     }
