@@ -63,7 +63,6 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   const server = (): Server | null => currentServer(raft().state$)
   const channel = createBatchChannel(server)
   const clock = new ClockCheck(server, scheduler)
-  const grace = createElectionGrace(storeMilestones(store$), server, scheduler)
   const route$ = new ReplaySubject<Route | null>(1)
   route$.next(null)
   const restored$ = store$.pipe(
@@ -71,6 +70,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     filter(({ changes }) => changes[0]?.term === null),
   )
   const submit = createSubmitter({ route$, restored$, result$, send: channel.send, resendMs: electionTimeoutMs.max, scheduler })
+  // The milestones subscribe after `restored$`. Otherwise a batch that a snapshot releases would seem sent before it.
+  const grace = createElectionGrace(storeMilestones(store$), server, scheduler)
 
   const isReducible = (replica: ReplicaState): boolean =>
     supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)

@@ -113,12 +113,12 @@ export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions):
 const retryMs = 100
 
 class LogCursor<C> {
-  private readonly former = new FormerLogs()
-  private server: Server | null = null
-  private stop: StopReason | null = null
-  private failure: ChangesError | null = null
+  readonly #former = new FormerLogs()
+  #server: Server | null = null
+  #stop: StopReason | null = null
+  #failure: ChangesError | null = null
   /** The state, while it is being read and until the reader takes it. */
-  private state: Snapshot | 'reading' | null = null
+  #state: Snapshot | 'reading' | null = null
 
   constructor(
     private readonly sources: ChangesSources<C>,
@@ -131,59 +131,60 @@ class LogCursor<C> {
     private readonly isForBackup = false,
   ) {
     const { lifetime, wake } = reader
-    this.server = sources.state$.value
-    lifetime.add(sources.state$.subscribe((server) => this.follow(server)))
+    this.#server = sources.state$.value
+    lifetime.add(sources.state$.subscribe((server) => this.#follow(server)))
     lifetime.add(
       sources.lifecycle.stopped$.subscribe((reason) => {
-        this.stop = reason
+        this.#stop = reason
         wake()
       }),
     )
-    lifetime.add(whenAborted(signal).subscribe((cause) => this.fail(new ChangesError({ _tag: 'Aborted' }, { cause }))))
-    if (unchecked !== null) lifetime.add(neverCommitted(unchecked.index, sources).subscribe(() => this.fail(otherHistory())))
+    lifetime.add(whenAborted(signal).subscribe((cause) => this.#fail(new ChangesError({ _tag: 'Aborted' }, { cause }))))
+    if (unchecked !== null) lifetime.add(neverCommitted(unchecked.index, sources).subscribe(() => this.#fail(otherHistory())))
   }
 
   readonly step = (): Step<Change<C>> => {
-    const { server, stop } = this
-    if (this.failure !== null) throw this.failure
+    const server = this.#server
+    const stop = this.#stop
+    if (this.#failure !== null) throw this.#failure
     if (stop !== null && 'message' in stop) throw new ChangesError(stop)
     if (stop?._tag === 'Killed') return 'ended'
     const nothing = stop === null ? 'idle' : 'ended'
     if (server === null) return nothing
     // A server that closes takes no more step for the last answers of its state machine.
     const applied = stop === null ? server.lastApplied : Math.max(server.lastApplied, this.sources.givenIndex())
-    this.check(server, applied)
-    if (this.state !== null) return this.state === 'reading' ? nothing : this.takeState(this.state, server)
+    this.#check(server, applied)
+    if (this.#state !== null) return this.#state === 'reading' ? nothing : this.#takeState(this.#state, server)
     if (this.next > applied) return nothing
-    this.former.dropBefore(this.next)
-    const log = this.next > server.log.base.index ? server.log : this.former.logAt(this.next)
-    if (log !== undefined) return this.takeEntry(log)
+    this.#former.dropBefore(this.next)
+    const log = this.next > server.log.base.index ? server.log : this.#former.logAt(this.next)
+    if (log !== undefined) return this.#takeEntry(log)
     if (this.sources.lifecycle.isEnding || applied < server.log.base.index) return nothing
-    this.readState(server)
+    this.#readState(server)
     return 'skipped'
   }
 
-  private follow(server: Server): void {
-    const before = this.server
-    this.server = server
+  #follow(server: Server): void {
+    const before = this.#server
+    this.#server = server
     const { index } = server.log.base
     if (before !== null && before.log.base.index !== index) {
       // A leader's snapshot may replace an entry that this server cannot apply, so no reader must replay that entry.
       const upTo = before.commitIndex < index ? before.lastApplied : index
-      this.former.add(before.log, upTo, this.next, this.reader.isWaiting())
+      this.#former.add(before.log, upTo, this.next, this.reader.isWaiting())
     }
     if (before?.lastApplied !== server.lastApplied && this.reader.isWaiting()) this.reader.wake()
   }
 
   /** If a snapshot has replaced the entry, the reader gets the state: that is right whatever it had. */
-  private check(server: Server, applied: number): void {
+  #check(server: Server, applied: number): void {
     const { unchecked } = this
     if (unchecked === null || unchecked.index > applied) return
     this.unchecked = null
-    if (isContradicted(unchecked, this.former.logAt(unchecked.index) ?? server.log)) throw otherHistory()
+    if (isContradicted(unchecked, this.#former.logAt(unchecked.index) ?? server.log)) throw otherHistory()
   }
 
-  private takeEntry(log: Log): Step<Change<C>> {
+  #takeEntry(log: Log): Step<Change<C>> {
     const index = logIndex(this.next++)
     const entry = log.at(index)!
     if (entry.kind !== 'command') return 'skipped'
@@ -195,30 +196,30 @@ class LogCursor<C> {
     return { value: { _tag: 'Command', position, index, term, command: this.sources.decode(command) } }
   }
 
-  private readState(server: Server): void {
-    this.state = 'reading'
+  #readState(server: Server): void {
+    this.#state = 'reading'
     const done = (state: Snapshot | null): void => {
-      this.state = state
+      this.#state = state
       this.reader.wake()
     }
     // A newer snapshot may delete this one while it is being read.
     const error = (cause: unknown): void =>
-      this.server!.log.base.index === server.log.base.index ? this.fail(new ChangesError({ _tag: 'Unreadable' }, { cause })) : done(null)
+      this.#server!.log.base.index === server.log.base.index ? this.#fail(new ChangesError({ _tag: 'Unreadable' }, { cause })) : done(null)
     // The reading ends before the storage is closed.
     const state$ = this.sources.readState(server).pipe(first(), takeUntil(this.sources.lifecycle.haltLoop$))
     this.reader.lifetime.add(state$.subscribe({ next: done, error }))
   }
 
-  private takeState({ index, data }: Snapshot, { log }: Server): Step<Change<C>> {
-    this.state = null
+  #takeState({ index, data }: Snapshot, { log }: Server): Step<Change<C>> {
+    this.#state = null
     this.next = index + 1
     return {
       value: { _tag: 'State', position: statePosition(index, log.termAt(index)), index, data: this.isForBackup ? data : contentIn(data) },
     }
   }
 
-  private fail(error: ChangesError): void {
-    this.failure ??= error
+  #fail(error: ChangesError): void {
+    this.#failure ??= error
     this.reader.wake()
   }
 }

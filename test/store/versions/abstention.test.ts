@@ -91,6 +91,20 @@ describe('a second service', () => {
     expect(counters()).toEqual([400, 400, 400, 400])
   })
 
+  it('applies a command that has waited unsent for the snapshot, although its session has expired', () => {
+    const { deploy, run, counters, lostMessages } = withSecondService({ sessionTtlMs: 10_000 })
+    lostMessages.add('InstallSnapshot')
+    const service = deploy(unchanged)
+    service.dispatch(counter.added(0))
+    run(5_000)
+    const ends = collect(service.dispatch(counter.added(1)))
+    run(25_000)
+    lostMessages.clear()
+    run(5_000)
+    expect(ends).toMatchObject([{ _tag: 'Reduced' }])
+    expect(counters()).toEqual([301, 301, 301, 301])
+  })
+
   it('does not abstain beside members of 0.5.0, which would send no snapshot', () => {
     const { deploy, leader, run, counters } = withSecondService({ clusterVersion: 5 })
     deploy(broken.migrations![2]!)

@@ -90,76 +90,77 @@ class QueryClient implements PageQueries {
   readonly kept$ = new BehaviorSubject<ReadonlyMap<string, PackedResult>>(new Map())
   readonly message$ = new Subject<PageMessage>()
   refusals = 0
-  private readonly event$ = new Subject<SubscriptionsEvent<PageState>>()
-  private readonly changed$ = new Subject<void>()
+  readonly #event$ = new Subject<SubscriptionsEvent<PageState>>()
+  readonly #changed$ = new Subject<void>()
   /** Each is subscribed to while its query is shown. */
-  private readonly interests = new Map<string, Observable<never>>()
-  private state: SubscriptionsState<PageState>
-  private joined: JoinedState
+  readonly #interests = new Map<string, Observable<never>>()
+  #state: SubscriptionsState<PageState>
+  #joined: JoinedState
   /** Emits when a server refuses the page. */
-  private readonly refused$ = new Subject<QueryResult<never>>()
+  readonly #refused$ = new Subject<QueryResult<never>>()
   /** For each live result: the commands that were pending when it came. It is behind the page until they have ended. */
-  private awaited = new Map<string, ReadonlyArray<PendingCommand>>()
-  private outbox: Outbox<PageState> | undefined
-  private barriers = 0
+  #awaited = new Map<string, ReadonlyArray<PendingCommand>>()
+  #outbox: Outbox<PageState> | undefined
+  #barriers = 0
 
   constructor(private readonly page: QueryHost) {
     const { page$, rootReducer, builtFor, isStoring, scheduler, stopped$ } = page
-    this.joined = emptyJoin(rootReducer)
+    this.#joined = emptyJoin(rootReducer)
     this.page$ = new BehaviorSubject(page$.value)
-    this.state = noSubscriptions(isStoring ? maxStoredResults : 0, builtFor)
+    this.#state = noSubscriptions(isStoring ? maxStoredResults : 0, builtFor)
     const received$ = page$.pipe(map((now): SubscriptionsEvent<PageState> => ({ _tag: 'Received', page: now })))
-    merge(received$, leftAfterGrace(this.event$, scheduler), this.event$)
-      .pipe(transitions(stepSubscriptions<PageState>, this.state), takeUntil(stopped$))
-      .subscribe(([state, messages]) => this.perform(state, messages))
+    merge(received$, leftAfterGrace(this.#event$, scheduler), this.#event$)
+      .pipe(transitions(stepSubscriptions<PageState>, this.#state), takeUntil(stopped$))
+      .subscribe(([state, messages]) => this.#perform(state, messages))
   }
 
   onWelcome(limits: QueryLimits | undefined): void {
-    this.event$.next({ _tag: 'Welcomed', limits })
+    this.#event$.next({ _tag: 'Welcomed', limits })
   }
 
   held(): State {
-    const { connection } = this.state
+    const { connection } = this.#state
     return connection._tag === 'Asking' ? connection.held : {}
   }
 
   readonly shareRows = (parts: State): State => shareParts(parts, this.held())
 
   onDisconnect(error: unknown): void {
-    if (error instanceof ConnectionLost && error.isRefused) this.refused$.next(refuseQuery('Denied', error.message))
-    this.event$.next({ _tag: 'Lost' })
+    if (error instanceof ConnectionLost && error.isRefused) this.#refused$.next(refuseQuery('Denied', error.message))
+    this.#event$.next({ _tag: 'Lost' })
   }
 
   live(): ReadonlyArray<string> {
-    return [...this.kept$.value.keys()].filter((key) => liveResult(this.state, key))
+    return [...this.kept$.value.keys()].filter((key) => liveResult(this.#state, key))
   }
 
   restore(results: ReadonlyMap<string, PackedResult>): void {
-    this.event$.next({ _tag: 'Restored', results })
+    this.#event$.next({ _tag: 'Restored', results })
   }
 
   createApi(reader: StateReader<State>, outbox: Outbox<PageState>): Querying<Queries> {
     const { stopped$ } = this.page
-    this.outbox = outbox
+    this.#outbox = outbox
     const hasPending$ = outbox.changed$.pipe(
       map(() => outbox.size > 0),
       distinctUntilChanged(),
     )
-    hasPending$.subscribe((hasPending) => this.event$.next({ _tag: 'Pending', hasPending }))
+    hasPending$.subscribe((hasPending) => this.#event$.next({ _tag: 'Pending', hasPending }))
     const follow = (name: string, args: unknown, resultIn = lastResult, awaited?: ReadonlyArray<PendingCommand>) => {
       const key = validQueryKey(name, args)
       const selectResult = createResultSelector()
       const freshnessOf = (result: WireResult | undefined, layers: StateLayers): Freshness => {
-        if (result === undefined || result !== liveResult(this.state, key)) return 'Stored'
-        const mayLackRow = awaited === undefined && ((result.value ?? null) === null || 'hasGap' in result) && addsRows(this.joined, layers)
-        return mayLackRow || this.isAnyPending(awaited ?? this.awaited.get(key)) ? 'Behind' : 'Live'
+        if (result === undefined || result !== liveResult(this.#state, key)) return 'Stored'
+        const mayLackRow =
+          awaited === undefined && ((result.value ?? null) === null || 'hasGap' in result) && addsRows(this.#joined, layers)
+        return mayLackRow || this.#isAnyPending(awaited ?? this.#awaited.get(key)) ? 'Behind' : 'Live'
       }
       const current = (): QueryResult<unknown> => {
-        const result = resultIn(this.state, key)
-        const layers = { received: this.state.page!.state, committed: reader.getState(), optimistic: reader.optimistic.getState() }
+        const result = resultIn(this.#state, key)
+        const layers = { received: this.#state.page!.state, committed: reader.getState(), optimistic: reader.optimistic.getState() }
         return selectResult(result, freshnessOf(result, layers), layers)
       }
-      const result$ = merge(this.interestIn(key), this.changed$, outbox.changed$, this.page$).pipe(map(current), distinctUntilChanged())
+      const result$ = merge(this.#interestIn(key), this.#changed$, outbox.changed$, this.page$).pipe(map(current), distinctUntilChanged())
       return { current, result$: untilStopped(result$, stopped$) }
     }
     return {
@@ -169,58 +170,58 @@ class QueryClient implements PageQueries {
         return externalStore(result$, current, loadingResult)
       },
       query: async (name: string, args?: unknown, options?: PageQueryOptions) => {
-        const awaited = this.pending()
+        const awaited = this.#pending()
         const ask = (query: string, input: unknown): Promise<unknown> =>
-          firstLiveValue(untilStopped(merge(this.refused$, follow(query, input, currentResult, awaited).result$), stopped$), options)
-        if (options?.linearizable) await ask(readBarrier, this.barriers++)
+          firstLiveValue(untilStopped(merge(this.#refused$, follow(query, input, currentResult, awaited).result$), stopped$), options)
+        if (options?.linearizable) await ask(readBarrier, this.#barriers++)
         return ask(name, args)
       },
     }
   }
 
   /** All of the new state can be read before any stream emits, so a subscriber never sees two places in the log. */
-  private perform(state: SubscriptionsState<PageState>, messages: ReadonlyArray<PageMessage>): void {
+  #perform(state: SubscriptionsState<PageState>, messages: ReadonlyArray<PageMessage>): void {
     const { rootReducer, isStoring } = this.page
-    const before = this.state.page
+    const before = this.#state.page
     const page = state.page!
     const isLoading = page.state === rootReducer.initial
-    this.state = state
+    this.#state = state
     const live = [...state.subscriptions.keys()].filter((key) => liveResult(state, key))
-    this.awaited = new Map(live.map((key) => [key, this.awaited.get(key) ?? this.pending()]))
-    this.joined = isLoading ? emptyJoin(rootReducer) : joinResults(this.joined, page.state, shownResults(state), rootReducer.initial)
+    this.#awaited = new Map(live.map((key) => [key, this.#awaited.get(key) ?? this.#pending()]))
+    this.#joined = isLoading ? emptyJoin(rootReducer) : joinResults(this.#joined, page.state, shownResults(state), rootReducer.initial)
     for (const message of messages) this.message$.next(message)
-    if (page !== before || this.joined.state !== this.page$.value.state) this.page$.next({ ...page, state: this.joined.state })
-    if (isStoring) this.keep()
-    this.changed$.next()
+    if (page !== before || this.#joined.state !== this.page$.value.state) this.page$.next({ ...page, state: this.#joined.state })
+    if (isStoring) this.#keep()
+    this.#changed$.next()
   }
 
   /** The commands that the results lack, oldest first. */
-  private pending(): ReadonlyArray<PendingCommand> {
-    return this.outbox!.unapplied(this.state.page!)
+  #pending(): ReadonlyArray<PendingCommand> {
+    return this.#outbox!.unapplied(this.#state.page!)
   }
 
   /** Commands end in order, so the oldest pending one decides. */
-  private isAnyPending(commands: ReadonlyArray<PendingCommand> = []): boolean {
-    return commands.length > 0 && commands.includes(this.pending()[0]!)
+  #isAnyPending(commands: ReadonlyArray<PendingCommand> = []): boolean {
+    return commands.length > 0 && commands.includes(this.#pending()[0]!)
   }
 
   /** A reference count: the query is `Shown` while this has a subscriber. Emits nothing. */
-  private interestIn(key: string): Observable<never> {
+  #interestIn(key: string): Observable<never> {
     const open = (): Observable<never> =>
       new Observable<never>(() => {
-        this.event$.next({ _tag: 'Shown', key })
+        this.#event$.next({ _tag: 'Shown', key })
         return () => {
-          this.interests.delete(key)
-          this.event$.next({ _tag: 'Lingering', key })
+          this.#interests.delete(key)
+          this.#event$.next({ _tag: 'Lingering', key })
         }
       }).pipe(share())
-    return defer(() => this.interests.get(key) ?? this.interests.set(key, open()).get(key)!)
+    return defer(() => this.#interests.get(key) ?? this.#interests.set(key, open()).get(key)!)
   }
 
   /** Publishes the results that offline storage should keep. */
-  private keep(): void {
-    const kept = new Map([...this.state.results].flatMap(([key, result]) => (hasValue(result) ? [[key, result] as const] : [])))
-    for (const key of this.live()) if (!hasValue(liveResult(this.state, key)!)) this.refusals++
+  #keep(): void {
+    const kept = new Map([...this.#state.results].flatMap(([key, result]) => (hasValue(result) ? [[key, result] as const] : [])))
+    for (const key of this.live()) if (!hasValue(liveResult(this.#state, key)!)) this.refusals++
     if (!isSameList([...kept].flat(), [...this.kept$.value].flat())) this.kept$.next(kept)
   }
 }
