@@ -73,7 +73,7 @@ export const expireOutcomes = ({ problems, replies }: Outcomes): Outcomes => ({
   ...(replies && { replies: replies.map((reply) => reply && { isDeclined: reply.isDeclined, isExpired: true }) }),
 })
 
-/** Expires the outcomes of the batches before this index, and of those that have left their ring. */
+/** Expires the outcomes of the batches before this index, and of the batches that have left their ring. */
 export function* expireReceipts({ batches, outcomes }: Receipts, before: number): TimeSliced<Receipts> {
   const recent = new Set<number>()
   for (const block of batches) {

@@ -12,22 +12,35 @@ import * as t from '../format/shape.js'
  * The times are replicated, so neither a restart nor an election postpones a sweep.
  */
 
-/** `wallMs` is the leader's checked time. The replies of all entries before `expiresBefore` expire. */
-export const SweepEntry = t.type({ _tag: t.literal('Sweep'), wallMs: t.number, expiresBefore: t.number })
+export const SweepEntry = t.type({
+  _tag: t.literal('Sweep'),
+  /** The leader's checked time. */
+  wallMs: t.number,
+  /** The replies of all entries before this index expire. */
+  expiresBefore: t.number,
+  /** Replicas keep the log for up to this time, because a follower or a reader may still lack the latest changes. */
+  graceMs: t.number,
+})
 export type SweepEntry = t.TypeOf<typeof SweepEntry>
 
 const Sweep = t.type({ index: t.number, wallMs: t.number })
 
 export const Sweeps = t.type({
-  last: Sweep,
+  last: t.type({ ...Sweep.props, graceMs: t.number }),
   /** The sweeps that have dated changes whose replies are still kept, the oldest first. */
   unexpired: t.readonlyArray(Sweep),
   /** The time of the first change since the last sweep. Null if there was none. */
   changedAt: t.nullable(t.number),
+  lastChangedAt: t.number,
 })
 export type Sweeps = t.TypeOf<typeof Sweeps>
 
-export const noSweeps: Sweeps = { last: { index: 0, wallMs: 0 }, unexpired: [], changedAt: null }
+export const noSweeps: Sweeps = {
+  last: { index: 0, wallMs: 0, graceMs: 0 },
+  unexpired: [],
+  changedAt: null,
+  lastChangedAt: 0,
+}
 
 /** Three weeks. */
 export const defaultForgetAfterMs = 21 * 86_400_000
@@ -36,7 +49,17 @@ export const defaultForgetAfterMs = 21 * 86_400_000
 export const sweepIntervalOf = (forgetAfterMs: number): number => Math.ceil(forgetAfterMs / 21)
 
 /** Notes an entry that may hold or delete a value. An entry without a time counts as old. */
-export const noteChange = (sweeps: Sweeps, wallMs = 0): Sweeps => ({ ...sweeps, changedAt: sweeps.changedAt ?? wallMs })
+export const noteChange = (sweeps: Sweeps, wallMs = 0): Sweeps => ({
+  ...sweeps,
+  changedAt: sweeps.changedAt ?? wallMs,
+  lastChangedAt: wallMs,
+})
+
+/** The grace is three hours by default. A store that has been idle for that long needs none. */
+const graceAt = ({ lastChangedAt }: Sweeps, wallMs: number, forgetAfterMs: number): number => {
+  const graceMs = Math.ceil(sweepIntervalOf(forgetAfterMs) / 8)
+  return wallMs - lastChangedAt < graceMs ? graceMs : 0
+}
 
 /** The sweep that is due at this time, or null. A time in the future came from a wrong clock, and is not awaited. */
 export const nextSweep = (sweeps: Sweeps, wallMs: number, forgetAfterMs: number): SweepEntry | null => {
@@ -45,13 +68,14 @@ export const nextSweep = (sweeps: Sweeps, wallMs: number, forgetAfterMs: number)
   const expired = unexpired.findLast((sweep) => wallMs - sweep.wallMs >= forgetAfterMs)
   const needsDate = (changedAt !== null && isFar(changedAt)) || unexpired.some((sweep) => sweep.wallMs > wallMs)
   const isDue = isFar(last.wallMs) && (needsDate || expired !== undefined)
-  return isDue ? { _tag: 'Sweep', wallMs, expiresBefore: expired?.index ?? 0 } : null
+  if (!isDue) return null
+  return { _tag: 'Sweep', wallMs, expiresBefore: expired?.index ?? 0, graceMs: graceAt(sweeps, wallMs, forgetAfterMs) }
 }
 
-export const recordSweep = (sweeps: Sweeps, index: number, { wallMs, expiresBefore }: SweepEntry): Sweeps => {
-  const last = { index, wallMs }
+export const recordSweep = (sweeps: Sweeps, index: number, { wallMs, expiresBefore, graceMs }: SweepEntry): Sweeps => {
   const kept = sweeps.unexpired
     .filter((sweep) => sweep.index > expiresBefore)
     .map((sweep) => ({ ...sweep, wallMs: Math.min(sweep.wallMs, wallMs) }))
-  return { last, unexpired: sweeps.changedAt === null ? kept : [...kept, last], changedAt: null }
+  const unexpired = sweeps.changedAt === null ? kept : [...kept, { index, wallMs }]
+  return { ...sweeps, last: { index, wallMs, graceMs }, unexpired, changedAt: null }
 }

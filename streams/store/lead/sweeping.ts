@@ -23,10 +23,12 @@ export const proposeSweeps = (options: SweepOptions): Observable<string> => {
   const { raft, store$, isCurrent$, clock, forgetAfterMs, scheduler } = options
   const wallNow = wallNowOf(scheduler)
   const intervalMs = sweepIntervalOf(forgetAfterMs)
+  // A log file with entries after a snapshot stays until the next snapshot. So two sweeps must not share a snapshot.
+  const isCompacted = (): boolean => store$.value.sweeps.last.index <= (present(raft.state$)?.log.base.index ?? 0)
   const sweep$ = timer(0, Math.min(Math.ceil(intervalMs / 4), maxPollMs), scheduler).pipe(
     map(() => nextSweep(store$.value.sweeps, Math.floor(wallNow()), forgetAfterMs)),
     filter((entry) => entry !== null),
-    filter(() => isUsable(clock.verdict())),
+    filter(() => isCompacted() && isUsable(clock.verdict())),
     exhaustMap((entry) => raft.propose(encodeEntry(entry))),
     ignoreElements(),
   )

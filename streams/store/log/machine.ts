@@ -9,10 +9,12 @@ import {
   type Observable,
   type SchedulerLike,
   Subject,
+  switchMap,
+  takeWhile,
   tap,
   timer,
 } from 'rxjs'
-import type { LogIndex } from '../../../src/raft/ids.js'
+import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
@@ -22,11 +24,13 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { shrinking } from '../../service/shrinking.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
+import { partOf } from '../../raft/sinks/snapshotPolicy.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { emptyReplica, type MachineConfig, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 import { applyEntriesSliced } from '../../../src/store/log/apply.js'
+import type { Sweeps } from '../../../src/store/log/sweeps.js'
 import { budgetOf } from '../../../src/store/changes/footprint.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
@@ -115,23 +119,43 @@ export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLi
   return { ...machine, stateMachine, result$, readIndexOf, check, countAsReplay, boundReplay }
 }
 
-/** Takes a snapshot after each sweep, which replaces the log and the former snapshot. Emits nothing. */
+/** The state of a sweep holds the rows that later entries replace. So its grace ends after this many bytes of them. */
+const maxGraceBytes = 1 << 20
+
+/** A follower that never catches up must not keep deleted values on the leader's disk. */
+const maxFeedingMs = 3_600_000
+
+/** Each member has its own part of the grace, so that they do not all write at the same time. */
+const mayCompact = (server: Server, { index, wallMs, graceMs }: Sweeps['last'], nowMs: number): boolean => {
+  const { id, log } = server
+  const part = partOf(id, log.configuration)
+  const ageMs = Math.abs(nowMs - wallMs)
+  const hasGraceEnded = ageMs >= part * graceMs || log.bytesFrom(logIndex(index)) >= part * maxGraceBytes
+  return hasGraceEnded && (!feedsLateFollower(server) || ageMs >= graceMs + maxFeedingMs)
+}
+
+/**
+ * Replaces the log up to each sweep, and the former snapshot. The snapshot is written after the grace, but has the
+ * state of the sweep. So the latest entries stay for followers, for readers and for the archive. Emits nothing.
+ */
 export const compactAfterSweeps = (
   raft: Pick<Raft, 'state$' | 'snapshot'>,
   { store$ }: Pick<StoreMachine, 'store$'>,
   scheduler: SchedulerLike,
 ): Observable<never> => {
-  const isDue = (): boolean => store$.value.sweeps.last.index > (present(raft.state$)?.log.base.index ?? Infinity)
-  const compacted$ = timer(0, scheduler).pipe(
-    filter(() => isDue() && !feedsLateFollower(present(raft.state$)!)),
-    concatMap(() => shrinking(raft, () => streamedSnapshotOf(store$.value, scheduler))),
-    repeatWhile(isDue, snapshotRetryMs, scheduler),
-  )
+  const wallNow = wallNowOf(scheduler)
+  const compactUpTo = (swept: ReplicaState): Observable<unknown> =>
+    timer(0, Math.min(swept.sweeps.last.graceMs || Infinity, snapshotRetryMs), scheduler).pipe(
+      map(() => present(raft.state$)),
+      takeWhile((server) => server !== null),
+      takeWhile(({ log }) => log.base.index < swept.sweeps.last.index),
+      filter((server) => mayCompact(server, swept.sweeps.last, wallNow())),
+      exhaustMap(() => shrinking(raft, () => streamedSnapshotOf(swept, scheduler))),
+    )
   return store$.pipe(
-    map(({ sweeps }) => sweeps.last.index),
-    distinctUntilChanged(),
-    filter((index) => index > 0),
-    exhaustMap(() => compacted$),
+    distinctUntilChanged(Object.is, ({ sweeps }) => sweeps.last.index),
+    filter(({ sweeps }) => sweeps.last.index > 0),
+    switchMap(compactUpTo),
     ignoreElements(),
   )
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { BehaviorSubject, combineLatest, EMPTY, from, map, NEVER } from 'rxjs'
+import { BehaviorSubject, combineLatest, EMPTY, from, map, NEVER, of } from 'rxjs'
 import { sessionId } from '../../../src/service/ids.js'
 import { logIndex, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
@@ -9,9 +9,11 @@ import { proposeUntilApplied } from '../../../streams/store/dispatch/executor.js
 import { missingTimeProblem } from '../../../src/store/log/former/context.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { emptyReplica, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
+import { noSweeps } from '../../../src/store/log/sweeps.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { table } from '../../../src/store/table/table.js'
 import { fromJson } from '../../../src/store/values/json.js'
+import { proposeSweeps } from '../../../streams/store/lead/sweeping.js'
 import { performDuties, timeWarnings, type UpkeepOptions } from '../../../streams/store/lead/upkeep.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
@@ -20,6 +22,7 @@ import { counter, ids, storeCluster } from '../cluster.js'
 
 const rootReducer = new RootReducer({ counter })
 const { initial } = rootReducer
+const sweeping = { isCurrent$: of(true), forgetAfterMs: 21_000, clock: { verdict: () => ({ _tag: 'Confirmed' }) as const } }
 
 /** The upkeep of a server whose code has version 3, and whose log takes nothing. `proposed` has what it was offered. */
 const raftWith = (version: number, members: number, options: Partial<UpkeepOptions> = {}) => {
@@ -137,6 +140,30 @@ describe('a leader', () => {
     const { values } = record(timeWarnings(raft, from(replicas)))
     role$.next('Leader')
     expect(values).toEqual([`${missingTimeProblem} Upgrade or start n2.`])
+  })
+
+  it('names the member for which deleted values stay, until the format has sweeps', () => {
+    const { raft } = raftWith(1, 1)
+    const scheduler = new VirtualScheduler()
+    const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(rootReducer), version: 1, logFormat: 5 })
+    const { values } = record(proposeSweeps({ ...sweeping, raft, store$, scheduler }))
+    scheduler.runUntil(1_000)
+    store$.next({ ...store$.value, logFormat: 6 })
+    scheduler.runUntil(200_000)
+    expect(values).toEqual([expect.stringMatching(/^The store keeps copies of deleted values .* Upgrade or start n2\.$/)])
+  })
+
+  it.each([
+    [0, 1],
+    [7, 0],
+  ])('without a snapshot, and with the last sweep at entry %d, proposes %d sweeps', (index, count) => {
+    const { raft, proposed } = raftWith(1, 1)
+    const scheduler = new VirtualScheduler()
+    const sweeps = { ...noSweeps, last: { ...noSweeps.last, index }, changedAt: 0 }
+    const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(rootReducer), sweeps })
+    proposeSweeps({ ...sweeping, raft, store$, scheduler }).subscribe()
+    scheduler.runUntil(1_100)
+    expect(proposed).toHaveLength(count)
   })
 
   it('says that the initial state is too large for an entry', () => {
