@@ -1,5 +1,6 @@
 import { activation } from './activation.js'
 import { applications, replicatedStore } from './application.js'
+import { idleArchive, twoClusters } from './archiveWriters.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
 import { commandLine } from './commandLine.js'
@@ -19,6 +20,7 @@ import { handOvers } from './handOvers.js'
 import { heavyChanges } from './heavyChanges.js'
 import { hungMachines } from './hungMachines.js'
 import { initialFields } from './initialFields.js'
+import { secondService } from './secondService.js'
 import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
 import { leases } from './leases.js'
@@ -93,6 +95,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   differingReplica,
   killedLeaders,
   initialFields,
+  secondService,
   heavyChanges,
   handOvers,
   pageSteps,
@@ -101,6 +104,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   dueRows,
   poisonRows,
   retention,
+  idleArchive,
+  twoClusters,
   reducers,
   activation,
   commandLine,
