@@ -8,6 +8,7 @@ import { emptyReplica } from '../src/store/log/replica.js'
 import { failureOf } from '../streams/open/archive/health.js'
 import type { TaskContext } from '../streams/open/archive/tasks.js'
 import { writeArchive } from '../streams/open/archive/writeArchive.js'
+import { memoryFile } from '../test/open/archive/memoryFile.js'
 
 /*
  * The writers of an archive, with an `everyMs` of eight frames. An upload takes two frames, and a listing none.
@@ -73,6 +74,7 @@ const expectRows = (rows: Rows, own: Partial<TaskContext> = {}, until = '40ms !'
       mayWriteBase: () => true,
       mayPrune: () => false,
       hasOneVoter: () => false,
+      agesFile: memoryFile('ages'),
       isBeyondCluster: () => of(false),
       announce: () => undefined,
       warn: () => seen.warns.next('w'),

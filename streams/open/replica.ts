@@ -17,7 +17,7 @@ import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
 import { describeFailure } from '../raft/server/stopReason.js'
 import { isWaiting, type Notify } from '../raft/storage/disk/notice.js'
-import { historyFile } from '../raft/storage/disk/layout.js'
+import { agesFile, historyFile } from '../raft/storage/disk/layout.js'
 import { type TextFile, textFile } from '../raft/storage/disk/textFile.js'
 import type { Storage } from '../raft/storage/storage.js'
 import { stall$ as realStall$ } from '../recorder/eventLoop.js'
@@ -81,6 +81,7 @@ interface Origin {
   readonly cluster: string
   readonly history: Autopilot['history']
   readonly historyFile: TextFile
+  readonly agesFile: TextFile
   readonly gossip: Gossip
 }
 
@@ -124,7 +125,12 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   const { oneWayCommits = true } = options
   const { storage, autopilot } = runtime
   const { network, gossip } = withGossip(runtime.network, (): Server | null => present(raft.state$))
-  const origin = { cluster: tuned.cluster, history: () => autopilot.history(), historyFile: textFile(historyFile(data), disk.fileSystem) }
+  const origin = {
+    cluster: tuned.cluster,
+    history: () => autopilot.history(),
+    historyFile: textFile(historyFile(data), disk.fileSystem),
+    agesFile: textFile(agesFile(data), disk.fileSystem),
+  }
   const made = make({ id, network, storage, oneWayCommits }, events, { ...origin, gossip })
   const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
   autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })

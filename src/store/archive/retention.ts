@@ -1,3 +1,4 @@
+import * as t from '../format/shape.js'
 import { maxClockSkewMs } from '../lead/clockVerdict.js'
 import { type ArchiveObject, type Base, isBase, isSegment } from './names.js'
 
@@ -45,6 +46,27 @@ const findLongestPause = (bases: ReadonlyArray<Base>, keepMs: number, wallMs: nu
     if (ageMs - longestMs >= keepMs) break
   }
   return longestMs
+}
+
+/** The time for which a replica has run since it first listed each base. No wall clock can make that time too long. */
+export const ProvenAges = t.readonlyArray(t.type({ name: t.string, ageMs: t.number }))
+export type ProvenAges = t.TypeOf<typeof ProvenAges>
+
+/** The first base of a history replaces nothing, so it needs no age. Ages stop at `keepMs`, so an idle store rests. */
+export const advanceAges = (ages: ProvenAges, bases: ReadonlyArray<Base>, ranMs: number, keepMs: number): ProvenAges => {
+  const advanced = new Map(ages.map(({ name, ageMs }) => [name, Math.min(keepMs, Math.floor(ageMs + ranMs))]))
+  return bases.filter(({ name }, at) => at > 0 || advanced.has(name)).map(({ name }) => ({ name, ageMs: advanced.get(name) ?? 0 }))
+}
+
+/** Shortens a single voter's window, so that it begins after the last base that is certainly older than `keepMs`. */
+export const narrowWindow = (window: RetentionWindow, bases: ReadonlyArray<Base>, ages: ProvenAges, keepMs: number): RetentionWindow => {
+  const proven = new Set(ages.filter(({ ageMs }) => ageMs >= keepMs).map(({ name }) => name))
+  const at = bases.findLastIndex(({ name }) => proven.has(name))
+  const last = bases[at]
+  if (last === undefined) return window
+  // A wrong clock may have dated either base, so the next base and the last `keepMs` stay within the window.
+  const fromMs = Math.min(last.timeMs + 1, bases[at + 1]?.timeMs ?? Infinity, window.toMs - maxClockSkewMs - keepMs)
+  return { ...window, fromMs: Math.max(window.fromMs, fromMs) }
 }
 
 /**

@@ -36,9 +36,11 @@ import {
   findWindow,
   hasRecentChange,
   isReplacedBy,
+  narrowWindow,
   type RetentionWindow,
 } from '../../../src/store/archive/retention.js'
 import { dayMs } from '../../../src/store/archive/writerState.js'
+import { AgeCounter } from './ageCounter.js'
 import { isIntact } from './objects.js'
 import { call, compute, describeCause, listBases, listPage, type TaskContext } from './tasks.js'
 
@@ -73,18 +75,21 @@ export class Pruner {
   private cleared: string | null = null
   /** For each prefix, the name at which refusals have ended the last sweep. */
   private readonly stoppedAt = new Map<string, string>()
+  private readonly ages: AgeCounter
 
   constructor(
     private readonly context: TaskContext,
     private readonly keepMs: number,
-  ) {}
+  ) {
+    this.ages = new AgeCounter(context, keepMs)
+  }
 
   /** Emits the problem of this run, or null. */
   run(clock: ClockReading): Observable<string | null> {
     const { context } = this
     return listBases(context, 0).pipe(
-      concatMap(({ bases }) => {
-        const window = findWindow(bases, this.keepMs, clock, context.hasOneVoter())
+      concatMap(({ bases }) => this.windowOf(bases, clock).pipe(map((window) => ({ bases, window })))),
+      concatMap(({ bases, window }) => {
         const kept = findOldestKept(bases, window)
         if (kept === undefined || (kept.name === this.cleared && kept.index === bases[0]?.index)) return EMPTY
         return this.deleteBefore(kept, window)
@@ -93,6 +98,13 @@ export class Pruner {
       toArray(),
       map(([first]) => (first === undefined ? null : `The archive cannot delete expired objects: ${describeCause(first.error)}`)),
     )
+  }
+
+  private windowOf(bases: ReadonlyArray<Base>, clock: ClockReading): Observable<RetentionWindow> {
+    const hasOneVoter = this.context.hasOneVoter()
+    const window = findWindow(bases, this.keepMs, clock, hasOneVoter)
+    if (!hasOneVoter) return of(window)
+    return this.ages.count(bases).pipe(map((ages) => narrowWindow(window, bases, ages, this.keepMs)))
   }
 
   private deleteBefore(kept: Base, window: RetentionWindow): Observable<Refusal> {

@@ -21,6 +21,7 @@ import { describeThrown } from '../../base/text/thrown.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
+import type { TextFile } from '../../raft/storage/disk/textFile.js'
 import { callSink } from './calls.js'
 import { packBase, type Packed, packSegment, unpackSegment } from './objects.js'
 import { type ArchiveSink, type SinkCallOptions, withLimit } from './sink.js'
@@ -41,6 +42,7 @@ export interface TaskContext {
   /** True while a majority confirms this replica's clock. */
   readonly mayPrune: () => boolean
   readonly hasOneVoter: () => boolean
+  readonly agesFile: TextFile
   /** Emits once. True proves that this cluster has not committed the entry, and false proves nothing. */
   readonly isBeyondCluster: (index: number) => Observable<boolean>
   /** Tells the other replicas the name of an uploaded segment. */

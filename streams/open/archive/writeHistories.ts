@@ -45,7 +45,8 @@ import { writeArchive } from './writeArchive.js'
 
 type ArchivedStore = Pick<Store<unknown>, 'id' | 'raft'>
 
-export interface HistoryOptions extends WriterSettings, Pick<TaskContext, 'sink' | 'cluster'>, Omit<BranchContext, 'scheduler'> {
+export interface HistoryOptions
+  extends WriterSettings, Pick<TaskContext, 'sink' | 'cluster' | 'agesFile'>, Omit<BranchContext, 'scheduler'> {
   /** Returns the id of the cluster, or null until the replica has a cluster. */
   readonly history: () => string | null
 }
@@ -161,7 +162,8 @@ const eventsOf = (store: ArchivedStore): Observable<WriterEvent> => {
   )
 }
 
-const taskContextOf = (store: ArchivedStore, { sink, cluster, history, notice, gossip }: HistoryOptions, suffix: string): TaskContext => {
+const taskContextOf = (store: ArchivedStore, options: HistoryOptions, suffix: string): TaskContext => {
+  const { sink, cluster, agesFile, history, notice, gossip } = options
   const { id, raft } = store
   const { replica$, isStopped$, clock, scheduler } = internalsOfStore(store)
   const isSound = ({ mismatch, hashCheck }: ReplicaState): boolean =>
@@ -169,6 +171,7 @@ const taskContextOf = (store: ArchivedStore, { sink, cluster, history, notice, g
   return {
     sink,
     cluster,
+    agesFile,
     history: () => {
       const name = history()
       if (name === null) throw new Error(`${id} has not joined a cluster yet.`)

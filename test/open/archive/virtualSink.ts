@@ -3,6 +3,7 @@ import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import type { Pruner } from '../../../streams/open/archive/prune.js'
 import { takingLimit } from '../../../streams/open/archive/sink.js'
 import type { TaskContext } from '../../../streams/open/archive/tasks.js'
+import { memoryFile } from './memoryFile.js'
 import { SortedObjects } from './sortedObjects.js'
 
 /** The surroundings of a writer in virtual time. Its sink answers at once, and counts what it is asked for. */
@@ -44,6 +45,7 @@ export const virtualSink = (names: Iterable<string> = [], history = 'h') => {
     mayWriteBase: () => true,
     mayPrune: () => world.mayPrune,
     hasOneVoter: () => false,
+    agesFile: memoryFile('ages'),
     isBeyondCluster: () => of(false),
     announce: () => undefined,
     warn: (message) => void warnings.push(message),

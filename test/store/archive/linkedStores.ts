@@ -1,13 +1,12 @@
-import { defer, EMPTY, of } from 'rxjs'
 import type { Server } from '../../../src/raft/state/server.js'
 import { present } from '../../../streams/base/rx/present.js'
 import { type Gossip, withGossip } from '../../../streams/open/gossip.js'
-import type { TextFile } from '../../../streams/raft/storage/disk/textFile.js'
+import { memoryFile } from '../../open/archive/memoryFile.js'
 import type { counter, storeCluster } from '../cluster.js'
 
 type Cluster = ReturnType<typeof storeCluster<{ counter: typeof counter }>>
 
-/** Makes the stores of a virtual cluster, each with its gossip and with a file that survives a crash. */
+/** Makes the stores of a virtual cluster, each with its gossip and with files that survive a crash. */
 export const linkedStores = (cluster: Cluster, files = new Map<string, string>()) => {
   const gossips = new Map<string, Gossip>()
   const join = cluster.network.join.bind(cluster.network)
@@ -20,15 +19,8 @@ export const linkedStores = (cluster: Cluster, files = new Map<string, string>()
   })
   return (id: string, own = {}) => {
     const store = cluster.make(id, own)
-    const historyFile: TextFile = {
-      path: id,
-      read: () => of(files.get(id) ?? null),
-      write: (text) =>
-        defer(() => {
-          files.set(id, text)
-          return EMPTY
-        }),
-    }
-    return { store, links: { gossip: gossips.get(id)!, historyFile } }
+    const historyFile = memoryFile(id, files)
+    const agesFile = memoryFile(`${id}/ages`, files)
+    return { store, links: { gossip: gossips.get(id)!, historyFile, agesFile } }
   }
 }

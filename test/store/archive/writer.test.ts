@@ -312,6 +312,19 @@ describe('retention', () => {
     expect(before).not.toContain(bases()[0]!.name)
   })
 
+  it.each([0, 1e10])('expires the chain of an idle single voter that restarts often, with its clock %d ms ahead', (jumpMs) => {
+    const { leader, write, run, scheduler, restartAll, bases } = archived(20_000)
+    leader().raft.changeMembership({ demote: ['n2', 'n3'] })
+    write(4)
+    run(17_000)
+    const [first, last] = bases()
+    Object.assign(scheduler, { wallNow: () => scheduler.now() + jumpMs })
+    for (let i = 0; i < 4; i++) restartAll()
+    expect(bases().slice(0, 2)).toEqual([first, last])
+    for (let i = 0; i < 3; i++) restartAll()
+    expect(bases()).not.toContainEqual(first)
+  })
+
   it.each([
     ['has just started', [70, 75, 80, 85, 90, 95], 1, 85],
     ['had a long pause before the window', [1, 75, 80, 85, 90, 95], 1, 85],

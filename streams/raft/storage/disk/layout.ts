@@ -7,6 +7,8 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *   identity.json         the server it belongs to; written last by `bootstrap`; only its format changes
  *   identity              the same, under a checksum
  *   cluster.json          only with an autopilot: the founding that it belongs to
+ *   history.json          the name of the history in a store's archive
+ *   ages.json             only at a single voter: the ages of the bases in that archive
  *   lock/                 the process that has it open
  *   vote                  term, vote and durable marker, in two slots
  *   runs                  the last run of each other server
@@ -49,6 +51,9 @@ export const dataDirectoryOf = (directory: string): string => directory.replace(
 
 /** Names the history in a store's archive, if that differs from the id of the cluster. */
 export const historyFile = (directory: string): string => join(directory, 'history.json')
+
+/** Has the ages of the bases in the archive of a single voter. */
+export const agesFile = (directory: string): string => join(directory, 'ages.json')
 
 export const segmentFile = (directory: string, segment: number): string => join(directory, `${String(segment).padStart(10, '0')}.log`)
 
