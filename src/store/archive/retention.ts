@@ -55,7 +55,8 @@ export type ProvenAges = t.TypeOf<typeof ProvenAges>
 /** The first base of a history replaces nothing, so it needs no age. Ages stop at `keepMs`, so an idle store rests. */
 export const advanceAges = (ages: ProvenAges, bases: ReadonlyArray<Base>, ranMs: number, keepMs: number): ProvenAges => {
   const advanced = new Map(ages.map(({ name, ageMs }) => [name, Math.min(keepMs, Math.floor(ageMs + ranMs))]))
-  return bases.filter(({ name }, at) => at > 0 || advanced.has(name)).map(({ name }) => ({ name, ageMs: advanced.get(name) ?? 0 }))
+  const counted = bases.filter(({ name }, at) => at > 0 || advanced.has(name))
+  return counted.map(({ name }) => ({ name, ageMs: advanced.get(name) ?? 0 }))
 }
 
 /** Shortens a single voter's window, so that it begins after the last base that is certainly older than `keepMs`. */

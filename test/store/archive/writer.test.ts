@@ -312,7 +312,7 @@ describe('retention', () => {
     expect(before).not.toContain(bases()[0]!.name)
   })
 
-  it.each([0, 1e10])('expires the chain of an idle single voter that restarts often, with its clock %d ms ahead', (jumpMs) => {
+  it.each([0, 1e10])('prunes for an idle single voter that restarts often, with a clock %d ms ahead', (jumpMs) => {
     const { leader, write, run, scheduler, restartAll, bases } = archived(20_000)
     leader().raft.changeMembership({ demote: ['n2', 'n3'] })
     write(4)

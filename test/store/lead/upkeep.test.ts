@@ -22,7 +22,11 @@ import { counter, ids, storeCluster } from '../cluster.js'
 
 const rootReducer = new RootReducer({ counter })
 const { initial } = rootReducer
-const sweeping = { isCurrent$: of(true), forgetAfterMs: 21_000, clock: { verdict: () => ({ _tag: 'Confirmed' }) as const } }
+const sweeping = {
+  isCurrent$: of(true),
+  forgetAfterMs: 21_000,
+  clock: { verdict: () => ({ _tag: 'Confirmed' }) as const },
+}
 
 /** The upkeep of a server whose code has version 3, and whose log takes nothing. `proposed` has what it was offered. */
 const raftWith = (version: number, members: number, options: Partial<UpkeepOptions> = {}) => {
@@ -150,7 +154,7 @@ describe('a leader', () => {
     scheduler.runUntil(1_000)
     store$.next({ ...store$.value, logFormat: 6 })
     scheduler.runUntil(200_000)
-    expect(values).toEqual([expect.stringMatching(/^The store keeps copies of deleted values .* Upgrade or start n2\.$/)])
+    expect(values).toEqual([expect.stringMatching(/keeps copies of deleted values .* Upgrade or start n2\.$/)])
   })
 
   it.each([
