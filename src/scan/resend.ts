@@ -1,5 +1,5 @@
 import { absurd } from '../absurd.js'
-import { annotate, annotationIn, contentIn, kindIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, hasCommand } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
@@ -149,8 +149,7 @@ const mayBeIn = (log: Server['log'], sent: Sent): boolean => {
 
 /** An entry without an annotation of its own does not say which message has brought it, so any equal one counts. */
 const mayBegin = ({ batch, seq }: Sent, entry: Uint8Array): boolean => {
-  const holdsCommand = kindIn(entry) < Kind.State
-  if (!holdsCommand || !areEqual(contentIn(entry), contentIn(batch.commands[0]!))) return false
+  if (!hasCommand(entry) || !areEqual(contentIn(entry), contentIn(batch.commands[0]!))) return false
   return lacksOutcome(entry) || annotationIn(entry).length === 0 || readAnnotation(annotationIn(entry)).re === seq
 }
 

@@ -116,7 +116,7 @@ export class RunningScan<S = unknown> {
   private logError({ text, place }: Failure): void {
     if (this.loggedPlaces.size >= maxLoggedErrors || this.loggedPlaces.has(place)) return
     this.loggedPlaces.add(place)
-    const error = place === undefined ? text : `${text}, ${place}`
+    const error = place === undefined ? text : `${text.replace(/\.$/, '')}, ${place}`
     this.code.warnOnce(`The reducer threw, so the command at index ${this.index} has changed nothing: ${error}. Repeats are not logged.`)
   }
 }
