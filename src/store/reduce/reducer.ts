@@ -77,7 +77,7 @@ export interface ReducerFor<D> {
     recipe: Recipe<D, A, R>,
     options?: ReducerOptions<A, Args>,
   ): Reducer<D, A, NoInfer<Args>, R>
-  /** With a Standard Schema, which runs once, at the server that takes the command. Its output is replicated. */
+  /** With a Standard Schema, whose output at the server that takes the command is replicated. */
   <Input, Output, Args extends ReadonlyArray<unknown> = ArgsOf<Input>, R extends Returned<D> = void>(
     schema: StandardSchema<Input, Output>,
     recipe: Recipe<D, Output, R>,
@@ -112,7 +112,7 @@ export function reducer<A, D, R extends Returned<NoInfer<D>>, Args extends Reado
   recipe: Recipe<D, A, R>,
   options?: ReducerOptions<A, Args>,
 ): Reducer<D, A, Args, R>
-/** The same with a Standard Schema, which runs once, at the server that takes the command. Its output is replicated. */
+/** The same with a Standard Schema, whose output at the server that takes the command is replicated. */
 export function reducer<Input, Output, D = any, R extends Returned<NoInfer<D>> = void, Args extends ReadonlyArray<unknown> = ArgsOf<Input>>(
   schema: StandardSchema<Input, Output>,
   recipe: Recipe<D, Output, R>,
