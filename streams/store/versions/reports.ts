@@ -67,6 +67,7 @@ export const reportActivation = (context: VersionContext): Observable<ReplicaEve
       map((name) => event('warn', `${name} has no effect, because \`version\` is ${context.version}: raise that option.`)),
     ),
     unmigrated(context).pipe(
+      filter(() => context.abstains?.() !== true),
       map((to) =>
         event(
           'warn',
