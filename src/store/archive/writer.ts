@@ -92,7 +92,7 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
       return takeListing(recallVouched(state), event, now)
     case 'SegmentWritten': {
       const [next, effects] = continueRound(
-        takeSegments(state, [event.segment]),
+        takeSegments({ ...state, uploadedAfter: Math.min(state.uploadedAfter, event.segment.after) }, [event.segment]),
         state.round._tag === 'Running' ? state.round.endsAt : now,
         now,
       )
@@ -183,15 +183,15 @@ const takeBases = (state: WriterState, listed: ReadonlyArray<Base>, now: number)
   const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
   const oldestIndex = known === null ? (listed[0]?.index ?? 0) : state.oldestIndex
   const newestIndex = listed.at(-1)?.index ?? 0
-  const next = { ...state, coverage, oldestIndex, newestIndex, relistAt: now + relistMs(state) }
+  const next = { ...state, coverage, oldestIndex, newestIndex, relistAt: now + relistMs(state), uploadedAfter: Infinity }
   const warnings = known !== null && listed.length === 0 ? warn(describeLostBase(known.base)) : []
-  return [next, [...warnings, listSegments(next, 0)]]
+  return [next, [...warnings, listSegments(next, 0, state.uploadedAfter)]]
 }
 
-/** Skips the segments that neither the tail nor the coverage needs, as those of a long absence. */
-const listSegments = (state: WriterState, listedUpTo: number): WriterEffect => {
+/** Skips the segments that neither the tail nor the coverage needs, for example after a long absence. */
+const listSegments = (state: WriterState, listedUpTo: number, uploadedAfter = Infinity): WriterEffect => {
   const waiting = itemsOf(recallVouched(state).tail.entries).find(({ index }) => index > listedUpTo)
-  const needed = Math.min(state.coverage?.index ?? Infinity, waiting?.previous.index ?? appliedIndexOf(state))
+  const needed = Math.min(uploadedAfter, state.coverage?.index ?? Infinity, waiting?.previous.index ?? appliedIndexOf(state))
   return { _tag: 'ListSegments', after: Math.max(listedUpTo, needed) }
 }
 

@@ -52,6 +52,11 @@ export interface WriterState extends WriterSettings {
   readonly recountAt: number
   /** The first round after this time lists the bases again. */
   readonly relistAt: number
+  /**
+   * The index after which this replica has uploaded segments since it listed the bases, or Infinity. Another cluster
+   * may have uploaded the same indexes at the same moment, so that round also lists these segments again.
+   */
+  readonly uploadedAfter: number
   /** The index of the newest base, which this replica may not have reached. */
   readonly newestIndex: number
   /** The index of the oldest base. A restart applies expired entries again, and must not bring them back. */
@@ -79,6 +84,7 @@ export const initialWriterState = ({ everyMs, keepMs }: WriterSettings): WriterS
   coverage: null,
   recountAt: 0,
   relistAt: 0,
+  uploadedAfter: Infinity,
   newestIndex: 0,
   oldestIndex: 0,
   saved: null,
@@ -123,8 +129,14 @@ export const baseDueAt = (state: WriterState): number => {
   return baseTask._tag === 'Written' ? 0 : Infinity
 }
 
+/** A busy store has a round before this time anyway. */
+const relistDueAt = ({ uploadedAfter, relistAt, everyMs }: WriterState): number =>
+  uploadedAfter < Infinity ? relistAt + everyMs : Infinity
+
 export const roundDueAt = (state: WriterState): number =>
-  state.round._tag === 'Idle' ? Math.max(state.round.notBefore, Math.min(state.checkAt, segmentDueAt(state), baseDueAt(state))) : Infinity
+  state.round._tag === 'Idle'
+    ? Math.max(state.round.notBefore, Math.min(state.checkAt, segmentDueAt(state), baseDueAt(state), relistDueAt(state)))
+    : Infinity
 
 /** The time of the oldest change that the archive may lack. Infinity if it has all. */
 export const unsavedSince = ({ tail, baseMissingAt }: WriterState): number =>

@@ -26,6 +26,21 @@ describe('a history', () => {
     expect([health().problem, isWhole('n1'), objects.list('h/', '')]).toEqual([null, true, []])
   })
 
+  it.each([
+    ['idle', 0],
+    ['busy', 50],
+  ])('is left long before the hourly check if another cluster has uploaded at the same moment: %s', (_, commands) => {
+    const sink = virtualSink()
+    const { write, run, health, isWhole } = archivedCluster(() => sink, { everyMs: 1_000, keepMs: 7 * 86_400_000 })
+    write(3)
+    run(2_000)
+    const own = parseListing(sink.objects.list('', '')).findLast(isSegment)!
+    sink.objects.put(formatName({ ...own, checksum: 1 }, own, 'f'), sink.objects.get(own.name))
+    write(commands)
+    run(25_000)
+    expect([health().history, isWhole('n1')]).toEqual([expect.stringMatching(/^h-/), true])
+  })
+
   it('is learned from the others by a replica whose file is lost or damaged', () => {
     const sink = virtualSink()
     const { files, restartAll, health, notices } = archivedCluster(() => sink, { name: 'h' })

@@ -96,8 +96,11 @@ describe('the archive of a cluster', () => {
     write(12)
     run(2_000)
     for (const id of ids) expect(health(id)).toEqual({ history: 'h', position, lagMs: 0, problem: null })
-    const { calls } = world
-    run(10_000)
+    // One more round looks for a simultaneous upload of another cluster, with two listings.
+    const calls = world.calls + 2
+    run(20_000)
+    expect(world.calls).toBe(calls)
+    run(60_000)
     expect([bases().length, commands(), world.calls, notices]).toEqual([1, 12, calls, []])
   })
 

@@ -31,6 +31,16 @@ describe('a second service', () => {
     expect(warnings).toEqual([expect.stringContaining("n4 waits for the leader's snapshot")])
   })
 
+  it('is not advised to write an empty migration', () => {
+    const { restart, run, warnings } = withSecondService()
+    restart('n4', { version: 2 })
+    run(3_000)
+    expect(warnings).toEqual([])
+    restart('n3', { version: 2 })
+    run(3_000)
+    expect(warnings).toEqual([expect.stringContaining('has no migration')])
+  })
+
   it('needs no snapshot with the migration of the voters', () => {
     const { deploy, run, counters, lostMessages, warnings } = withSecondService()
     lostMessages.add('InstallSnapshot')
