@@ -30,7 +30,7 @@ const missing = ({ path, text }: Stop, source: string): ReadonlyArray<string> =>
     .map(([, name]) => name!)
     .filter(
       (name) =>
-        !new RegExp(`(const|function\\*?|class|get) ${name}\\b|^ *(private )?(readonly )?${name}(\\(.*\\{$| = \\()`, 'm').test(source),
+        !new RegExp(`(const|function\\*?|class|get) ${name}\\b|^ *(private )?(readonly )?#?${name}(\\(.*\\{$| = \\()`, 'm').test(source),
     )
     .map((name) => `${path} ${name}`)
 

@@ -31,13 +31,17 @@ describe('a history', () => {
     ['busy', 50],
   ])('is left long before the hourly check if another cluster has uploaded at the same moment: %s', (_, commands) => {
     const sink = virtualSink()
-    const { write, run, health, isWhole } = archivedCluster(() => sink, { everyMs: 1_000, keepMs: 7 * 86_400_000 })
+    const { write, run, health, isWhole, world } = archivedCluster(() => sink)
+    // Followers that take the leader's word would list those segments later. A single voter has no such help.
+    world.hearsGossip = false
     write(3)
     run(2_000)
     const own = parseListing(sink.objects.list('', '')).findLast(isSegment)!
     sink.objects.put(formatName({ ...own, checksum: 1 }, own, 'f'), sink.objects.get(own.name))
     write(commands)
-    run(25_000)
+    run(22_000)
+    world.hearsGossip = true
+    run(3_000)
     expect([health().history, isWhole('n1')]).toEqual([expect.stringMatching(/^h-/), true])
   })
 

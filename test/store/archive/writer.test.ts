@@ -96,8 +96,8 @@ describe('the archive of a cluster', () => {
     write(12)
     run(2_000)
     for (const id of ids) expect(health(id)).toEqual({ history: 'h', position, lagMs: 0, problem: null })
-    // One more round looks for a simultaneous upload of another cluster, with two listings.
-    const calls = world.calls + 2
+    // Each replica checks the last uploads in one more round, with two listings.
+    const calls = world.calls + 2 * ids.length
     run(20_000)
     expect(world.calls).toBe(calls)
     run(60_000)
