@@ -3,12 +3,12 @@ import { buildSync } from 'esbuild'
 
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set just above its bundle. */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 60_000 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 59_860 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 23_500 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 28_900 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 35_400 },
-  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 33_200 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 137_400 },
+  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 33_000 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 138_900 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */

@@ -7,13 +7,15 @@ import type { Part } from './rings.js'
  * So the fastest message there and the fastest one back enclose the difference of two clocks.
  */
 
-/** The name of a message in its group. */
-export const nameOf = (message: Message): string =>
-  `${message._tag} ${message.from} ${message.to} ${'seq' in message ? message.seq : message.re}`
+const numberOf = (message: Message): number => ('seq' in message ? message.seq : message.re)
 
-/** One message in so many is enough to compare clocks. */
+/** The name of a message in its group. All commit notices have the number 0, so their commitIndex tells them apart. */
+export const nameOf = (message: Message): string =>
+  `${message._tag} ${message.from} ${message.to} ${numberOf(message)} ${'leaderCommit' in message ? message.leaderCommit : ''}`
+
+/** One message in so many is enough to compare clocks. The answers to commit notices have no names of their own. */
 const oneIn = 8
-const isSample = (message: Message): boolean => ('seq' in message ? message.seq : message.re) % oneIn === 0
+const isSample = (message: Message): boolean => numberOf(message) > 0 && numberOf(message) % oneIn === 0
 
 /** The process of a server: each begins a clock anew, which its groups share. */
 export const runOf = ({ id, run }: Pick<Part, 'id' | 'run'>): string => `${id} ${run}`

@@ -1,7 +1,10 @@
 import { expect, it } from '@jest/globals'
+import { Clocks } from '../../cli/incident/clocks.js'
 import type { Fact } from '../../cli/incident/facts.js'
 import { electionsIn, type Happened, type Run, sentencesOf, slownessIn } from '../../cli/incident/timeline.js'
 import { factOf, withoutEffectsOfStalls } from '../../cli/incident/stalls.js'
+import type { Part } from '../../cli/incident/rings.js'
+import { cluster } from '../raft/server/cluster.js'
 
 const runs = (group: number): ReadonlyArray<Run> =>
   ['n1', 'n2', 'n3'].map((id) => {
@@ -72,4 +75,20 @@ it.each([
     `00:00:01.000 n3 stood still, for 800 ms at most: ${cause}.`,
     expect.stringContaining('The disk of n1 was slow'),
   ])
+})
+
+it('finds equal clocks equal, although all commit notices have one number', () => {
+  const { servers, elect, run } = cluster({ server: { oneWayCommits: true }, network: { delayMs: { min: 2, max: 2 } } })
+  const clocks = new Clocks()
+  for (const { id, inspect$ } of servers) {
+    const part = { id, run: 1, group: 0, wallMs: 5_000, at: 0 } as Part
+    clocks.begin(part)
+    inspect$.subscribe((step) => clocks.see(part, step))
+  }
+  const { leader } = elect()
+  for (let command = 0; command < 20; command++) {
+    leader.propose('x')
+    run(500)
+  }
+  expect([...clocks.offsets().values()]).toEqual([5_000, 5_000, 5_000])
 })

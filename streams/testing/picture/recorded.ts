@@ -33,9 +33,10 @@ interface TracedServer {
   waiting: TraceLine['send']
 }
 
-/** The name of a message. A trace has no other way to show which of them arrived. */
+/** The name of a message, which shows which of them arrived. Commit notices differ only in their commitIndex. */
 const nameOf = (message: TraceMessage): string =>
-  `${message._tag} ${message.from} ${message.to} ${'re' in message ? message.re : 'seq' in message ? message.seq : ''}`
+  `${message._tag} ${message.from} ${message.to} ${'re' in message ? message.re : 'seq' in message ? message.seq : ''}` +
+  ('leaderCommit' in message ? ` ${message.leaderCommit}` : '')
 
 /** Reads a trace line by line, and draws the part of it between two times. All servers must have one clock. */
 export class RecordedRun {

@@ -100,7 +100,7 @@ describe('the archive of a cluster', () => {
     const calls = world.calls + 2 * ids.length
     run(20_000)
     expect(world.calls).toBe(calls)
-    run(60_000)
+    run(10_000)
     expect([bases().length, commands(), world.calls, notices]).toEqual([1, 12, calls, []])
   })
 

@@ -1,7 +1,14 @@
 import type { Socket } from 'node:net'
 import { type SchedulerLike, Subscription } from 'rxjs'
+import { endTimeSlice } from '../../../base/time/clock.js'
 import type { PeerCounts } from './counts.js'
 import type { Outbox } from './outbox.js'
+
+/**
+ * After this silence a frame overtakes the scheduler's other work. A heartbeat has already waited behind the time
+ * slices of snapshots, reducers and pages, and a second wait behind them can cause an election.
+ */
+const quietMs = 50
 
 /**
  * Sends the frames in `outbox` as fast as `socket` takes them, until it is unsubscribed from. The frames of one turn of
@@ -10,6 +17,7 @@ import type { Outbox } from './outbox.js'
  */
 export const sendFrom = (outbox: Outbox, socket: Socket, counts: PeerCounts, scheduler: SchedulerLike): Subscription => {
   const sending = new Subscription()
+  let filledAt = scheduler.now()
   const flush = (): void => {
     while (!sending.closed && !socket.writableNeedDrain) {
       const batch = outbox.take()
@@ -20,7 +28,16 @@ export const sendFrom = (outbox: Outbox, socket: Socket, counts: PeerCounts, sch
     }
   }
   // A flush that is due after the end sends nothing, so it needs no cancelling.
-  sending.add(outbox.filled$.subscribe(() => scheduler.schedule(flush)))
+  const flushSoon = (): void => {
+    const now = scheduler.now()
+    const wasQuiet = now - filledAt >= quietMs
+    filledAt = now
+    scheduler.schedule(flush)
+    if (!wasQuiet) return
+    endTimeSlice(scheduler)
+    void Promise.resolve().then(flush)
+  }
+  sending.add(outbox.filled$.subscribe(flushSoon))
   socket.on('drain', flush)
   sending.add(() => socket.off('drain', flush))
   flush()
