@@ -11,7 +11,7 @@ import { until } from '../store/serve/cluster.js'
 const lifetime = new Subscription()
 afterEach(() => lifetime.unsubscribe())
 
-it('no file of a real replica keeps an erased customer, not even those of the recorder', async () => {
+it('no file of a real replica keeps an erased customer, not even the recorder’s files', async () => {
   const data = mkdtempSync(join(tmpdir(), 'rxraft-erasure-'))
   const options = { id: 'n1', peers: 'local', data, slices: { customers }, log: null }
   const files = (): ReadonlyArray<string> =>

@@ -57,7 +57,7 @@ describe('a second service with an archive', () => {
     expect(notices).toEqual([expect.stringContaining('gap')])
   })
 
-  it('does not take the uploads of the voters for those of another cluster while it waits', async () => {
+  it('does not mistake the voters’ uploads for a fork while it waits', async () => {
     const { addOne, archived, lostMessages, notices } = waitingWithArchive([...ids, 'n4'])
     expect(await archived()).toMatchObject({ version: 2, state: { counter: 301 } })
     lostMessages.clear()
