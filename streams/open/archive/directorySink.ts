@@ -106,8 +106,13 @@ const writeDurably = async (file: string, bytes: Uint8Array, { reserveBytes }: D
 /** A name has a history, a kind and a file. Deeper folders are not searched. */
 const maxDepth = 3
 
-/** A folder is read in pieces of this many names, so a large one neither blocks the process nor fills its heap. */
-const namesPerRead = 1_024
+/**
+ * A folder is read in pieces of this many names, so a large one neither blocks the process nor fills its heap. Each
+ * piece waits for a turn of a busy replica, so smaller pieces would delay its uploads.
+ */
+const namesPerRead = 8_192
+
+const namesPerReport = 1_024
 
 type Search = SinkCallOptions & { readonly prefix: string; readonly after: string }
 
@@ -125,7 +130,7 @@ const findNames = async (
       const name = folder + entry.name
       if (entry.isDirectory()) folders.push(`${name}/`)
       else if (name > after && name.startsWith(prefix)) first.add({ name })
-      if (++read % namesPerRead === 0) onProgress?.(0)
+      if (++read % namesPerReport === 0) onProgress?.(0)
     }
     for (const child of folders.sort()) if (first.hasRoomFor(child)) await visit(child, depth + 1)
   }
@@ -138,7 +143,7 @@ const listFiles = async (root: string, statFile: StatFile, search: Search): Prom
   const found: ListedObject[] = []
   for (const { name } of names) {
     const file = await statFile(`${root}/${name}`)
-    if (file !== null && found.push({ name, bytes: file.size }) % namesPerRead === 0) search.onProgress?.(found.length)
+    if (file !== null && found.push({ name, bytes: file.size }) % namesPerReport === 0) search.onProgress?.(found.length)
   }
   if (names.length !== search.limit || found.length === names.length) return found
   // Files were deleted meanwhile, and a short listing would say that no others follow.
