@@ -57,7 +57,8 @@ it('commands make no milestone, but a new subscriber gets the newest state', () 
 it('role$ and state$ emit in the order of their subscriptions', () => {
   const { server, lead } = alone()
   const tag$ = server.state$.pipe(map(({ role }) => role._tag))
-  const agreements = [seen(tag$.pipe(withLatestFrom(server.role$, Object.is))), seen(server.role$.pipe(withLatestFrom(tag$, Object.is)))]
+  const areEqual = (a: string, b: string) => a === b
+  const agreements = [seen(tag$.pipe(withLatestFrom(server.role$, areEqual))), seen(server.role$.pipe(withLatestFrom(tag$, areEqual)))]
   lead()
   expect(new Set(agreements.flat())).toEqual(new Set([true]))
 })

@@ -1,9 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
-import { EMPTY, NEVER, of } from 'rxjs'
+import { NEVER } from 'rxjs'
 import { dayMs } from '../../../src/store/archive/writerState.js'
 import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
 import { openArchive } from '../../../streams/open/archive/openArchive.js'
 import type { ArchiveSink } from '../../../streams/open/archive/sink.js'
+import { memoryFile } from '../../open/archive/memoryFile.js'
 import { virtualSink } from '../../open/archive/virtualSink.js'
 import { counter, ids } from '../cluster.js'
 import { withSecondService } from './secondService.js'
@@ -19,7 +20,8 @@ const waitingWithArchive = (writers: ReadonlyArray<string>) => {
     drainMs: 500,
     cluster: 'c',
     history: () => 'h',
-    historyFile: { path: 'history', read: () => of(null), write: () => EMPTY },
+    historyFile: memoryFile('history'),
+    agesFile: memoryFile('ages'),
     gossip: { heard$: NEVER, tell: () => undefined },
     notice: (message) => void notices.push(message),
   }
