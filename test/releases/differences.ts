@@ -2,7 +2,10 @@
 export const lastRelease = '1ff1c22b'
 
 /** The checks of that release which fail now, each by its name, with the wrong result that the change corrects. */
-export const expectedDifferences: Readonly<Record<string, string>> = {}
+export const expectedDifferences: Readonly<Record<string, string>> = {
+  'test/testing/simulateMachines.test.ts: finds a scanMachine that is not deterministic':
+    'Such a reducer gave the servers different states. Only the leader reduces now, so the states are equal.',
+}
 
 /** A test, a compilation or a program of a release. `failure` is null if it has passed. */
 export interface Verdict {

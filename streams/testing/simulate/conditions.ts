@@ -34,13 +34,12 @@ const bounds: ReadonlyArray<Partial<Tuning>> = [
 ]
 /**
  * The thesis's additions to elections, the same on every server of a cluster. Half of the clusters have all of them.
- * With leases, clocks differ by no more than leases allow. Commit notices must confirm neither a quorum nor a
- * lease, so they are drawn here too.
+ * With leases, clocks differ by no more than leases allow.
  */
-const elections: ReadonlyArray<Pick<Tuning, 'checkQuorum' | 'preVote'> & Partial<Pick<Tuning, 'leases' | 'oneWayCommits'>>> = [
-  { preVote: true, checkQuorum: true, oneWayCommits: true },
+const elections: ReadonlyArray<Pick<Tuning, 'checkQuorum' | 'preVote'> & Partial<Pick<Tuning, 'leases'>>> = [
   { preVote: true, checkQuorum: true },
-  { preVote: true, checkQuorum: true, leases: { maxClockDrift: 0.2 }, oneWayCommits: true },
+  { preVote: true, checkQuorum: true },
+  { preVote: true, checkQuorum: true, leases: { maxClockDrift: 0.2 } },
   { preVote: true, checkQuorum: true, leases: { maxClockDrift: 0.2 } },
   { preVote: true, checkQuorum: false },
   { preVote: false, checkQuorum: true },

@@ -20,6 +20,7 @@ import { handOvers } from './handOvers.js'
 import { heavyChanges } from './heavyChanges.js'
 import { hungMachines } from './hungMachines.js'
 import { initialFields } from './initialFields.js'
+import { commitNotices } from './commitNotices.js'
 import { secondService } from './secondService.js'
 import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
@@ -74,6 +75,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   ended,
   lateAnswers,
   successors,
+  commitNotices,
   hungMachines,
   removals,
   unknownVoter,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { filter } from 'rxjs'
+import { simulate } from 'rxraft/testing'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Inspection } from '../../../streams/raft/loop/run.js'
 import { acceptsTrace } from '../../../streams/testing/trace/figure2/accepts.js'
@@ -50,6 +51,10 @@ describe('oneWayCommits', () => {
     const effects = started([true, true, true]).effectsOfCommand()
     const order = effects.filter((effect) => effect._tag === 'Apply' || (effect._tag === 'Send' && isNotice(effect.message)))
     expect(order.map(({ _tag }) => _tag)).toEqual(['Send', 'Send', 'Apply', 'Apply', 'Apply'])
+  })
+
+  it.each([1, 2, 3, 4])('is safe under random faults, seed %d', (seed) => {
+    expect(simulate(seed, { forMs: 10_000, tuning: { oneWayCommits: true } }).violation).toBeNull()
   })
 
   it('leaves a lost notice to the next heartbeat', () => {
