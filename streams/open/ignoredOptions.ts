@@ -25,6 +25,7 @@ const ofSnapshots: Record<keyof SnapshotOptions, true> = {
   everyEntries: true,
   everyBytes: true,
   sink: true,
+  readStored: true,
   isReplayLong: true,
   isAnnotated: true,
 }

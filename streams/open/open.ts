@@ -1,5 +1,7 @@
 import { withDefaults } from '../../src/options/given.js'
 import { whole } from '../../src/options/checks.js'
+import type { Unarchived } from '../../src/store/archive/progress.js'
+import { clockOf, defaultClock } from '../base/time/defaultClock.js'
 import { warnOfMisspelling } from '../base/warn.js'
 import { present } from '../base/rx/present.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
@@ -28,6 +30,7 @@ import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
 import { openReplica, type Replica } from './replica.js'
+import { QuickRestarts } from './restart/quickRestarts.js'
 import type { Platform } from './runtime.js'
 import { raftContents, storeContents } from './backup/contents.js'
 import { heapOf } from '../../src/store/log/heap.js'
@@ -72,11 +75,23 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const handOver = createHandOver({ isRestoring, countMissingSlices: () => missingSlices().length })
     const hooks: ServerHooks = { handOver, logWarning: events.notice }
     const raft = (): Store<unknown>['raft'] => server.raft
-    const abstention = createAbstention({ ...options, ...parts, raft, warn: events.notice })
-    const own = { ...hooks, ...parts, ...abstention.hooks }
+    const { drainMs = defaultDrainMs } = options
+    const unarchived = (): Unarchived | null => (archiving === null ? [] : archiving.unarchived())
+    const restarts = new QuickRestarts({
+      ...options,
+      ...parts,
+      ...origin,
+      drainMs,
+      unarchived,
+      warn: events.notice,
+      scheduler: clockOf(options.scheduler ?? defaultClock),
+    })
+    const { createMachine, storage, unarchivedIn } = restarts
+    const abstention = createAbstention({ ...options, ...parts, createMachine, raft, warn: events.notice })
+    const own = { ...hooks, ...parts, storage, ...abstention.hooks }
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own })
-    const archiveHealth =
-      archive && attachArchive(server, { ...archive, ...origin, drainMs: options.drainMs ?? defaultDrainMs, notice: events.notice })
+    restarts.attach(server)
+    const archiving = archive && attachArchive(server, { ...archive, ...origin, drainMs, unarchivedIn, notice: events.notice })
     return {
       server,
       raft: server.raft,
@@ -89,7 +104,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         version: server.getVersion(),
         activation: server.activation(),
         formerCode: server.formerCode(),
-        ...(archiveHealth && { archive: archiveHealth() }),
+        ...(archiving && { archive: archiving.health() }),
         ...abstention.health(),
         ...closingHealth(server),
       }),
@@ -99,7 +114,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         clockFamily(internalsOfStore(server).clock.verdict()),
         ...pageFamilies(internalsOfStore(server).pageCounts),
         ...dueFamilies(internalsOfStore(server)),
-        ...(archiveHealth === null ? [] : archiveFamilies(archiveHealth())),
+        ...(archiving === null ? [] : archiveFamilies(archiving.health())),
       ],
     }
   })

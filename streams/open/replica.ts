@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream'
-import { firstValueFrom, map, merge, type Observable, takeUntil } from 'rxjs'
+import { firstValueFrom, map, merge, type Observable, Subject, takeUntil } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
@@ -16,8 +16,9 @@ import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
 import { describeFailure } from '../raft/server/stopReason.js'
+import type { FileSystem } from '../raft/storage/disk/fileSystem.js'
 import { isWaiting, type Notify } from '../raft/storage/disk/notice.js'
-import { agesFile, historyFile } from '../raft/storage/disk/layout.js'
+import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../raft/storage/disk/layout.js'
 import { type TextFile, textFile } from '../raft/storage/disk/textFile.js'
 import type { Storage } from '../raft/storage/storage.js'
 import { stall$ as realStall$ } from '../recorder/eventLoop.js'
@@ -35,6 +36,7 @@ import { type Gossip, withGossip } from './gossip.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
+import { type RestartFile, restartFile } from './restart/restartFile.js'
 import { notifying, pilotedRuntime, type Platform, starting } from './runtime.js'
 
 /** The members that `openStore` and `openRaft` add to their server. */
@@ -76,12 +78,15 @@ interface Parts {
   readonly oneWayCommits: boolean
 }
 
-/** The cluster to which the data of a server belongs. */
+/** The cluster to which the data of a server belongs, and the files beside its log. */
 interface Origin {
   readonly cluster: string
   readonly history: Autopilot['history']
   readonly historyFile: TextFile
   readonly agesFile: TextFile
+  readonly wrongIndexesFile: TextFile
+  readonly restartFile: RestartFile
+  readonly diskFull$: Observable<void>
   readonly gossip: Gossip
 }
 
@@ -116,8 +121,10 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   const signal = signalIn({ signal: tuned.signal })
   const { id, data, log, recorderBytes, scheduler = defaultClock } = tuned
   const events = new Events(scheduler)
+  const diskFull$ = new Subject<void>()
   const notify: Notify = (notice) => {
     notifying(events)(notice)
+    if (notice._tag === 'Full') diskFull$.next()
     if (isWaiting(notice)) raft.transferLeadership() // Only a leader does this, and the others may be better off.
   }
   const disk = { notify, ...platform.disk }
@@ -125,12 +132,7 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   const { oneWayCommits = true } = options
   const { storage, autopilot } = runtime
   const { network, gossip } = withGossip(runtime.network, (): Server | null => present(raft.state$))
-  const origin = {
-    cluster: tuned.cluster,
-    history: () => autopilot.history(),
-    historyFile: textFile(historyFile(data), disk.fileSystem),
-    agesFile: textFile(agesFile(data), disk.fileSystem),
-  }
+  const origin = { cluster: tuned.cluster, history: () => autopilot.history(), diskFull$, ...filesIn(data, disk.fileSystem) }
   const made = make({ id, network, storage, oneWayCommits }, events, { ...origin, gossip })
   const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
   autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })
@@ -177,6 +179,13 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup: backups.counted, ...probes })
 }
+
+const filesIn = (data: string, fileSystem?: FileSystem): Pick<Origin, keyof Origin & `${string}File`> => ({
+  historyFile: textFile(historyFile(data), fileSystem),
+  agesFile: textFile(agesFile(data), fileSystem),
+  wrongIndexesFile: textFile(wrongIndexesFile(data), fileSystem),
+  restartFile: restartFile(restartSnapshotFile(data), fileSystem),
+})
 
 const withOrigin =
   (contents: Made<unknown>['contents'], { cluster, scheduler = defaultClock }: TunedReplica, autopilot: Autopilot) =>

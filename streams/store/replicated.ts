@@ -7,7 +7,6 @@ import type { tunedStore } from './options.js'
 import { RootReducer } from '../../src/store/reduce/rootReducer.js'
 import type { ReducedBatch, StoreResult } from '../../src/store/log/replica.js'
 import { keepCursorsCompatible } from '../../src/store/log/former/cursors.js'
-import { streamedSnapshotOf } from './log/snapshots.js'
 import { type StateChecks, stateChecks } from './log/stateChecks.js'
 import { warnOfMissingBranches } from './versions/branches.js'
 import { createTrialCache, type TrialCache } from './versions/trialCache.js'
@@ -41,7 +40,7 @@ export const createReplicatedStore = (
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere.get(id) }
   const { createMachine = createStoreMachine } = options
   const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
-  const { stateMachine, store$, take, check, isRestoring } = machine
+  const { stateMachine, store$, take, check, readStored, isRestoring } = machine
   store$.subscribe(keepCursorsCompatible)
   const defaultMaxStateBytes = defaultStateLimit(heap)
   const leading = { ...timing, reduce: machine.countAsReplay(timing.reduce) }
@@ -55,10 +54,17 @@ export const createReplicatedStore = (
     timed: leading,
   })
   const { raft, checks } = replicatedService(
-    { ...options, ...writes.hooks, isStore: true, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
+    {
+      ...options,
+      ...writes.hooks,
+      isStore: true,
+      stateMachineVersion: version,
+      stateMachine,
+      snapshots: { ...snapshots, take, check, readStored },
+    },
     {
       makeRaft,
-      snapshot: () => streamedSnapshotOf(store$.value, scheduler),
+      snapshot: () => machine.write(store$.value, scheduler),
       checksOf: (service) => stateChecks({ ...options, ...service, store$, isRestoring }),
     },
   )

@@ -38,7 +38,7 @@ import { storeMilestones } from './log/milestones.js'
 export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
   /** The Raft server is made later, with the hooks. */
   readonly raft: () => Raft<Uint8Array, StoreResult>
-  readonly machine: Pick<StoreMachine, 'store$' | 'result$' | 'isRestoring'>
+  readonly machine: Pick<StoreMachine, 'store$' | 'result$' | 'isRestoring' | 'write'>
   readonly reducedHere: Map<string, ReducedBatch>
   readonly timed: TimedReducer
   readonly sessionTtlMs: number

@@ -1,6 +1,6 @@
 import { execFile, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, linkSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, fsyncSync, linkSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -48,6 +48,10 @@ const fillDirectory = (place: string, history: string, names: ReadonlyArray<stri
     if (at % 1_000 === 0) writeFileSync(join(place, name), filler)
     else linkSync(join(place, names[at - (at % 1_000)]!), join(place, name))
   }
+  // Otherwise the first syncs of the replicas' logs would wait for all these names.
+  const folder = openSync(join(place, history, 'log'), 'r')
+  fsyncSync(folder)
+  closeSync(folder)
 }
 
 const ask = async ({ child, exited }: Running): Promise<Report> => {

@@ -1,6 +1,7 @@
 import { logIndex } from '../../raft/ids.js'
 import type { Log } from '../../raft/state/log.js'
 import { supports } from '../format/formats.js'
+import * as t from '../format/shape.js'
 import { decodeEntry } from '../log/entry.js'
 import type { ReplicaState } from '../log/replica.js'
 import type { Predecessor, TailEntry } from './tail.js'
@@ -19,13 +20,35 @@ export interface Progress {
   readonly checkpoint: Checkpoint
   /** The entries since the previous checkpoint. Null if they are gone, or if only reducers could replay them. */
   readonly entries: ReadonlyArray<TailEntry> | null
+  /** The entries that a start has not replayed, and that the archive may lack. */
+  readonly skipped?: ReadonlyArray<TailEntry>
+}
+
+/** A tail as a restart snapshot keeps it: for each entry the previous index, its own index, and its commands. */
+export const Unarchived = t.readonlyArray(t.tuple([t.number, t.number, t.number]))
+export type Unarchived = t.TypeOf<typeof Unarchived>
+
+/** Takes those entries from the log again. It has no migration, or the restart snapshot would not have been taken. */
+export const recallUnarchived = (
+  unarchived: Unarchived,
+  { version }: ReplicaState,
+  log: Log,
+  appliedAt: number,
+): ReadonlyArray<TailEntry> =>
+  unarchived.flatMap(([previous, index, commands]) => {
+    const { term, command } = entryAt(log, index)
+    return command === null ? [] : { index, term, command, previous: entryAt(log, previous), version, commands, appliedAt }
+  })
+
+const entryAt = (log: Log, index: number): Predecessor => {
+  const entry = log.at(logIndex(index))
+  return { index, term: (entry ?? log.base).term, command: entry?.kind === 'command' ? entry.command : null }
 }
 
 export const trackProgress = (before: Checkpoint | null, replica: ReplicaState, log: Log, now: number): Progress => {
   const { appliedIndex: index, changes } = replica
   const isContinued = before !== null && supports(before.replica, 'changes') && changes[0]?.term !== null
-  const entry = log.at(logIndex(index))
-  const last = { index, term: (entry ?? log.base).term, command: entry?.kind === 'command' ? entry.command : null }
+  const last = entryAt(log, index)
   const timeMs = changes.length === 0 ? before?.timeMs : changes.at(-1)?.now
   return { checkpoint: { replica, last, timeMs: timeMs ?? null }, entries: isContinued ? readEntries(before, replica, log, now) : null }
 }

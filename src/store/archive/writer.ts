@@ -125,9 +125,9 @@ const withProblems = (state: WriterState, changed: Partial<WriterState['problems
 })
 
 /** A full tail keeps its oldest entries, because only they continue the archive. */
-const follow = (state: WriterState, { checkpoint: head, entries }: Progress, now: number): WriterState => {
+const follow = (state: WriterState, { checkpoint: head, entries, skipped = [] }: Progress, now: number): WriterState => {
   const isKept = entries !== null && state.tail.bytes < maxTailBytes
-  const tail = isKept ? appendEntries(state.tail, entries) : state.tail
+  const tail = appendEntries(state.tail, isKept ? entries : skipped)
   if (isKept && head.replica.version === state.head?.replica.version)
     return { ...state, head, tail, anchor: dateAnchor(state.anchor, head) }
   return { ...state, head, tail, anchor: head, ...(state.baseMissingAt === null && { baseMissingAt: now, checkAt: now }) }
@@ -181,7 +181,7 @@ const takeBases = (state: WriterState, listed: ReadonlyArray<Base>, now: number)
   const known = state.coverage
   const newest = listed.filter(({ index }) => index <= appliedIndexOf(state)).at(-1) ?? null
   const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
-  const oldestIndex = known === null ? (listed[0]?.index ?? 0) : state.oldestIndex
+  const oldestIndex = known === null ? (listed[0]?.index ?? state.anchor?.last.index ?? 0) : state.oldestIndex
   const newestIndex = listed.at(-1)?.index ?? 0
   const next = { ...state, coverage, oldestIndex, newestIndex, relistAt: now + relistMs(state), uploadedAfter: Infinity }
   const warnings = known !== null && listed.length === 0 ? warn(describeLostBase(known.base)) : []

@@ -1,6 +1,7 @@
+import { itemsOf } from '../dispatch/queue.js'
 import type { Coverage } from './coverage.js'
 import type { Base, Segment } from './names.js'
-import type { Checkpoint } from './progress.js'
+import type { Checkpoint, Unarchived } from './progress.js'
 import { maxSegmentBytes, maxTailBytes, oldestOf, type Predecessor, type Tail, tailOf } from './tail.js'
 
 /* The state of an archive's writer, and the times at which its work is due. Times named `…At` are monotonic. */
@@ -141,3 +142,9 @@ export const roundDueAt = (state: WriterState): number =>
 /** The time of the oldest change that the archive may lack. Infinity if it has all. */
 export const unsavedSince = ({ tail, baseMissingAt }: WriterState): number =>
   Math.min(oldestOf(tail)?.appliedAt ?? Infinity, baseMissingAt ?? Infinity)
+
+/** Returns null while the archive may need a base of an earlier state, which only a replay could bring back. */
+export const unarchivedOf = ({ head, baseMissingAt, vouched, tail }: WriterState): Unarchived | null =>
+  head === null || baseMissingAt !== null
+    ? null
+    : [...itemsOf(vouched.entries), ...itemsOf(tail.entries)].map(({ previous, index, commands }) => [previous.index, index, commands])

@@ -51,6 +51,8 @@ const introducedIn = {
   spliceCopies: 5,
   /** Replies expire, and replicas replace their logs and snapshots by age. */
   sweeps: 6,
+  /** Snapshots may have indexes, and a replica may keep a restart snapshot, which older releases would never erase. */
+  restarts: 6,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

@@ -1,7 +1,7 @@
 import * as t from '../format/shape.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { maxDepth } from '../values/plain.js'
-import { buildContents, jsonOfLine } from '../rows/contents.js'
+import { hashOfLine, jsonOfLine } from '../rows/contents.js'
 import { createPacer, textsIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { measureOf, measureSliced } from '../values/measure.js'
@@ -9,7 +9,8 @@ import type { State } from '../values/state.js'
 import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import { tableOf } from '../table/table.js'
 import { fromJson, stateToJson } from '../values/json.js'
-import { lineFeed, linesOfBytes } from '../rows/byteLines.js'
+import { type LineReader, readLineOrRest, readLines, readTree } from '../rows/lineReader.js'
+import { bytesOfText } from '../format/size.js'
 
 /*
  * A state as short lines, so that a snapshot is written and read in pieces. A line has a key, a tab, and the JSON of
@@ -25,6 +26,9 @@ import { lineFeed, linesOfBytes } from '../rows/byteLines.js'
 
 const maxInlineBytes = 1 << 16
 const tableMark = 'table '
+
+/** The line between the state and its stored indexes (storedIndexes.ts). */
+export const indexesMark = 'indexes\n'
 
 /** The lines of a state, some at a time. Null stands for work that gave no line. */
 export function* serializeState(state: State): Generator<string | null, void> {
@@ -70,51 +74,44 @@ const emptyOf = new Map<string, () => Parent>([
 ])
 
 /** The state in these lines. Its tables have no indexes. Throws if the lines are damaged. */
-export function* parseState(data: Uint8Array): TimeSliced<State> {
-  if (data.at(-1) !== lineFeed) throw new Error('It ends too early.')
-  const lines = linesOfBytes([data])
+export function* parseState(reader: LineReader): TimeSliced<State> {
   const state = {}
   const open: Parent[] = [state]
   const isPauseDue = createPacer()
   while (open.length > 0) {
-    const line = nextOf(lines)
+    const line = yield* readLines(reader)
     const parent = open.at(-1)!
     if (line === '\n') open.pop()
     else {
       const key = keyOfHead(headOfLine(line))
       const json = jsonOfLine(line)
       const empty = emptyOf.get(json)?.()
-      const part = empty ?? (json.startsWith(tableMark) ? yield* parseTable(json.slice(tableMark.length), lines) : fromJson(json))
+      const part = empty ?? (json.startsWith(tableMark) ? yield* parseTable(json.slice(tableMark.length), reader) : fromJson(json))
       if (Array.isArray(parent)) parent.push(part)
       else parent[key] = part
       if (empty !== undefined) open.push(empty)
     }
     if (isPauseDue(line.length)) yield
   }
-  if (lines.next().done !== true) throw new Error('It has lines after its end.')
+  if (!['', indexesMark].includes(yield* readLineOrRest(reader))) throw new Error('It has lines after its end.')
   return state
 }
 
 const Counted = t.type({ indexes: t.array(t.array(t.string)), bytes: t.number })
 
-function* parseTable(json: string, lines: Iterator<string, void>): TimeSliced<AnyTable> {
+function* parseTable(json: string, reader: LineReader): TimeSliced<AnyTable> {
   const counted: unknown = JSON.parse(json)
   if (!Counted.is(counted)) throw new Error('A table does not name its indexes.')
-  return tableOf({ ...(yield* buildContents(rowsIn(lines))), counted })
-}
-
-function* rowsIn(lines: Iterator<string, void>): Generator<string, void> {
+  let rowBytes = 0
+  let hash = 0
   let last = ''
-  for (let line = nextOf(lines); line !== '\n'; line = nextOf(lines)) {
+  const rows = yield* readTree(reader, (leaf, start, end) => {
+    const line = leaf.slice(start, end)
     const head = headOfLine(line)
     if (head <= last) throw new Error('The rows of a table are out of order.')
     last = head
-    yield line
-  }
-}
-
-const nextOf = (lines: Iterator<string, void>): string => {
-  const next = lines.next()
-  if (next.done === true) throw new Error('It ends too early.')
-  return next.value
+    rowBytes += bytesOfText(line)
+    hash = (hash + hashOfLine(leaf, start, end)) | 0 // A slice is slower to read than its leaf.
+  })
+  return tableOf({ rows, rowBytes, counted, hash: hash >>> 0, indexes: [] })
 }

@@ -180,7 +180,7 @@ const isUntouched = (fields: Fields, former: unknown, next: unknown): boolean =>
 /** The entries that an index has for a row. */
 export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index, line, parseRow(line))
 
-const parseRow = (line: string): unknown => JSON.parse(jsonOfLine(line))
+export const parseRow = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
 /** The two lines of a changed row, and their parsed JSON. Each is undefined where there is no row. */
 interface LineChange {
@@ -227,10 +227,10 @@ const bytesInIndexes = (indexes: ReadonlyArray<Fields>, line: string | undefined
 const bytesOfLine = (line: string | undefined): number => (line === undefined ? 0 : bytesOfText(line))
 
 /** FNV-1a, and then the last steps of MurmurHash3. Without those, the changes of two rows would often cancel out. */
-export const hashOfLine = (line: string | undefined): number => {
+export const hashOfLine = (line: string | undefined, start = 0, end = line?.length ?? 0): number => {
   if (line === undefined) return 0
-  let hash = 0x811c9dc5
-  for (let i = 0; i < line.length; i++) hash = Math.imul(hash ^ line.charCodeAt(i), 0x01000193)
+  let hash = 0x811c9dc5 | 0
+  for (let i = start; i < end; i++) hash = Math.imul(hash ^ line.charCodeAt(i), 0x01000193)
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return hash ^ (hash >>> 16)

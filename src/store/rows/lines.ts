@@ -102,23 +102,28 @@ export function* textsIn(tree: Lines): Generator<string, void> {
 
 /** The tree of lines that are sorted already. Null stands for work that gave no line. The nodes have room to grow. */
 export function* buildTree(sorted: Iterable<string | null>): TimeSliced<Lines> {
-  let level: Lines[] = []
+  const leaves: Lines[] = []
   let lines: string[] = []
   let length = 0
   const isPauseDue = createPacer()
   const endLeaf = (): void => {
-    if (lines.length > 0) level.push(leafOf(lines))
+    if (lines.length > 0) leaves.push(leafOf(lines))
     lines = []
     length = 0
   }
   for (const line of sorted) {
     if (line === null || isPauseDue(line.length)) yield
     if (line === null) continue
-    if (length + line.length > maxLeafLength * fill) endLeaf()
+    if (length + line.length > newLeafLength) endLeaf()
     lines.push(line)
     length += line.length
   }
   endLeaf()
+  return treeOfLeaves(leaves)
+}
+
+export const treeOfLeaves = (leaves: ReadonlyArray<Lines>): Lines => {
+  let level = leaves
   const width = maxChildren * fill
   while (level.length > 1) {
     const below = level
@@ -130,6 +135,8 @@ export function* buildTree(sorted: Iterable<string | null>): TimeSliced<Lines> {
 /** The fill factor of the nodes of a new tree. */
 const fill = 3 / 4
 
+export const newLeafLength = maxLeafLength * fill
+
 /** The lines of a text, each with its line feed. */
 export const linesOf = (text: string): string[] => {
   const lines: string[] = []
@@ -137,7 +144,7 @@ export const linesOf = (text: string): string[] => {
   return lines
 }
 
-const endOf = (text: string, start: number): number => text.indexOf('\n', start) + 1
+export const endOf = (text: string, start: number): number => text.indexOf('\n', start) + 1
 
 /** The start of the first line that is not below `bound`. */
 const offsetOf = (text: string, bound: string): number => {

@@ -13,7 +13,8 @@ import {
   timer,
 } from 'rxjs'
 import { trunk } from '../../../src/store/archive/branch.js'
-import { initialWriterState, unsavedSince } from '../../../src/store/archive/writerState.js'
+import type { Unarchived } from '../../../src/store/archive/progress.js'
+import { initialWriterState, unarchivedOf, unsavedSince } from '../../../src/store/archive/writerState.js'
 import { disposing } from '../../base/dispose.js'
 import type { Events } from '../../raft/autopilot/events.js'
 import type { Store } from '../../store/createStore.js'
@@ -28,12 +29,16 @@ interface Attachment extends HistoryOptions {
   readonly notice: Events['notice']
 }
 
+interface Archiving {
+  readonly health: () => ArchiveHealth
+  readonly unarchived: () => Unarchived | null
+}
+
 /**
- * Archives a store that has not started yet, and returns the function that reads the archive's health. The last upload
- * comes after the server has closed, so it has every entry and delays no hand-over. The store's `close` and `stopped$`
- * are replaced by ones that wait for it.
+ * Archives a store that has not started yet. The last upload comes after the server has closed, so it has every entry
+ * and delays no hand-over. The store's `close` and `stopped$` are replaced by ones that wait for it.
  */
-export const attachArchive = (store: ArchivedStore, attachment: Attachment): (() => ArchiveHealth) => {
+export const attachArchive = (store: ArchivedStore, attachment: Attachment): Archiving => {
   const { raft } = store
   const { drainMs, notice } = attachment
   const { scheduler } = internalsOfStore(store)
@@ -68,11 +73,12 @@ export const attachArchive = (store: ArchivedStore, attachment: Attachment): (()
     killed$.next()
   }
   Object.assign(store, { stopped$, close, kill, ...disposing(close) })
-  return () => {
+  const health = (): ArchiveHealth => {
     const { branch, writer } = state$.value
     const history = attachment.history()?.concat(branch.suffix)
     return { ...(history !== undefined && { history }), ...archiveHealthOf(writer, scheduler.now()) }
   }
+  return { health, unarchived: () => unarchivedOf(state$.value.writer) }
 }
 
 /** Each retry may fail in other words after the colon, and must not fill the log. */

@@ -1,4 +1,4 @@
-import { type Stats, statSync } from 'node:fs'
+import { type Dirent, type Stats, statSync } from 'node:fs'
 import { mkdir, open, opendir, readFile, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { must, optional, record, whole } from '../../../src/options/checks.js'
@@ -116,6 +116,25 @@ const namesPerReport = 1_024
 
 type Search = SinkCallOptions & { readonly prefix: string; readonly after: string }
 
+/**
+ * Reads a folder piece by piece. A promise for each name would cost five times as much as the reading, so a large
+ * folder takes the rest of each piece synchronously from Node's buffer.
+ */
+const readFolder = async (path: string, onEntry: (entry: Dirent) => void): Promise<void> => {
+  const folder = await opendir(path, { bufferSize: namesPerRead }).catch(ignoreMissing)
+  if (folder === null) return
+  try {
+    for (let count = 0; ; count++) {
+      const isBuffered = count > namesPerRead && count % namesPerRead > 0
+      const entry = isBuffered ? folder.readSync() : await folder.read()
+      if (entry === null) return
+      onEntry(entry)
+    }
+  } finally {
+    await folder.close()
+  }
+}
+
 const findNames = async (
   root: string,
   { prefix, after, limit = Infinity, onProgress }: Search,
@@ -125,13 +144,17 @@ const findNames = async (
   const visit = async (folder: string, depth: number): Promise<void> => {
     if (depth > maxDepth || folder === 'lost+found/' || !(folder.startsWith(prefix) || prefix.startsWith(folder))) return
     if (folder < after && !after.startsWith(folder)) return
+    // Most files are left out, so their names are compared without the folder.
+    const filePrefix = prefix.slice(folder.length)
+    const afterFile = after.startsWith(folder) ? after.slice(folder.length) : ''
+    const files = new FirstByName(limit)
     const folders: string[] = []
-    for await (const entry of (await opendir(join(root, folder), { bufferSize: namesPerRead }).catch(ignoreMissing)) ?? []) {
-      const name = folder + entry.name
-      if (entry.isDirectory()) folders.push(`${name}/`)
-      else if (name > after && name.startsWith(prefix)) first.add({ name })
+    await readFolder(join(root, folder), (entry) => {
+      if (entry.isDirectory()) folders.push(`${folder}${entry.name}/`)
+      else if (entry.name > afterFile && entry.name.startsWith(filePrefix)) files.add(entry)
       if (++read % namesPerReport === 0) onProgress?.(0)
-    }
+    })
+    for (const { name } of files.sorted()) first.add({ name: folder + name })
     for (const child of folders.sort()) if (first.hasRoomFor(child)) await visit(child, depth + 1)
   }
   await visit('', 1)

@@ -27,7 +27,7 @@ import { leads } from '../../../src/raft/state/server.js'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import { type Branch, trunk } from '../../../src/store/archive/branch.js'
 import { parseName } from '../../../src/store/archive/names.js'
-import { type Progress, trackProgress } from '../../../src/store/archive/progress.js'
+import { type Progress, recallUnarchived, trackProgress, type Unarchived } from '../../../src/store/archive/progress.js'
 import { describeForkedHistory } from '../../../src/store/archive/warnings.js'
 import type { WriterEvent } from '../../../src/store/archive/writer.js'
 import { initialWriterState, relistMs, type WriterSettings, type WriterState } from '../../../src/store/archive/writerState.js'
@@ -49,6 +49,8 @@ export interface HistoryOptions
   extends WriterSettings, Pick<TaskContext, 'sink' | 'cluster' | 'agesFile'>, Omit<BranchContext, 'scheduler'> {
   /** Returns the id of the cluster, or null until the replica has a cluster. */
   readonly history: () => string | null
+  /** Returns the tail that was saved with a replica, if that replica comes from a restart snapshot. */
+  readonly unarchivedIn?: (replica: ReplicaState) => Unarchived | undefined
 }
 
 export interface Writing {
@@ -63,7 +65,7 @@ export const writeHistories = (store: ArchivedStore, options: HistoryOptions): O
   const fork$ = new Subject<Departure>()
   const write = (branch: Branch): Observable<WriterState> => {
     const context = { ...options, ...taskContextOf(store, options, branch.suffix) }
-    return writeArchive(merge(eventsOf(store), wordsOf(options, branch), watchForkedHistory(store, options, branch)), context)
+    return writeArchive(merge(eventsOf(store, options), wordsOf(options, branch), watchForkedHistory(store, options, branch)), context)
   }
   /** The pause lets the replicas agree on one branch. And a copy that runs only for a moment leaves nothing behind. */
   const writeAfterPause = (branch: Branch): Observable<WriterState> => {
@@ -146,11 +148,15 @@ const isBeyondCluster = (store: ArchivedStore, index: number): Observable<boolea
   )
 }
 
-const eventsOf = (store: ArchivedStore): Observable<WriterEvent> => {
+const eventsOf = (store: ArchivedStore, { unarchivedIn }: HistoryOptions): Observable<WriterEvent> => {
   const { raft } = store
   const { replica$, scheduler } = internalsOfStore(store)
-  const track = (before: Progress | null, replica: ReplicaState): Progress =>
-    trackProgress(before?.checkpoint ?? null, replica, present(raft.state$)!.log, scheduler.now())
+  const track = (before: Progress | null, replica: ReplicaState): Progress => {
+    const { log } = present(raft.state$)!
+    const progress = trackProgress(before?.checkpoint ?? null, replica, log, scheduler.now())
+    const unarchived = before === null ? unarchivedIn?.(replica) : undefined
+    return unarchived === undefined ? progress : { ...progress, skipped: recallUnarchived(unarchived, replica, log, scheduler.now()) }
+  }
   return merge(
     replica$.pipe(
       filter(({ version }) => version > 0 && present(raft.state$) !== null),

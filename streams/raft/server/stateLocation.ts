@@ -41,7 +41,7 @@ export const inMemory: Locate = ({ storage, stateMachine, snapshots }, { opened 
     readState,
     stateMachine: typeof stateMachine === 'function' ? stateMachine : null,
     policy: { ...snapshots },
-    ...(snapshots !== undefined && { readSnapshot }),
+    ...(snapshots !== undefined && { readSnapshot: snapshots.readStored ?? readSnapshot }),
   }
 }
 

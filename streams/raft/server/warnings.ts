@@ -16,7 +16,7 @@ interface Counted<T> {
   readonly isObserved: () => boolean
 }
 
-const countSubscribers = <T>(source$: Observable<T>): Counted<T> => {
+export const countSubscribers = <T>(source$: Observable<T>): Counted<T> => {
   let subscribers = 0
   const stream$ = defer(() => {
     subscribers++

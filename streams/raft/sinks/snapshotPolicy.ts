@@ -60,6 +60,8 @@ export interface SnapshotOptions {
    * @internal
    */
   readonly sink?: typeof snapshotStore
+  /** @internal Reads a snapshot for a state machine that must not get all its bytes at once. */
+  readonly readStored?: ((ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>) | undefined
   /** @internal True if a restart would take long to apply the log. By default a snapshot is due then. */
   readonly isReplayLong?: () => boolean
   /** @internal True for a `scanMachine`, whose snapshots may be annotated. */

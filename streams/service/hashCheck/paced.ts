@@ -1,5 +1,4 @@
 import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
-import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { wallNowOf } from '../../base/time/clock.js'
 
 /** A pause is so many times as long as the work before it. */
@@ -16,7 +15,7 @@ const pausedUntil = new WeakMap<SchedulerLike, number>()
  *   work    ww------------------w---------w
  *   result  -------------------------------(r|)
  */
-export const paced = <T>(scheduler: SchedulerLike, work: () => TimeSliced<T>): Observable<T> =>
+export const paced = <T>(scheduler: SchedulerLike, work: () => Iterator<unknown, T>): Observable<T> =>
   new Observable((subscriber) => {
     // The other time of a scheduler stands still while it works.
     const wallNow = wallNowOf(scheduler)
@@ -26,7 +25,7 @@ export const paced = <T>(scheduler: SchedulerLike, work: () => TimeSliced<T>): O
     const runTimeSlice = (): void => {
       if (pauseMs() > 0) return schedule()
       const begunAt = wallNow()
-      let did: IteratorResult<void, T>
+      let did: IteratorResult<unknown, T>
       try {
         did = steps.next()
       } catch (error) {

@@ -21,6 +21,7 @@ import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
+import type { AppliedOptions } from '../../raft/sinks/applied.js'
 import { shrinking } from '../../service/shrinking.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
@@ -37,7 +38,15 @@ import { repeatWhile } from '../../base/rx/repeating.js'
 
 export type ReadIndex = () => Observable<ReadEvent<LogIndex>>
 
-export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResult> {
+/** How a replica becomes a snapshot, and a snapshot a replica. */
+interface SnapshotCodec {
+  readonly write: typeof streamedSnapshotOf
+  readonly read: typeof replicaOf
+}
+
+export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResult>, Pick<SnapshotCodec, 'write'> {
+  /** Set if the state machine reads Raft's snapshots from the storage itself. */
+  readonly readStored?: AppliedOptions<Uint8Array, StoreResult>['readSnapshot']
   /**
    * `raft.readIndex`, without an answer while a snapshot is being read. The log counts that snapshot as applied, and
    * the state is still an older one.
@@ -64,7 +73,11 @@ const replayPerReducerMs = 0.5
 const snapshotRetryMs = 1_000
 
 /** The state machine of a store. */
-export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLike): StoreMachine => {
+export const createStoreMachine = (
+  config: MachineConfig,
+  scheduler: SchedulerLike,
+  { write, read }: SnapshotCodec = { write: streamedSnapshotOf, read: replicaOf },
+): StoreMachine => {
   const now = wallNowOf(scheduler)
   /** The time that the entries since the last snapshot took. */
   let appliedMs = 0
@@ -82,11 +95,11 @@ export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLi
     applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetOf))),
     write: (replica) => {
       appliedMs = 0
-      return streamedSnapshotOf(replica, scheduler)
+      return write(replica, scheduler)
     },
     read: (snapshot) => {
       appliedMs = 0
-      return replicaOf(snapshot, config, scheduler)
+      return read(snapshot, config, scheduler)
     },
     scheduler,
     maxAppliesPerSlice: 256,
@@ -116,7 +129,7 @@ export const createStoreMachine = (config: MachineConfig, scheduler: SchedulerLi
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
   const check: StoreMachine['check'] = (snapshot) => checkSnapshot(snapshot, scheduler)
-  return { ...machine, stateMachine, result$, readIndexOf, check, countAsReplay, boundReplay }
+  return { ...machine, stateMachine, result$, readIndexOf, check, write, countAsReplay, boundReplay }
 }
 
 /** The state of a sweep holds the rows that later entries replace. So its grace ends after this many bytes of them. */
@@ -140,7 +153,7 @@ const mayCompact = (server: Server, { index, wallMs, graceMs }: Sweeps['last'], 
  */
 export const compactAfterSweeps = (
   raft: Pick<Raft, 'state$' | 'snapshot'>,
-  { store$ }: Pick<StoreMachine, 'store$'>,
+  { store$, write }: Pick<StoreMachine, 'store$' | 'write'>,
   scheduler: SchedulerLike,
 ): Observable<never> => {
   const wallNow = wallNowOf(scheduler)
@@ -150,7 +163,7 @@ export const compactAfterSweeps = (
       takeWhile((server) => server !== null),
       takeWhile(({ log }) => log.base.index < swept.sweeps.last.index),
       filter((server) => mayCompact(server, swept.sweeps.last, wallNow())),
-      exhaustMap(() => shrinking(raft, () => streamedSnapshotOf(swept, scheduler))),
+      exhaustMap(() => shrinking(raft, () => write(swept, scheduler))),
     )
   return store$.pipe(
     distinctUntilChanged(Object.is, ({ sweeps }) => sweeps.last.index),

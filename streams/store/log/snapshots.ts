@@ -29,7 +29,7 @@ import { firstLogFormat, supports } from '../../../src/store/format/formats.js'
 import { CodeInLogs } from '../../../src/store/versions/formerCode.js'
 import { AttemptMarker } from '../../../src/store/log/attempts.js'
 import { base64Of, bytesOfBase64 } from '../../../src/base64.js'
-import { lineFeed } from '../../../src/store/rows/byteLines.js'
+import { type LineReader, readLineOrRest, readLines } from '../../../src/store/rows/lineReader.js'
 
 const Answer = t.intersection([
   t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.nullable(t.string)) }),
@@ -96,7 +96,7 @@ const pause = new Uint8Array(0)
  * Many short texts as pieces of UTF-8, without joining them first. Null stands for much work. The pieces grow to the
  * size that the storage takes without a copy: each 64 MiB of new buffers cost a full garbage collection.
  */
-function* encodeInPieces(texts: Iterable<string | null>): Generator<Uint8Array, void> {
+export function* encodeInPieces(texts: Iterable<string | null>): Generator<Uint8Array, void> {
   let piece = pause
   let length = 0
   let pausedAt = 0
@@ -178,9 +178,14 @@ export const replicaOf = (snapshot: Snapshot, config: MachineConfig, scheduler: 
 export const checkSnapshot = (snapshot: Snapshot, scheduler: SchedulerLike): Observable<unknown> =>
   inTimeSlices(scheduler, () => byTime(scheduler, parseSnapshot(snapshot, { version: Infinity })))
 
-/** The work of `replicaOf`. */
-export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): TimeSliced<ReplicaState> {
-  const [header, read, bodies, receipts] = yield* parseSnapshot(snapshot, config)
+/** The work of `replicaOf`. `addIndexes` may read the stored indexes, and all others are built. */
+export function* restoreReplica(
+  snapshot: Snapshot,
+  config: MachineConfig,
+  reader?: LineReader,
+  addIndexes?: (rows: State) => TimeSliced<State>,
+): TimeSliced<ReplicaState> {
+  const [header, read, bodies, receipts] = yield* parseSnapshot(snapshot, config, reader)
   const {
     appliedIndex,
     version,
@@ -191,7 +196,7 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
     hashCheck = null,
   } = header
   if (config.heap !== undefined) yield* config.heap.checkRoomForSnapshot(indexesOf(config.rootReducer.tables), read, maxStateBytes)
-  const state = yield* buildOwnIndexes(config.rootReducer, read)
+  const state = yield* buildOwnIndexes(config.rootReducer, addIndexes === undefined ? read : yield* addIndexes(read))
   const isChecked = header.isChecked === true
   return {
     appliedIndex,
@@ -224,25 +229,22 @@ export function* restoreReplica(snapshot: Snapshot, config: MachineConfig): Time
   }
 }
 
-const format2 = '{"format":2,'
-
 /** The first line of a snapshot, its state without indexes, its parts and its receipts. Throws `CannotApply`. */
 export function* parseSnapshot(
   { index, data }: Snapshot,
   config: Pick<MachineConfig, 'version'>,
+  reader: LineReader = { data },
 ): TimeSliced<readonly [Header, State, ReadonlyArray<Uint8Array>, Receipts]> {
   const unfit = (cause?: unknown): CannotApply =>
     new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
-  const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2
-  let end = hasLines ? data.indexOf(lineFeed) + 1 : data.length
-  const header = tryParse(utf8.decode(data.subarray(0, end)))
+  const header = tryParse(yield* readLineOrRest(reader))
   if (!Header.is(header) || header.appliedIndex > index) throw unfit()
   checkVersion(config, header.version)
   checkFormat(index, header.logFormat)
   function* parseLines<T>(parse: (line: string) => T, count = 0): TimeSliced<ReadonlyArray<T>> {
     const values: T[] = []
     while (values.length < count) {
-      values.push(parse(utf8.decode(data.subarray(end, (end = data.indexOf(lineFeed, end) + 1)))))
+      values.push(parse(yield* readLines(reader)))
       yield
     }
     return values
@@ -251,7 +253,7 @@ export function* parseSnapshot(
     const bodies = yield* parseLines(bytesOfBase64, header.parts?.count)
     const batches = yield* parseLines(parseBlock, header.receipts?.batches)
     const outcomes = yield* parseLines(parseBlock, header.receipts?.outcomes)
-    return [header, header.state ?? (yield* parseState(data.subarray(end))), bodies, { batches, outcomes }]
+    return [header, header.state ?? (yield* parseState(reader)), bodies, { batches, outcomes }]
   } catch (cause) {
     throw unfit(cause)
   }

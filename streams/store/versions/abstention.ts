@@ -39,6 +39,7 @@ interface AbstentionOptions {
   readonly network: Network
   readonly raft: () => Pick<Raft<Uint8Array, StoreResult>, 'state$' | 'stopped$' | 'propose' | 'snapshot'>
   readonly warn: (message: string) => void
+  readonly createMachine?: typeof createStoreMachine
   readonly scheduler?: SchedulerLike
 }
 
@@ -66,7 +67,7 @@ export const createAbstention = (options: AbstentionOptions): Abstention => {
   }
   const createMachine: typeof createStoreMachine = (config, clock) => {
     const migrate = markingFailures(config.migrate ?? migrateState, abstains)
-    machine = createStoreMachine({ ...config, migrate }, clock)
+    machine = (options.createMachine ?? createStoreMachine)({ ...config, migrate }, clock)
     return mayVote ? machine : awaitingSnapshots(machine, { raft, isWaiting$ })
   }
   const takeSnapshot = (): Observable<unknown> => (machine === undefined ? EMPTY : shrinking(raft(), machine.take))

@@ -27,7 +27,7 @@ export const archivedCluster = (sinkOf: (id: string) => Sink, { everyMs = 1_000,
     const gossip = { ...links.gossip, heard$: links.gossip.heard$.pipe(filter(() => world.hearsGossip)) }
     const notice = (message: string): void => void notices.push(message)
     const options = { sink: sinkOf(id).context.sink, everyMs, keepMs, drainMs: 500, cluster: name, history: () => 'h', notice }
-    healths.set(id, attachArchive(store, { ...options, ...links, gossip }))
+    healths.set(id, attachArchive(store, { ...options, ...links, gossip }).health)
     store.start()
   }
   const restartAll = (): void => {

@@ -46,7 +46,7 @@ const archived = (keepMs = 86_400_000) => {
     const notice = (message: string) => void notices.push(message)
     healths.set(
       id,
-      attachArchive(store, { ...links, sink, everyMs: 1_000, keepMs, drainMs: 500, cluster: 'c', history: () => 'h', notice }),
+      attachArchive(store, { ...links, sink, everyMs: 1_000, keepMs, drainMs: 500, cluster: 'c', history: () => 'h', notice }).health,
     )
     store.start()
   }

@@ -9,6 +9,8 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *   cluster.json          only with an autopilot: the founding that it belongs to
  *   history.json          the name of the history in a store's archive
  *   ages.json             only at a single voter: the ages of the bases in that archive
+ *   restart.snapshot      only at a store: a later state than the log's snapshot, which shortens the next start
+ *   wrong-indexes         only after a store has found one: the log index up to which stored indexes are suspect
  *   lock/                 the process that has it open
  *   vote                  term, vote and durable marker, in two slots
  *   runs                  the last run of each other server
@@ -54,6 +56,10 @@ export const historyFile = (directory: string): string => join(directory, 'histo
 
 /** Has the ages of the bases in the archive of a single voter. */
 export const agesFile = (directory: string): string => join(directory, 'ages.json')
+
+export const restartSnapshotFile = (directory: string): string => join(directory, 'restart.snapshot')
+
+export const wrongIndexesFile = (directory: string): string => join(directory, 'wrong-indexes')
 
 export const segmentFile = (directory: string, segment: number): string => join(directory, `${String(segment).padStart(10, '0')}.log`)
 

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
-import { catchError, concat, defer, EMPTY, expand, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
+import { catchError, concat, defer, EMPTY, expand, ignoreElements, map, mergeMap, type Observable, of, tap, throwError } from 'rxjs'
 import type { LogBase } from '../../../../src/raft/state/log.js'
 import type { StoredSnapshot } from '../../../../src/raft/state/snapshots.js'
+import { freeBytes } from '../../../base/freeBytes.js'
 import { refuse } from '../refuse.js'
 import { corrupt, hasCode, whileReading } from './errors.js'
 import { unsupported } from './formats.js'
@@ -129,6 +130,7 @@ const readBlocks = (handles: Handles, file: SnapshotFile, first: number, last: n
     return of(first).pipe(
       expand((number) => (number > last ? EMPTY : readRun(number))),
       ignoreElements(),
+      tap({ complete: () => freeBytes(buffer) }),
       whileReading(path),
     )
   })

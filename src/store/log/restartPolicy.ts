@@ -1,0 +1,45 @@
+import { logIndex } from '../../raft/ids.js'
+import type { Log } from '../../raft/state/log.js'
+import { supports } from '../format/formats.js'
+import type { ReplicaState } from './replica.js'
+
+/*
+ * When a replica writes a restart snapshot, which shortens the replay of its next start and drops no log. The times
+ * are estimates from sizes. So a busy machine decides as an idle one does, and so does a simulation.
+ */
+
+const replayedBytesPerMs = 2_000
+const replayedEntriesPerMs = 10
+const writtenBytesPerMs = 150_000
+
+/** Even the smallest snapshot needs a sync of the disk. */
+const minWriteMs = 10
+
+/** A running replica accepts a replay of this length. */
+const acceptedReplayMs = 500
+
+/** A running replica spends at most this share of its time on restart snapshots. */
+const maxShare = 0.03
+
+export interface RestartFacts {
+  readonly replica: Pick<ReplicaState, 'appliedIndex' | 'stateBytes' | 'logFormat' | 'codeIndex'>
+  readonly log: Log
+  /** The last entry in the present restart snapshot, or 0. */
+  readonly savedIndex: number
+  /** The time since the last attempt, or since the start. */
+  readonly restedMs: number
+  readonly isClosing: boolean
+}
+
+export const isRestartSnapshotDue = ({ replica, log, savedIndex, restedMs, isClosing }: RestartFacts): boolean => {
+  const { appliedIndex, stateBytes, codeIndex } = replica
+  const after = Math.max(savedIndex, log.base.index)
+  // Only a replay finds the entries that need the application's code, so Raft's snapshot must replace those first.
+  if (!supports(replica, 'restarts') || codeIndex > log.base.index || appliedIndex <= after) return false
+  const bytes = log.bytesFrom(logIndex(after + 1)) - log.bytesFrom(logIndex(appliedIndex + 1))
+  const replayMs = bytes / replayedBytesPerMs + (appliedIndex - after) / replayedEntriesPerMs
+  const writeMs = minWriteMs + stateBytes / writtenBytesPerMs
+  // The replica is out of service for either work, and a replay is the less certain estimate.
+  if (isClosing) return replayMs >= writeMs / 2
+  return replayMs >= Math.max(writeMs, acceptedReplayMs) && writeMs <= maxShare * restedMs
+}

@@ -1,0 +1,117 @@
+import type { TimeSliced } from '../../service/timeSlices.js'
+import * as t from '../format/shape.js'
+import { type Contents, hashOfLine, type Index, isSameIndex, parseRow } from '../rows/contents.js'
+import { entriesOf, isLeftOut } from '../rows/entries.js'
+import { type LineReader, readLineOrRest, readLines, readTree } from '../rows/lineReader.js'
+import { createPacer, type Lines, linesIn, newLeafLength, noLines, textsIn } from '../rows/lines.js'
+import { tableOf } from '../table/table.js'
+import { partAt, type State, tablesIn, withPartAt } from '../values/state.js'
+import { internals, isTable } from '../values/tableInternals.js'
+import { indexesMark } from './stateLines.js'
+
+/*
+ * The indexes that follow the state in a snapshot, so that a start need not sort them again. A reader may ignore them.
+ *
+ *   indexes
+ *   {"encoding":1,"writer":"n1","path":["box","bookings"],"name":"owner","fields":["owner"],"leftOut":0}
+ *   tann→b17→
+ *   (an empty line ends each index)
+ */
+
+/** Raise this number whenever `entriesOf` gives other entries for a row. Indexes of other encodings are built anew. */
+const encoding = 1
+
+const Heading = t.type({
+  encoding: t.number,
+  writer: t.string,
+  path: t.readonlyArray(t.string),
+  name: t.string,
+  fields: t.readonlyArray(t.string),
+  withNull: t.optional(t.boolean),
+  leftOut: t.number,
+})
+
+/** The lines of all built indexes, some at a time. `writer` is the id of this server. */
+export function* serializeIndexes(state: State, writer: string): Generator<string, void> {
+  yield indexesMark
+  for (const { path, table } of tablesIn(state))
+    for (const { name, fields, withNull, leftOut = 0, entries } of table[internals].contents.indexes) {
+      if (entries === null) continue
+      yield `${JSON.stringify({ encoding, writer, path, name, fields, withNull, leftOut })}\n`
+      yield* textsIn(entries)
+      yield '\n'
+    }
+}
+
+export interface IndexedState {
+  readonly state: State
+  /** The server that has built the indexes. Null if none of them was taken. */
+  readonly writer: string | null
+}
+
+/** Gives the state those stored indexes which `initial` defines in the same way. Throws if the lines are damaged. */
+export function* parseIndexes(reader: LineReader, state: State, initial: State): TimeSliced<IndexedState> {
+  let indexed: IndexedState = { state, writer: null }
+  for (let line = yield* readLineOrRest(reader); line !== ''; line = yield* readLineOrRest(reader)) {
+    const heading: unknown = JSON.parse(line)
+    if (!Heading.is(heading)) throw new Error('An index has no heading.')
+    const { name, fields, withNull, leftOut, writer } = heading
+    const place = tablesIn(indexed.state).find(({ path }) => path[0] === heading.path[0] && path[1] === heading.path[1])
+    const own = place && partAt(initial, place.path)
+    const isDefined = isTable(own) && own[internals].contents.indexes.some((index) => isSameIndex(index, heading))
+    if (place !== undefined && isDefined && heading.encoding === encoding) {
+      const { contents } = place.table[internals]
+      const indexes = [...contents.indexes, { name, fields, withNull, leftOut, entries: yield* readTree(reader) }]
+      indexed = { state: withPartAt(indexed.state, place.path, tableOf({ ...contents, indexes })), writer }
+    } else while ((yield* readLines(reader, newLeafLength)) !== '\n') yield
+  }
+  return indexed
+}
+
+/** Compares each built index with its rows. Returns the name and the place of one that differs, or null. */
+export function* findWrongIndex(state: State): TimeSliced<string | null> {
+  for (const { path, table } of tablesIn(state))
+    for (const { index, hash, leftOut } of yield* summarizeRows(table[internals].contents)) {
+      const isRight = leftOut === (index.leftOut ?? 0) && hash === (yield* hashIfSorted(index.entries ?? noLines))
+      if (!isRight) return `${index.name} of ${path.join('.')}`
+    }
+  return null
+}
+
+/** What the rows demand of an index. A sum of hashes does not depend on the order, so nothing has to be sorted. */
+interface IndexSummary {
+  readonly index: Index
+  hash: number
+  leftOut: number
+}
+
+function* summarizeRows({ rows, indexes }: Contents): TimeSliced<ReadonlyArray<IndexSummary>> {
+  const summaries = indexes.filter(({ entries }) => entries !== null).map((index) => ({ index, hash: 0, leftOut: 0 }))
+  if (summaries.length === 0) return summaries
+  const isPauseDue = createPacer()
+  for (const line of linesIn(rows)) {
+    const row = parseRow(line)
+    for (const summary of summaries) {
+      const entries = entriesOf(summary.index, line, row)
+      summary.hash = entries.reduce(addHash, summary.hash)
+      if (entries.length === 0 && isLeftOut(summary.index, row)) summary.leftOut++
+      if (isPauseDue(line.length * Math.max(1, entries.length))) yield
+    }
+  }
+  return summaries
+}
+
+function* hashIfSorted(entries: Lines): TimeSliced<number | null> {
+  const isPauseDue = createPacer()
+  let hash = 0
+  let last = ''
+  for (const entry of linesIn(entries)) {
+    if (entry <= last) return null
+    last = entry
+    hash = addHash(hash, entry)
+    if (isPauseDue(entry.length)) yield
+  }
+  return hash
+}
+
+const addHash = (sum: number, entry: string): number => (sum + hashOfLine(entry)) | 0

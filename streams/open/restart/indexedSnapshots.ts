@@ -1,0 +1,124 @@
+import {
+  concat,
+  concatMap,
+  EMPTY,
+  filter,
+  ignoreElements,
+  map,
+  type Observable,
+  type SchedulerLike,
+  Subject,
+  subscribeOn,
+  switchMap,
+  tap,
+  throwError,
+} from 'rxjs'
+import { logIndex } from '../../../src/raft/ids.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { CannotApply } from '../../../src/store/format/cannotApply.js'
+import { supports } from '../../../src/store/format/formats.js'
+import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
+import { findWrongIndex, parseIndexes, serializeIndexes } from '../../../src/store/log/storedIndexes.js'
+import type { LineReader } from '../../../src/store/rows/lineReader.js'
+import type { State } from '../../../src/store/values/state.js'
+import { describeThrown } from '../../base/text/thrown.js'
+import type { StateInPieces } from '../../raft/stateMachine/snapshotInPieces.js'
+import { byTime } from '../../raft/stateMachine/timeSlices.js'
+import type { TextFile } from '../../raft/storage/disk/textFile.js'
+import { paced } from '../../service/hashCheck/paced.js'
+import { encodeInPieces, inPieces, restoreReplica } from '../../store/log/snapshots.js'
+
+/*
+ * Snapshots with their indexes. A wrong index must neither spread nor last, so each one is compared with its rows:
+ *
+ *   built by another server   before it is used. A wrong one is built anew.
+ *   built by this server      in the background. A wrong one stops the server, because reducers and live queries
+ *                             already hold it. The next start builds it anew.
+ */
+
+export interface IndexedSnapshotsOptions {
+  readonly id: string
+  /** Holds the log index up to which the snapshots of this server may have a wrong index. */
+  readonly wrongIndexesFile: TextFile
+  readonly warn: (message: string) => void
+  readonly scheduler: SchedulerLike
+}
+
+export interface IndexedSnapshots {
+  /** Subscribe to it before the first `restore`. */
+  readonly open: () => Observable<never>
+  readonly inPieces: (replica: ReplicaState) => StateInPieces
+  readonly restore: (reader: LineReader, index: number, config: MachineConfig) => TimeSliced<ReplicaState>
+  /** Reports that the state machine has begun with a result of `restore`. */
+  readonly onUsed: (replica: ReplicaState) => void
+  /** Runs the comparisons in the background, and fails for a wrong index. */
+  readonly compare: (present: () => ReplicaState) => Observable<never>
+}
+
+/** The comparison keeps its state in memory. So it lets the replay pass, which is longer for a larger state. */
+const bytesPerDelayMs = 30_000
+
+export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: IndexedSnapshotsOptions): IndexedSnapshots => {
+  const unchecked = new WeakSet<ReplicaState>()
+  const used$ = new Subject<ReplicaState>()
+  let wrongUpTo = 0
+
+  function* restore(reader: LineReader, index: number, config: MachineConfig): TimeSliced<ReplicaState> {
+    const writers = new Set<string | null>()
+    function* addIndexes(rows: State): TimeSliced<State> {
+      try {
+        const { state, writer } = yield* parseIndexes(reader, rows, config.rootReducer.initial)
+        const wrong = writer === id && index > wrongUpTo ? null : yield* findWrongIndex(state)
+        if (wrong !== null) throw new Error(`The index ${wrong} differs from its rows.`)
+        writers.add(writer)
+        return state
+      } catch (error) {
+        warn(`${id} builds its indexes anew, because it cannot use the stored ones. ${describeThrown(error)}`)
+        return rows
+      }
+    }
+    const replica = yield* restoreReplica({ index: logIndex(index), data: reader.data }, config, reader, addIndexes)
+    if (writers.has(id)) unchecked.add(replica)
+    return replica
+  }
+
+  const stop = (wrong: string, appliedIndex: number): Observable<never> =>
+    concat(
+      wrongIndexesFile.write(`${appliedIndex}\n`),
+      throwError(
+        () => new CannotApply(`The stored index ${wrong} differs from its rows. Start this server again: it then builds the index anew.`),
+      ),
+    )
+
+  return {
+    restore,
+    open: () =>
+      wrongIndexesFile.read().pipe(
+        tap((text) => (wrongUpTo = Number(text))),
+        ignoreElements(),
+      ),
+    inPieces: (replica) => withIndexes(replica, id),
+    onUsed: (replica) => used$.next(replica),
+    compare: (present) => {
+      const wrong$ = paced(scheduler, () => byTime(scheduler, findWrongIndex(present().state)))
+      return used$.pipe(
+        map((replica) => (unchecked.has(replica) ? Math.ceil(replica.stateBytes / bytesPerDelayMs) : null)),
+        switchMap((delayMs) => (delayMs === null ? EMPTY : wrong$.pipe(subscribeOn(scheduler, delayMs)))),
+        filter((wrong) => wrong !== null),
+        concatMap((wrong) => stop(wrong, present().appliedIndex)),
+      )
+    },
+  }
+}
+
+const withIndexes = (replica: ReplicaState, writer: string): StateInPieces => {
+  const plain = inPieces(replica)
+  if (!supports(replica, 'restarts')) return plain
+  return {
+    ...plain,
+    *pieces() {
+      yield* { [Symbol.iterator]: plain.pieces }
+      yield* encodeInPieces(serializeIndexes(replica.state, writer))
+    },
+  }
+}

@@ -1,0 +1,163 @@
+import {
+  concat,
+  concatMap,
+  defer,
+  EMPTY,
+  endWith,
+  ignoreElements,
+  merge,
+  type Observable,
+  of,
+  repeat,
+  ReplaySubject,
+  share,
+  take,
+  takeUntil,
+  timer,
+} from 'rxjs'
+import type { Server } from '../../../src/raft/state/server.js'
+import type { Unarchived } from '../../../src/store/archive/progress.js'
+import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { disposing } from '../../base/dispose.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
+import { present } from '../../base/rx/present.js'
+import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
+import { whenTimeStandsStill } from '../../base/time/standstill.js'
+import { countSubscribers } from '../../raft/server/warnings.js'
+import type { OpenStorage, SnapshotStorage, Storage } from '../../raft/storage/storage.js'
+import type { Store } from '../../store/createStore.js'
+import { internalsOfStore } from '../../store/internals.js'
+import type { createStoreMachine } from '../../store/log/machine.js'
+import { type IndexedSnapshots, indexedSnapshots, type IndexedSnapshotsOptions } from './indexedSnapshots.js'
+import type { RestartFile } from './restartFile.js'
+import { RestartSnapshots } from './restartSnapshots.js'
+import { restoringMachine } from './restoringMachine.js'
+
+type RestartedStore = Pick<Store<unknown>, 'raft' | 'hashAlarm$'>
+
+export interface QuickRestartsOptions extends IndexedSnapshotsOptions {
+  readonly storage: Storage
+  readonly restartFile: RestartFile
+  /** Emits when the log or Raft's snapshot waits for space. */
+  readonly diskFull$: Observable<unknown>
+  /** A store that says when to take snapshots takes no others. */
+  readonly snapshots?: { readonly everyEntries?: number; readonly everyBytes?: number } | undefined
+  /** Returns null while the archive needs a replay at the next start. */
+  readonly unarchived: () => Unarchived | null
+  /** The snapshot of `close()` is given up after this time, counted from the call. */
+  readonly drainMs: number
+}
+
+/** Connects stored indexes and restart snapshots to the storage, the state machine and the `close()` of a store. */
+export class QuickRestarts {
+  private readonly snapshots: IndexedSnapshots
+  private readonly restarts: RestartSnapshots
+  private readonly skipped = new WeakMap<ReplicaState, Unarchived>()
+  private store!: RestartedStore
+  private stored!: SnapshotStorage
+  private needsBytes = (): boolean => false
+  private closedAt: number | undefined
+
+  constructor(private readonly options: QuickRestartsOptions) {
+    this.snapshots = indexedSnapshots(options)
+    this.restarts = new RestartSnapshots({ ...options, file: options.restartFile, snapshots: this.snapshots })
+    options.diskFull$.subscribe(() => this.restarts.pause())
+  }
+
+  readonly createMachine: typeof createStoreMachine = (config, scheduler) =>
+    restoringMachine(config, scheduler, {
+      snapshots: this.snapshots,
+      restarts: this.restarts,
+      server: () => this.server,
+      storage: () => this.stored,
+      needsBytes: () => this.needsBytes(),
+      onRestart: ({ replica, unarchived }) => this.skipped.set(replica, unarchived),
+    })
+
+  /** The entries in a restart snapshot that the archive may lack. */
+  readonly unarchivedIn = (replica: ReplicaState): Unarchived | undefined => this.skipped.get(replica)
+
+  /** The files are touched only while this storage holds the lock of their directory. */
+  readonly storage: Storage = {
+    open: () =>
+      merge(
+        this.snapshots.compare(() => this.replica),
+        this.upkeep$,
+        defer(() => this.options.storage.open()).pipe(
+          concatMap((opened) => concat(this.snapshots.open(), this.restarts.open()).pipe(endWith(this.withLastSnapshot(opened)))),
+        ),
+      ),
+  }
+
+  /** Call it before the store starts. */
+  attach(store: RestartedStore): void {
+    const { raft } = store
+    const closeRaft = raft.close.bind(raft)
+    const close: typeof closeRaft = () => {
+      this.closedAt ??= this.options.scheduler.now()
+      return closeRaft()
+    }
+    const restores = countSubscribers(raft.restore$)
+    this.store = store
+    this.needsBytes = restores.isObserved
+    Object.assign(raft, { close, ...disposing(close), restore$: new IterableObservable(restores.stream$) })
+  }
+
+  private get server(): Server {
+    return present(this.store.raft.state$)!
+  }
+
+  private get replica(): ReplicaState {
+    return internalsOfStore(this.store).replica$.value
+  }
+
+  /** Emits when the server has left its cluster, and only its storage is still open. */
+  private readonly closing$ = new ReplaySubject<void>(1)
+
+  /** It polls, so that a command costs nothing here. */
+  private readonly upkeep$: Observable<never> = defer(() => {
+    const { scheduler, drainMs } = this.options
+    const pause$ = this.store.raft.state$.pipe(
+      take(1),
+      concatMap(({ settings }) => timer(settings.electionTimeoutMs.max, scheduler)),
+      takeUntil(this.closing$),
+    )
+    const deadline$ = this.closing$.pipe(
+      concatMap(() => {
+        const leftMs = drainMs - (scheduler.now() - (this.closedAt ?? scheduler.now()))
+        // Nothing advances the clock of a test that awaits `close()`.
+        return leftMs <= 0 || runsOnFakeTimers(scheduler) ? of(0) : merge(timer(leftMs, scheduler), whenTimeStandsStill(scheduler))
+      }),
+    )
+    const running$ = this.tend(false).pipe(repeat({ delay: () => pause$ }))
+    return concat(pause$, running$, this.tend(true)).pipe(takeUntil(deadline$), ignoreElements())
+  }).pipe(share({ resetOnComplete: false }))
+
+  private tend(isClosing: boolean): Observable<never> {
+    const { restarts, options } = this
+    const isSet = (options.snapshots?.everyEntries ?? options.snapshots?.everyBytes) !== undefined
+    return defer(() => {
+      const { server, replica } = this
+      const { isRestoring, hasCaughtUp$ } = internalsOfStore(this.store)
+      // A replay may heal a state that differs from the other replicas, and a snapshot would keep it.
+      if (replica.mismatch !== null || present(this.store.hashAlarm$) !== null) restarts.pause()
+      const isSettled = isClosing || (hasCaughtUp$.value && server.snapshots.taking === null)
+      const isDue = !isSet && isSettled && !isRestoring() && restarts.isDue(server, replica, isClosing)
+      const unarchived = isDue ? options.unarchived() : null
+      return concat(restarts.prune(server), unarchived === null ? EMPTY : restarts.write(server, { replica, unarchived }))
+    })
+  }
+
+  private withLastSnapshot({ recovered, ...opened }: OpenStorage): OpenStorage {
+    this.stored = opened.snapshots
+    const close = (): Observable<unknown> => {
+      this.closing$.next()
+      return concat(
+        this.upkeep$,
+        this.restarts.removeDraft(),
+        defer(() => opened.close()),
+      )
+    }
+    return { ...opened, recovered, close }
+  }
+}

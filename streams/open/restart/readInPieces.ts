@@ -1,0 +1,74 @@
+import { concatMap, defer, EMPTY, expand, from, type Observable, type ObservableInput, type SchedulerLike } from 'rxjs'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import type { LineReader } from '../../../src/store/rows/lineReader.js'
+import { freeBytes } from '../../base/freeBytes.js'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { byTime } from '../../raft/stateMachine/timeSlices.js'
+
+/** Bytes on a disk. They are read once, in order, and the reader owns the buffer of each piece. */
+export interface StoredBytes {
+  readonly size: number
+  readonly read: (offset: number, length: number) => ObservableInput<Uint8Array>
+}
+
+const pieceBytes = 1 << 20
+
+/**
+ * Runs a parser in time slices, and reads the next piece whenever the parser has used up its lines. Emits the result.
+ *
+ *   read     -r-----r-----r---
+ *   parser   ---ppp---ppp---pp
+ *   result   -----------------(x|)
+ */
+export const readInPieces = <T>(
+  { size, read }: StoredBytes,
+  parse: (reader: LineReader) => TimeSliced<T>,
+  scheduler: SchedulerLike,
+): Observable<T> =>
+  defer(() => {
+    let offset = 0
+    let isWaiting = false
+    let buffer = new Uint8Array(0)
+    const reader: LineReader = {
+      data: buffer,
+      *refill() {
+        if (offset >= size) return false
+        isWaiting = true
+        yield
+        return true
+      },
+    }
+    const append = (piece: Uint8Array): void => {
+      const { data } = reader
+      const length = data.length + piece.length
+      if (buffer.length < length) buffer = new Uint8Array(length)
+      buffer.set(data)
+      buffer.set(piece, data.length)
+      reader.data = buffer.subarray(0, length)
+      offset += piece.length
+      isWaiting = false
+      freeBytes(piece)
+    }
+    const work = parse(reader)
+    function* untilWaiting(): TimeSliced<ReadonlyArray<T>> {
+      while (!isWaiting) {
+        const step = work.next()
+        if (step.done === true) return [step.value]
+        yield
+      }
+      return []
+    }
+    const parsed$ = inTimeSlices(scheduler, () => byTime(scheduler, untilWaiting()))
+    // The pieces of a long line double, so that its start is not copied again and again.
+    const parseNextPiece = (): Observable<ReadonlyArray<T>> =>
+      from(read(offset, Math.min(size - offset, Math.max(pieceBytes, reader.data.length)))).pipe(
+        concatMap((piece) => {
+          append(piece)
+          return parsed$
+        }),
+      )
+    return parsed$.pipe(
+      expand((results) => (results.length === 0 ? parseNextPiece() : EMPTY)),
+      concatMap((results) => results),
+    )
+  })
