@@ -22,6 +22,7 @@ import { dueSpeed } from './store/due.js'
 import { largeState } from './store/large.js'
 import { countMessages } from './store/messages.js'
 import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
+import { restartSpeed } from './store/restarts.js'
 import { queriesSpeed } from './store/rooms.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
 import { type Servers, type StoreName, titleOf, withServers } from './stores.js'
@@ -47,6 +48,7 @@ export const parts = {
   archive: archiveCosts,
   due: dueSpeed,
   queries: queriesSpeed,
+  restarts: restartSpeed,
   messages: countMessages,
   step: () => {
     const figures = stepNs()

@@ -110,18 +110,21 @@ const report = ({ against, rows, rounds, seconds, minutes, figures, ratios, larg
 }
 
 /** Inside of the project, so that the former source finds the packages. */
-const scratch = (): string => {
+export const scratch = (): string => {
   const folder = join('node_modules', '.cache')
   mkdirSync(folder, { recursive: true })
   return folder
 }
 
 /** Bundles the present service with the library of a commit. Returns the path of that program. */
-const replicaAt = async (commit: string, folder: string, program: string): Promise<string> => {
+export const replicaAt = async (commit: string, folder: string, program: string): Promise<string> => {
   const archive = execFileSync('git', ['archive', '--end-of-options', commit, 'src', 'streams', 'tsconfig.json'], { maxBuffer: 1 << 30 })
   execFileSync('tar', ['-x', '-C', folder], { input: archive })
   cpSync('bench/store', join(folder, 'bench/store'), { recursive: true })
-  const outfile = join(folder, 'replica.mjs')
+  return bundleReplica(folder, program, join(folder, 'replica.mjs'))
+}
+
+export const bundleReplica = async (folder: string, program: string, outfile: string): Promise<string> => {
   const tsconfig = join(folder, 'tsconfig.json')
   await build({
     entryPoints: [join(folder, 'bench/store', program)],

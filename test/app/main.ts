@@ -7,9 +7,10 @@ import { simulateStore } from '../../streams/testing/app/simulateStore.js'
 import { archivedOf } from './archived.js'
 import { bankOf, options } from './bank.js'
 import { chatOf } from './chat.js'
+import { restartingOf } from './restarting.js'
 import { tillOf } from './till.js'
 
-const { minutes, seeds, firstSeed, explain, versions, queries, archive } = tool(
+const { minutes, seeds, firstSeed, explain, versions, queries, archive, restarts } = tool(
   'apps',
   'Runs an application under faults, with fresh seeds. Exits with 1 at a failure.',
 )
@@ -20,14 +21,26 @@ const { minutes, seeds, firstSeed, explain, versions, queries, archive } = tool(
   .option('--versions', 'an application whose next version changes its state and its commands')
   .option('--queries', 'an application whose pages follow queries')
   .option('--archive', 'applications with an archive, whose sink fails')
+  .option('--restarts', 'an application whose replicas take restart snapshots')
   .parse()
-  .opts<{ minutes: number; seeds: number; firstSeed: number; explain?: true; versions?: true; queries?: true; archive?: true }>()
+  .opts<{
+    minutes: number
+    seeds: number
+    firstSeed: number
+    explain?: true
+    versions?: true
+    queries?: true
+    archive?: true
+    restarts?: true
+  }>()
 
 const total = { seeds: 0, failed: 0, commands: 0, simulatedMs: 0 }
 const effects: Record<string, number> = {}
 while (total.seeds < seeds && performance.now() < minutes * 60_000) {
   const seed = firstSeed + total.seeds++
-  const app = ((versions && tillOf) ?? (queries && chatOf) ?? (archive && archivedOf) ?? bankOf)(seed) as never
+  const app = ((versions && tillOf) ?? (queries && chatOf) ?? (archive && archivedOf) ?? (restarts && restartingOf) ?? bankOf)(
+    seed,
+  ) as never
   try {
     const { result, failure } = await runOnce(seed, app, tunedOptions(options))
     // Only some seeds are repeated, so that more are tried.

@@ -12,8 +12,10 @@ import { bankOf, bankWithLoginsOf, options } from '../../app/bank.js'
 import { canvasOf } from '../../app/canvas.js'
 import { chatOf } from '../../app/chat.js'
 import { jobsOf } from '../../app/jobs.js'
+import { restartingOf } from '../../app/restarting.js'
 import { tillOf } from '../../app/till.js'
 import { erasure } from './erasure.js'
+import { erasureAfterRestart, restartInOutage } from './restarts.js'
 import type { Scenario } from './scenario.js'
 
 /** `simulateStore`, without its second run and its shrinking. */
@@ -65,6 +67,9 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with an archive', threatensArchive, archivedOf),
   applicationUnder('application with a failing sink', (fault) => fault === 'failingSink', singleChainOf),
   applicationUnder('application with a hung sink', (fault) => fault === 'hungSink' || fault === 'blackout', singleChainOf),
+  applicationUnder('application with restarts', (fault) => ['restart', 'crash', 'blackout', 'failingSink'].includes(fault), restartingOf),
+  restartInOutage,
+  erasureAfterRestart,
   applicationUnder('application'),
 ]
 

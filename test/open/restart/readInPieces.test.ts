@@ -1,0 +1,62 @@
+import { expect, it } from '@jest/globals'
+import fc from 'fast-check'
+import { of, VirtualTimeScheduler } from 'rxjs'
+import { atOnce } from '../../../src/service/timeSlices.js'
+import { parseState, serializeState } from '../../../src/store/log/stateLines.js'
+import { findWrongIndex, parseIndexes, serializeIndexes } from '../../../src/store/log/storedIndexes.js'
+import type { LineReader } from '../../../src/store/rows/lineReader.js'
+import { linesIn } from '../../../src/store/rows/lines.js'
+import { type State, tablesIn } from '../../../src/store/values/state.js'
+import { internals } from '../../../src/store/values/tableInternals.js'
+import { buildOwnIndexes } from '../../../src/store/versions/migration.js'
+import { readInPieces } from '../../../streams/open/restart/readInPieces.js'
+import { table, tableFrom } from '../../../streams/store.js'
+
+const indexed = table<{ tags: string[]; rank?: number }>().index('tags').index('both', ['tags', 'rank'])
+const initial = { alone: indexed, box: { inner: indexed } }
+
+const text = fc.string({ unit: fc.constantFrom('a', 'b', '\n', '\t', 'é', '😀', '\ud800', '\ufeff', 'x'.repeat(700)), maxLength: 4 })
+const rows = fc.dictionary(text, fc.record({ tags: fc.array(text, { maxLength: 3 }), rank: fc.integer() }, { requiredKeys: ['tags'] }))
+
+const stateOf = (alone: State, inner: State) =>
+  atOnce(buildOwnIndexes({ initial }, { alone: tableFrom(alone), box: { inner: tableFrom(inner) } }))
+
+const storedTextOf = (state: State) => [...serializeState(state), ...serializeIndexes(state, 'n1')].join('')
+
+const contentsOf = (state: State) =>
+  tablesIn(state).map((placed) => {
+    const { contents } = placed.table[internals]
+    const indexes = contents.indexes.map((index) => ({ ...index, entries: [...linesIn(index.entries!)] }))
+    return { ...contents, rows: [...linesIn(contents.rows)], indexes }
+  })
+
+function* parse(reader: LineReader) {
+  return (yield* parseIndexes(reader, yield* parseState(reader), initial)).state
+}
+
+it('pieces of any length give the rows, sizes, hashes and indexes that were built from the values', () => {
+  fc.assert(
+    fc.property(rows, rows, fc.integer({ min: 20, max: 5_000 }), (alone, inner, pieceBytes) => {
+      const state = stateOf(alone, inner)
+      const bytes = new TextEncoder().encode(storedTextOf(state))
+      const scheduler = new VirtualTimeScheduler()
+      const results: State[] = []
+      const read = (offset: number) => of(bytes.slice(offset, offset + pieceBytes))
+      readInPieces({ size: bytes.length, read }, parse, scheduler).subscribe((result) => results.push(result))
+      scheduler.flush()
+      expect(results.map(contentsOf)).toEqual([contentsOf(state)])
+      expect(atOnce(findWrongIndex(results[0]!))).toBeNull()
+    }),
+    { numRuns: 40 },
+  )
+})
+
+it.each([
+  ['a missing entry', 'ta\tk\t\n', '', 'tags'],
+  ['a further entry', 'tb\tk\t\n', 'tb\tk\t\ntc\tk\t\n', 'tags'],
+  ['entries out of order', 'ta\tk\t\ntb\tk\t\n', 'tb\tk\t\nta\tk\t\n', 'tags'],
+  ['a wrong count of the rows that are left out', '"leftOut":1', '"leftOut":0', 'both'],
+])('the comparison of an index with its rows finds %s', (_, right, wrong, name) => {
+  const data = Buffer.from(storedTextOf(stateOf({}, { k: { tags: ['a', 'b'] } })).replace(right, wrong))
+  expect(atOnce(findWrongIndex(atOnce(parse({ data }))))).toBe(`${name} of box.inner`)
+})

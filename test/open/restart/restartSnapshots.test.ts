@@ -1,0 +1,167 @@
+import { describe, expect, it } from '@jest/globals'
+import { crc32 } from 'node:zlib'
+import { firstValueFrom } from 'rxjs'
+import { seeded } from '../../../streams/testing/random.js'
+import { table } from '../../../streams/store.js'
+import { erasureAfterRestart, restartInOutage } from '../../mutations/scenarios/restarts.js'
+import { Machine, type Note, notesWith, restartFile } from './virtualReplica.js'
+
+/** A machine whose replica has closed with twenty rows. Raft's snapshot has the first of them, unless `isYoung`. */
+const closedMachine = async (isYoung = false) => {
+  const machine = new Machine()
+  for (const options of [isYoung ? {} : { snapshots: { everyEntries: 8 } }, {}]) {
+    const replica = await machine.open(options)
+    await replica.write()
+    await replica.close()
+  }
+  return machine
+}
+
+const large = 'x'.repeat(300_000)
+
+describe('a restart snapshot', () => {
+  it.each([true, false])('spares the replay after close(), and readers keep the log (young: %p)', async (isYoung) => {
+    const machine = await closedMachine(isYoung)
+    const { store, read, replayed, write } = await machine.open()
+    expect((await read()).by('owner', '李').size).toBe(10)
+    expect(replayed).toEqual([])
+    const sizes: number[] = []
+    store.changes().subscribe(({ _tag, state }) => _tag === 'Command' && sizes.push(state.notes.size))
+    await write(1)
+    await machine.run(1_000)
+    expect(sizes.slice(-11)).toEqual([11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21])
+    expect(machine.warnings).toEqual([])
+  })
+
+  it('is taken while the replica runs, once the replay is long', async () => {
+    const machine = new Machine()
+    const first = await machine.open()
+    await first.write()
+    await machine.run(5_000)
+    expect(machine.restartFiles()).toEqual([])
+    await first.write(8, large)
+    await machine.run(5_000)
+    await first.write(2)
+    first.store.kill()
+    const { read, replayed, baseIndex } = await machine.open()
+    expect([(await read()).size, replayed.length, baseIndex()]).toEqual([20, 2, 0])
+  })
+
+  it.each([{ snapshots: { everyEntries: 1_000 } }, { drainMs: 0 }, { drainMs: 3 }])('is not left by close() with %j', async (options) => {
+    const machine = new Machine()
+    const { write, close } = await machine.open(options)
+    await write()
+    expect([await close(), machine.restartFiles()]).toEqual([{ _tag: 'Closed' }, []])
+  })
+
+  it('leaves restore$ all bytes of the snapshot of Raft', async () => {
+    const machine = await closedMachine()
+    const texts: string[] = []
+    const { read } = await machine.open({}, ({ raft }) => raft.restore$.subscribe(({ data }) => texts.push(Buffer.from(data).toString())))
+    await read()
+    expect(texts).toEqual([expect.stringMatching(/^\{"format":2,.*Zoë.*\n\n$/s)])
+  })
+
+  it('lets Raft compact the log without a further command, and is then removed', async () => {
+    const machine = await closedMachine(true)
+    const { baseIndex } = await machine.open({ snapshots: { everyEntries: 5 }, hashCheckMs: null })
+    await machine.run(2_000)
+    expect(baseIndex()).toBeGreaterThan(20)
+    expect(machine.restartFiles()).toEqual([])
+  })
+
+  it('keeps no erased value', async () => expect(await erasureAfterRestart.run(0)).toEqual([]))
+
+  it('gives way to the log on a full disk', async () => {
+    const machine = await closedMachine()
+    const { read, write } = await machine.open()
+    await read()
+    machine.fateOf = () => (machine.restartFiles().length > 0 ? 'full' : 'done')
+    await write(1, large)
+    expect(machine.restartFiles()).toEqual([])
+  })
+
+  it('of another directory is ignored', async () => {
+    const machine = await closedMachine()
+    const other = await closedMachine()
+    const bytes = other.bytesOf(restartFile)
+    machine.directory.open(restartFile, 'w').write(bytes, 0)
+    const { read, replayed } = await machine.open()
+    await read()
+    expect(replayed.length).toBeGreaterThanOrEqual(10)
+  })
+
+  it.each([0, 0.01, 0.5, 0.999, 1])('with a flipped bit at %p of its length costs a warning and a replay', async (part) => {
+    const machine = await closedMachine(part === 0.5)
+    machine.directory = machine.directory.withFlippedBit(restartFile, 8 * Math.floor(part * (machine.bytesOf(restartFile).length - 1)))
+    const { read } = await machine.open()
+    expect((await read()).by('owner', 'Zoë').size).toBe(10)
+    await machine.run(1_000)
+    expect([machine.warnings, machine.restartFiles()]).toEqual([[expect.stringContaining('this start replays the log')], []])
+  })
+
+  it('loses nothing if the power fails at any call of a start and a close()', async () => {
+    const origin = await closedMachine()
+    const killed = await origin.open()
+    await killed.write()
+    killed.store.kill()
+    const random = seeded(1)
+    let hasClosed = false
+    let lastCall = 0
+    for (; !hasClosed; lastCall++) {
+      const machine = new Machine(origin.directory.copy())
+      let calls = 0
+      const powerLost = new Promise<boolean>((resolve) => {
+        machine.fateOf = () => (calls++ < lastCall ? 'done' : (machine.halt(), resolve(false), null))
+      })
+      const closed = machine.open().then(({ read, close }) => read().then(close))
+      hasClosed = await Promise.race([powerLost, closed.then(() => true)])
+      machine.directory.losePower(() => random() < 0.5, random)
+      const next = new Machine(machine.directory.copy())
+      const { read, replayed } = await next.open()
+      expect([(await read()).range('owner', {}).size, next.warnings, next.restartFiles()]).toEqual([30, [], [restartFile]])
+      expect([0, 10]).toContain(replayed.length)
+    }
+    expect(lastCall).toBeGreaterThan(30)
+  }, 60_000)
+
+  it('leaves no gap in the archive when deployments fall into an outage of the bucket', async () => {
+    expect(await restartInOutage.run(0)).toEqual([])
+  })
+})
+
+describe('a stored index', () => {
+  /** Gives the first row another owner in the index, under a valid checksum. */
+  const withWrongIndex = async (edit = (text: string) => text) => {
+    const machine = await closedMachine()
+    const text = machine.bytesOf(restartFile).subarray(0, -4).toString()
+    const bytes = Buffer.from(`${edit(text.replace('tZoë\tn0\t', 'tAnn\tn0\t'))}....`)
+    bytes.writeUInt32BE(crc32(bytes.subarray(0, -4)), bytes.length - 4)
+    machine.directory.open(restartFile, 'w').write(bytes, 0)
+    return machine
+  }
+
+  it('that is wrong stops its own server once, and is then built anew', async () => {
+    const machine = await withWrongIndex()
+    const { store } = await machine.open()
+    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('owner of notes') })
+    const again = await machine.open()
+    await machine.run(5_000)
+    expect((await again.read()).by('owner', 'Zoë').size).toBe(10)
+  })
+
+  it.each([
+    ['another server', '"writer":"n1"', '"writer":"n2"', 1],
+    ['another encoding', '"encoding":1', '"encoding":2', 0],
+  ])('that is wrong and comes from %s is never used', async (_, own, other, warnings) => {
+    const machine = await withWrongIndex((text) => text.replace(own, other))
+    const { read } = await machine.open()
+    expect([(await read()).by('owner', 'Zoë').size, machine.warnings.length]).toEqual([10, warnings])
+  })
+
+  it('is built anew if the code defines it differently', async () => {
+    const machine = await closedMachine()
+    const { read } = await machine.open({ slices: { notes: notesWith(table<Note>().index('owner', ['text']) as never) } })
+    expect([(await read()).by('owner', 'é😀'.repeat(200)).size, machine.warnings]).toEqual([20, []])
+  })
+})
