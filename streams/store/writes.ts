@@ -17,6 +17,7 @@ import { awaitsExtension, type LeaderConfig } from '../../src/store/lead/duties.
 import { supports } from '../../src/store/format/formats.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../src/store/log/replica.js'
 import { isPaused } from '../../src/store/versions/rollout.js'
+import { changesOf } from '../base/rx/hotInternals.js'
 import { currentServer, milestonesOf } from '../raft/server/milestones.js'
 import type { StoreHooks } from '../raft/server/createRaft.js'
 import { defaultTuning, type Tuning } from '../raft/server/options.js'
@@ -78,10 +79,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
 
   const run = (): Observable<string> => {
     const state$ = milestonesOf(raft().state$)
-    const isCurrent$ = combineLatest([state$, store$]).pipe(
-      map(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
-      distinctUntilChanged(),
-    )
+    const isCurrent$ = combineLatest([state$, store$]).pipe(changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()))
     const mayReduce$ = combineLatest([isCurrent$, dutyTriggers(store$)]).pipe(map(([isCurrent]) => isCurrent && isReducible(store$.value)))
     const leader = { ...options, ...options.timed, raft: raft(), store$, clock }
     return merge(

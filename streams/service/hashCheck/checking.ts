@@ -23,6 +23,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { answers } from '../../../src/raft/rules/checkQuorum.js'
 import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'
 import { leads } from '../../../src/raft/state/server.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
 import { present } from '../../base/rx/present.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -83,8 +84,7 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
     return scheduler.now() >= restsUntil + waitsMs && hasChanged(store$.value) ? next : null
   }
   const begin$ = store$.pipe(
-    map(({ hashCheck }) => (isAlarmed(hashCheck) ? Math.min(alarmedMs, hashCheckMs ?? Infinity) : hashCheckMs)),
-    distinctUntilChanged(),
+    changesOf(({ hashCheck }) => (isAlarmed(hashCheck) ? Math.min(alarmedMs, hashCheckMs ?? Infinity) : hashCheckMs)),
     switchMap((everyMs) => (everyMs === null ? EMPTY : interval(everyMs, scheduler))),
     map(dueCheck),
     exhaustMap((command) => (command === null ? EMPTY : raft.propose(encode(command)))),

@@ -2,7 +2,6 @@ import {
   auditTime,
   BehaviorSubject,
   combineLatest,
-  distinctUntilChanged,
   EMPTY,
   filter,
   ignoreElements,
@@ -16,6 +15,7 @@ import {
 } from 'rxjs'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import { membersOf } from '../../../src/raft/state/configuration.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { present } from '../../base/rx/present.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -53,7 +53,7 @@ const settleMs = 1_000
 export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>): HashChecks => {
   const { raft, store$, advice, stopIfOutvoted, takeSnapshot, scheduler } = options
   const check = () => store$.value.hashCheck
-  const check$ = store$.pipe(map(check), distinctUntilChanged())
+  const check$ = store$.pipe(changesOf(check))
   const change$ = combineLatest([check$, raft.configuration$])
   const self = () => ({ id: raft.id, incarnation: present(raft.state$)?.incarnation ?? null })
 

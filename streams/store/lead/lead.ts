@@ -4,7 +4,6 @@ import {
   concatMap,
   defer,
   delay,
-  distinctUntilChanged,
   EMPTY,
   expand,
   filter,
@@ -30,7 +29,7 @@ import { encodeEntry } from '../../../src/store/log/entry.js'
 import { isUsable } from '../../../src/store/lead/clockVerdict.js'
 import { commitNoticeMs, type MarkerEntry, resumeAttempts } from '../../../src/store/log/attempts.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
-import { filterMap } from '../../base/rx/hotInternals.js'
+import { changesOf, filterMap } from '../../base/rx/hotInternals.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { plainSteps } from '../../raft/loop/throughImmer.js'
@@ -137,8 +136,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
     return lead({ applied$, request$, reduce, propose, maxInflightBytes })
   }
   return milestonesOf(raft.state$).pipe(
-    map((server) => (leads(server) ? server.currentTerm : null)),
-    distinctUntilChanged(),
+    changesOf((server) => (leads(server) ? server.currentTerm : null)),
     withLatestFrom(handedOverTerms(plainSteps(raft.inspect$), scheduler)),
     switchMap(([term, handedOver]) => (term === null ? EMPTY : leadIn(term, handedOver))),
   )

@@ -21,6 +21,7 @@ import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
 import { encodeEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
 import { present } from '../../base/rx/present.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -160,8 +161,7 @@ export const ownFieldWarnings = (
   scheduler: SchedulerLike,
 ): Observable<string> =>
   storeMilestones(store$).pipe(
-    map((replica) => (replica.version === version && supports(replica, 'changes') ? replica.paths : null)),
-    distinctUntilChanged(),
+    changesOf((replica) => (replica.version === version && supports(replica, 'changes') ? replica.paths : null)),
     map((paths) => paths && warningAboutOwnField(rootReducer.initial, paths)),
     switchMap((warning) => (warning === null ? EMPTY : timer(warnAfterMs, scheduler).pipe(map(() => warning)))),
     take(1),

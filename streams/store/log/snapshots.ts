@@ -237,7 +237,7 @@ export function* parseSnapshot(
 ): TimeSliced<readonly [Header, State, ReadonlyArray<Uint8Array>, Receipts]> {
   const unfit = (cause?: unknown): CannotApply =>
     new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
-  const header = tryParse(yield* readLineOrRest(reader))
+  const header = tryParse(yield* readHeader(reader))
   if (!Header.is(header) || header.appliedIndex > index) throw unfit()
   checkVersion(config, header.version)
   checkFormat(index, header.logFormat)
@@ -257,6 +257,14 @@ export function* parseSnapshot(
   } catch (cause) {
     throw unfit(cause)
   }
+}
+
+/** In format 1 all of the snapshot is one JSON document. */
+function* readHeader(reader: LineReader): TimeSliced<string> {
+  let text = yield* readLineOrRest(reader)
+  if (text.startsWith('{"format":2,')) return text
+  for (let line = text; line !== ''; text += line) line = yield* readLineOrRest(reader)
+  return text
 }
 
 const parseBlock = (line: string): string => String(JSON.parse(line))

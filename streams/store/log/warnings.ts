@@ -1,5 +1,4 @@
 import {
-  distinctUntilChanged,
   EMPTY,
   filter,
   map,
@@ -14,6 +13,7 @@ import {
   timer,
 } from 'rxjs'
 import { inMiB, stateIsFull } from '../../../src/store/format/size.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
@@ -40,8 +40,7 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
 /** Emits a warning, and again each minute, if this replica keeps the log in a former format. */
 export const codeSkewWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
   storeMilestones(store$).pipe(
-    map((replica) => (supports(replica, 'changes') ? null : replica.codeSkew)),
-    distinctUntilChanged(),
+    changesOf((replica) => (supports(replica, 'changes') ? null : replica.codeSkew)),
     switchMap((found) => (found === null ? EMPTY : timer(0, 60_000, scheduler).pipe(map(() => codeSkewWarning(found))))),
   )
 
@@ -61,8 +60,7 @@ export const sizeWarnings = (
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
   const mismatch$ = storeMilestones(store$).pipe(
-    map(({ mismatch }) => mismatch),
-    distinctUntilChanged(),
+    changesOf(({ mismatch }) => mismatch),
     filter((mismatch) => mismatch !== null),
     map(
       ({ type, index }) =>

@@ -34,7 +34,7 @@ export const watchCatchUp = ({ readIndex, execute, inspect$, isRestoring }: Catc
   return {
     hasCaughtUp$,
     readIndex: () => (hasCaughtUp$.value ? readIndex() : readIndex().pipe(tap((event) => note(event)))),
-    execute: (...request) => execute(...request).pipe(tap(({ result }) => note(result))),
+    execute: (...request) => (hasCaughtUp$.value ? execute(...request) : execute(...request).pipe(tap(({ result }) => note(result)))),
     watch$: plainSteps(inspect$).pipe(
       scan(stepCatchUp, { _tag: 'Listening', term: 0, since: 0 }),
       filter(({ _tag }) => _tag === 'CaughtUp' && !isRestoring()),

@@ -1,11 +1,13 @@
-import { defer, distinctUntilChanged, EMPTY, exhaustMap, ignoreElements, type Observable, subscribeOn } from 'rxjs'
+import { defer, EMPTY, exhaustMap, ignoreElements, type Observable, subscribeOn, timer } from 'rxjs'
 import { isVoter, membersOf, stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
 import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../../../src/raft/state/version.js'
 import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
 import { mayRaiseFormat, nextMove } from '../../../src/store/versions/rollout.js'
+import { filterMap } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
+import { currentServer } from '../../raft/server/milestones.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
 import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
@@ -18,11 +20,11 @@ const absentAfterMs = 10_000
 /** The time in which the leader sees that a member has come with other code, and writes that into the log. */
 export const noticedWithinMs = 1_000
 
-/** The leader's part in an activation. It looks for work with each heartbeat, which also repeats what was lost. */
+/** The leader's part in an activation. It looks for work once a heartbeat, which also repeats what was lost. */
 export const coordinateRollout = (context: VersionContext): Observable<never> => {
-  const { raft, scheduler } = context
-  const work$ = raft.state$.pipe(
-    distinctUntilChanged((a, b) => a.counters.heartbeat === b.counters.heartbeat),
+  const { raft, heartbeatMs, scheduler } = context
+  const work$ = timer(0, heartbeatMs, scheduler).pipe(
+    filterMap(() => currentServer(raft.state$)),
     exhaustMap((server) => {
       const members = countedMembers(server, context)
       return (raiseConfiguration(context, server, members) ?? proposeNextMove(context, members))?.pipe(subscribeOn(scheduler)) ?? EMPTY

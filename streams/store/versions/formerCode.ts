@@ -13,6 +13,7 @@ import {
 import { type Member, membersOf } from '../../../src/raft/state/configuration.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { ofFormerFormat, reportOf } from '../../../src/store/versions/formerCode.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
 import { present } from '../../base/rx/present.js'
 import { milestonesOf } from '../../raft/server/milestones.js'
 import { afterReplay } from '../log/warnings.js'
@@ -82,8 +83,7 @@ export const reportSnapshots = ({ raft, store$, caughtUp$, execute }: VersionCon
 /** Emits the message that the former code can go, when the last member has reported its snapshot. */
 export const noLongerNeeded = (context: VersionContext): Observable<string> =>
   afterReplay(context.raft, context.store$).pipe(
-    map(({ codeInLogs }) => codeInLogs?.saved === null),
-    distinctUntilChanged(),
+    changesOf(({ codeInLogs }) => codeInLogs?.saved === null),
     pairwise(),
     filter(([, isOver]) => isOver),
     mergeMap(() => [formerCodeOf(context)?.message ?? []].flat()),

@@ -11,6 +11,7 @@ import {
   skip,
   switchMap,
   take,
+  takeWhile,
   timer,
 } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
@@ -97,9 +98,9 @@ const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionContext):
 /** Warns of the first fields that are new in this code's version, if its migration has not made them. */
 const leftOut = ({ store$, rootReducer, version }: VersionContext): Observable<string> =>
   store$.pipe(
+    takeWhile((replica) => replica.version < version, true),
     pairwise(),
     filter(([before, after]) => supports(before, 'changes') && before.version < version && after.version === version),
-    take(1),
     // A snapshot may hide that a command has deleted them.
     filter(([, after]) => after.codeIndex > 0),
     mergeMap(([before, { state, paths }]) =>

@@ -1,20 +1,7 @@
-import {
-  AsyncSubject,
-  distinctUntilChanged,
-  EMPTY,
-  filter,
-  ignoreElements,
-  map,
-  merge,
-  type Observable,
-  of,
-  switchMap,
-  take,
-  tap,
-  timer,
-} from 'rxjs'
+import { AsyncSubject, EMPTY, filter, ignoreElements, map, merge, type Observable, of, switchMap, take, tap, timer } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { isInProgress } from '../../../src/store/versions/rollout.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import { awaitReadIndex } from '../read/linearizableReads.js'
 import type { ReadIndex } from '../log/machine.js'
@@ -81,8 +68,7 @@ const awaitActivation = ({ store$, caughtUp$, version, scheduler }: VersionConte
     store$.pipe(filter((replica) => replica.version === version)),
     caughtUp$.pipe(
       switchMap(() => store$),
-      map(({ rollout }) => isInProgress(rollout.stage)),
-      distinctUntilChanged(),
+      changesOf(({ rollout }) => isInProgress(rollout.stage)),
       switchMap((isBusy) => timer(isBusy ? maxWaitMs : noticedWithinMs, scheduler)),
     ),
   ).pipe(

@@ -33,10 +33,8 @@ export const isFull = (error: unknown): boolean =>
   hasCode(error, 'ENOSPC', 'EDQUOT') || (typeof error === 'object' && error !== null && '_tag' in error && error._tag === 'StorageFull')
 
 /** Turns an error of the operating system into one that says what it means here. Other errors pass unchanged. */
-const naming =
-  <A>(name: (error: unknown) => StorageError): MonoTypeOperatorFunction<A> =>
-  (source) =>
-    source.pipe(catchError((error: unknown) => throwError(() => (codeOf(error) === null ? error : name(error)))))
+const naming = <A>(name: (error: unknown) => StorageError): MonoTypeOperatorFunction<A> =>
+  catchError((error: unknown) => throwError(() => (codeOf(error) === null ? error : name(error))))
 
 const full = (path: string): StorageError =>
   storageError(
