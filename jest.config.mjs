@@ -56,14 +56,21 @@ const project = (displayName, testMatch, without, testEnvironment = unit.testEnv
 
 const checked = '<rootDir>/tools/computingEnvironment.js'
 
+/** Each of these files keeps several cores busy for minutes, and would starve the processes of the others. */
+const loads = ['cluster', 'heap', 'incident', 'sim', 'ticketsDeployed', 'underLoad'].map((name) => `<rootDir>/test/e2e/${name}.test.ts`)
+
+/** Jest runs a project's global setup only when it runs one of its tests. */
+const built = { ...shared, globalSetup: '<rootDir>/tools/buildOnce.js' }
+
 export default {
+  // Each project has the name of its phase in `.ci/run`. The quick tests take two, because they have two environments.
   projects: [
     project('quick', quick, quickReal, checked),
-    project('slow', computing, quick, checked),
-    project('quick-real', quick, computing),
-    project('slow-real', unit.testMatch, [...computing, ...quick]),
-    // Jest runs a project's global setup only when it runs one of its tests.
-    { ...shared, displayName: 'e2e', testMatch: ['<rootDir>/test/e2e/**/*.test.ts'], globalSetup: '<rootDir>/tools/buildOnce.js' },
+    project('quick', quick, computing),
+    project('computing', computing, quick, checked),
+    project('waiting', unit.testMatch, [...computing, ...quick]),
+    { ...built, displayName: 'loads', testMatch: loads },
+    { ...built, displayName: 'processes', testMatch: ['<rootDir>/test/e2e/**/*.test.ts'], testPathIgnorePatterns: loads },
   ],
   // One more than there are cores: many tests wait for processes, disks and clocks.
   maxWorkers: Math.min(availableParallelism() + 1, 8),

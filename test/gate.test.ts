@@ -60,7 +60,7 @@ describe('.ci/run', () => {
     expect(status).toBe(0)
   })
 
-  it.each(['run lint', 'typecheck', 'slow-real', '-- web'])('fails if `%s` does', (failing) => {
+  it.each(['run lint', 'typecheck', 'Projects waiting', '-- web'])('fails if `%s` does', (failing) => {
     expect(gate(failing)).toMatchObject({ status: 1, stdout: expect.stringMatching(/ 1 failed\n$/) })
   })
 

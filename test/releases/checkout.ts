@@ -3,12 +3,13 @@ import { cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { buildSync } from 'esbuild'
 import { entries } from '../examples/typeErrors.js'
+import { commitOf } from './commits.js'
 
 const entryFiles = entries.map((entry) => `streams/${entry}.ts`)
 
 /** Unpacks a release into an empty folder, and makes each of its entry points lead to the present build. */
 export const unpackOverBuild = (commit: string, folder: string): void => {
-  execFileSync('tar', ['-x', '-C', folder], { input: execFileSync('git', ['archive', commit], { maxBuffer: 1 << 30 }) })
+  execFileSync('tar', ['-x', '-C', folder], { input: execFileSync('git', ['archive', commitOf(commit)], { maxBuffer: 1 << 30 }) })
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
   for (const name of ['dist', 'bin', 'package.json']) cpSync(name, join(folder, name), { recursive: true })
   for (const entry of entries) writeFileSync(join(folder, `streams/${entry}.ts`), `export * from '../dist/esm/streams/${entry}.js'\n`)

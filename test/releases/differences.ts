@@ -1,5 +1,5 @@
 /** The release whose programs `npm run harness -- former-programs` runs. */
-export const lastRelease = '1ff1c22b'
+export const lastRelease = '0.5.0'
 
 /** The checks of that release which fail now, each by its name, with the wrong result that the change corrects. */
 export const expectedDifferences: Readonly<Record<string, string>> = {

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { commitOf } from '../releases/commits.js'
 
 /**
  * Builds another commit of this repository in `directory`, which is empty. Gives the path of its command. `commit` may
@@ -8,7 +9,7 @@ import { join, resolve } from 'node:path'
  */
 export const buildOf = (commit: string, directory: string): string => {
   if (existsSync(join(commit, 'dist'))) return resolve(commit, 'bin/rxraft.js')
-  const files = execFileSync('git', ['archive', commit], { maxBuffer: 1 << 30 })
+  const files = execFileSync('git', ['archive', commitOf(commit)], { maxBuffer: 1 << 30 })
   execFileSync('tar', ['-x', '-C', directory], { input: files })
   const lockOf = (root: string): string => readFileSync(join(root, 'package-lock.json'), 'utf8')
   // The same packages need no second installation.

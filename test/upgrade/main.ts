@@ -27,7 +27,7 @@ const { from, store, feed, ...asked } = tool(
   'upgrade',
   'Replaces real servers of an older commit by this build, under load. Exits with 1 if something is wrong.',
 )
-  .requiredOption('--from <COMMIT>', 'a commit or tag of this repository, or a folder in which one is built')
+  .requiredOption('--from <RELEASE>', 'the number of a release, a commit or tag, or a folder in which one is built')
   .option('--clients <N>', 'clients, each with one operation in flight', count, 16)
   .option('--seed <N>', 'decides what is asked', count, 1)
   .option('--between-ms <MS>', 'time from one replacement to the next', count, 10_000)

@@ -1,5 +1,5 @@
 /**
- * `npm run harness -- scan [--minutes 1] [--first-seed N] [--from COMMIT] [--control]` runs the model with fresh seeds.
+ * `npm run harness -- scan [--minutes 1] [--first-seed N] [--from 0.5.0] [--control]` runs the model with fresh seeds.
  * With `--from`, the upgrades begin on that build of 0.5.0. `--control` runs that build alone, which must fail.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
