@@ -165,7 +165,7 @@ it('a page gets a state whose parts differ in length, on a link that carries one
 })
 
 it('the reference names each fault', async () => {
-  const page = await readFile('docs/store-reference.md', 'utf8')
+  const page = await readFile('docs/simulate-store-reference.md', 'utf8')
   expect(faultNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
 })
 

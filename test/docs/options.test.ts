@@ -9,6 +9,7 @@ import { tunedStore } from '../../streams/store/options.js'
 import { tunedConnect } from '../../streams/store/page/options.js'
 import { defaults as simulationDefaults } from '../../streams/testing/app/options.js'
 import { defaultsIn, numbersIn } from './defaults.js'
+import { defaultStateLimit } from '../../streams/store/log/warnings.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 
@@ -33,26 +34,30 @@ describe('docs/options.md', () => {
   })
 })
 
-describe('docs/store-reference.md', () => {
-  const section = (heading: string): string => read('docs/store-reference.md').split(`# ${heading}\n`)[1]!.split('\n#')[0]!
+describe('the references of the store', () => {
+  const section = (page: string, heading: string): string => read(`docs/${page}.md`).split(`# ${heading}\n`)[1]!.split('\n#')[0]!
 
-  it('has every limit of `serveStore` and `connectStore` with its default', () => {
-    const { port: _, ...tuning } = tunedServeStore({ port: 0 })
+  it('have every option and limit of stores and pages with its default, and all limits in one table', () => {
+    const { port: _, heartbeatMs, reauthenticateMs, ...serveLimits } = numbersIn(tunedServeStore({ port: 0 }))
     const { maxPending, connectTimeoutMs } = tunedConnect({ url: 'ws://127.0.0.1', slices: {}, webSocket: WebSocket })
-    expect(defaultsIn(section('Options of `serveStore`'))).toEqual(numbersIn(tuning))
-    expect(defaultsIn(section('Options of `connectStore`'))).toEqual({ maxPending, connectTimeoutMs })
-  })
+    expect(defaultsIn(section('pages-reference', 'Options of `serveStore`'))).toEqual({ heartbeatMs, reauthenticateMs })
+    expect(defaultsIn(section('pages-reference', 'Options of `connectStore`'))).toEqual({ connectTimeoutMs })
 
-  it('has the limits of a store with their defaults', () => {
     const store = tunedStore({ slices: {} } as never)
     const { sessionTtlMs, hashCheckMs, drainMs } = store
-    const limits = Object.fromEntries(Object.entries(numbersIn(store)).filter(([name]) => /^max(?!StateBytes)/.test(name)))
-    expect(defaultsIn(section('Options of a store'))).toMatchObject({ ...limits, sessionTtlMs, hashCheckMs, drainMs })
+    expect(defaultsIn(section('store-reference', 'Options of a store'))).toMatchObject({ sessionTtlMs, hashCheckMs, drainMs })
+
+    const storeLimits = Object.fromEntries(Object.entries(numbersIn(store)).filter(([name]) => name.startsWith('max')))
+    const { maxCommandBytes, maxReads, maxLogBytes } = defaultTuning
+    const maxStateBytes = defaultStateLimit(undefined)
+    const limits = defaultsIn(section('production', 'Limits'))
+    expect(limits).toEqual({ ...serveLimits, ...storeLimits, maxStateBytes, maxCommandBytes, maxReads, maxLogBytes })
+    expect(limits).toMatchObject({ maxPending })
   })
 
-  it('has the limits of healing and of a simulation with their defaults', () => {
+  it('have the limits of healing and of a simulation with their defaults', () => {
     const [{ removeAfterMs: _, ...healing }, { eventuallyMs: __, startsAt: ___, ...simulation }] = [defaultHealing, simulationDefaults]
-    expect(defaultsIn(section('Healing'))).toEqual(healing)
-    expect(defaultsIn(section('Options of a simulation'))).toEqual(simulation)
+    expect(defaultsIn(section('healing', 'Healing'))).toEqual(healing)
+    expect(defaultsIn(section('simulate-store-reference', 'Options of a simulation'))).toEqual(simulation)
   })
 })

@@ -11,21 +11,14 @@ import { maxRowsPerCommand } from '../../src/store/table/draft.js'
 import { maxDepth } from '../../src/store/values/plain.js'
 import { maxBackupBytes } from '../../streams/open/backup/format.js'
 import { maxFounders } from '../../streams/open/peers.js'
-import { defaultTuning } from '../../streams/raft/server/options.js'
 import { minPendingLimit } from '../../streams/store/dispatch/serverOutbox.js'
 import { maxNameLength } from '../../streams/store/jobs/log.js'
-import { defaultStateLimit } from '../../streams/store/log/warnings.js'
 import { maxKeyLength } from '../../streams/store/serve/views/viewFeeds.js'
-import { defaultsIn, valueOf } from './defaults.js'
+import { valueOf } from './defaults.js'
 
 const page = readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8')
 
-it('the table of limits has the defaults of the code', () => {
-  const { maxCommandBytes, maxReads, maxLogBytes } = defaultTuning
-  expect(defaultsIn(page)).toEqual({ maxStateBytes: defaultStateLimit(undefined), maxCommandBytes, maxReads, maxLogBytes })
-})
-
-it('its fixed limits are those of the code', () => {
+it('the fixed limits in the table agree with the code', () => {
   const rows = [...page.matchAll(/^\| – \| ([^|]+) \| ([^|,]+?)(?:,| \|)/gm)]
   expect(Object.fromEntries(rows.map(([, value, what]) => [what, valueOf(value!)]))).toEqual({
     'the changes of a batch': minChangesLimit,

@@ -18,7 +18,7 @@ const cwd = mkdtempSync(join(tmpdir(), 'rxraft-ledger-'))
 beforeAll(() => {
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(resolve('.'), join(cwd, 'node_modules/rxraft'))
-  for (const name of ['io-ts', 'fp-ts', 'rxjs']) symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name))
+  for (const name of ['io-ts', 'fp-ts', 'rxjs', '@swc']) symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name))
 })
 
 afterAll(async () => {
@@ -32,6 +32,15 @@ const printedBy = (input: string) =>
 it('the programs of docs/scan.md print what their comments say', () => {
   const printed = programsOf('docs/scan.md').map(printedBy)
   expect(printed).toEqual(['40\noverdrawn', '500 500', '{ ann: { cents: 5 } }', '{"1":{"33":{"a":5}}}'])
+}, 120_000)
+
+it('the first test of docs/testing.md passes in jest, with the transform that it names', () => {
+  const page = readFileSync('docs/testing.md', 'utf8')
+  writeFileSync(join(cwd, 'package.json'), '{}')
+  writeFileSync(join(cwd, 'sum.test.ts'), /```ts\n(.*?)```/s.exec(page)![1]!)
+  const args = [resolve('node_modules/jest/bin/jest.js'), '--json', '--transform', /--transform '(.*)'/.exec(page)![1]!]
+  const report = execFileSync(process.execPath, args, { cwd, encoding: 'utf8', stdio: 'pipe', timeout: 100_000, env: {} })
+  expect(JSON.parse(report)).toMatchObject({ numPassedTests: 1, success: true })
 }, 120_000)
 
 it('the ledger of docs/streams.md is equal on three processes after kills, snapshots and a wiped disk', async () => {
