@@ -3,7 +3,7 @@ import { having, optional, record } from '../../src/options/checks.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { checkSpelling } from '../../src/options/misspelt.js'
 
-/** An `AbortSignal`, by its structure: so these types need neither those of Node nor those of the DOM. */
+/** An `AbortSignal`. It is declared by its structure, so that you need the types of neither Node nor the DOM. */
 export interface Signal {
   readonly aborted: boolean
   readonly reason?: unknown

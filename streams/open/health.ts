@@ -13,7 +13,7 @@ import type { ArchiveHealth } from './archive/health.js'
 export interface ReplicaHealth {
   /** False once it has stopped. A replica without a leader is live: a restart would not help it. */
   readonly isLive: boolean
-  /** True while it serves a read promptly, and does not wait for its vote. */
+  /** True while the replica serves linearizable reads promptly, and is not waiting to become a voter. */
   readonly isReady: boolean
   /** Why it is not ready; null if it is. */
   readonly reason: string | null
@@ -25,9 +25,13 @@ export interface ReplicaHealth {
   readonly failureTolerance: number
   /** The active version of a store; null before it is known. */
   readonly version?: number | null
-  /** How far the next version of a store is, or what holds it up. The replica is ready all the same. */
+  /**
+   * The progress of a store's next version, or what delays it. A version that waits does not make the replica unready.
+   */
   readonly activation?: Activation | null
-  /** The migrations and former reducers of a store that members need to start, or no longer do. */
+  /**
+   * Says which members still need an old migration or old reducers to start, and so whether you can delete that code.
+   */
   readonly formerCode?: FormerCode | null
   /** The archive of a store that has one. It never affects `isReady`. */
   readonly archive?: ArchiveHealth

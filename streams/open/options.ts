@@ -16,22 +16,24 @@ import { name } from '../raft/storage/disk/bootstrap.js'
 import { addressIn, defaultPort, foundersIn, type Peers, unreachable } from './peers.js'
 
 /**
- * The options that make a server a replica on a real machine. All but `id` are the same on every replica. A value of
- * `process.env` fits as it is: one that is needed and not set is refused in a sentence.
+ * The options for the disk, the network and the cluster of a replica. Usually only `id` differs between replicas. You
+ * can pass values of `process.env` directly: if a required one is not set, the error names the option.
  */
 export interface ReplicaOptions extends WaitOptions {
   /** The name of this replica: `[a-z0-9][a-z0-9._-]{0,63}`. */
   readonly id: string | undefined
   /**
-   * The founders, usually three. Further replicas need not be named. An entry without a name takes the first label of
-   * its host, and one without a port has 7501. `'local'` is one replica for development, which no other reaches.
+   * The replicas that bootstrap the cluster, usually three, as in `n1=10.0.0.1:7501,n2=…`. Replicas that join later
+   * need no entry. An entry without a name takes the first label of its host, and the default port is 7501. `'local'`
+   * runs a single replica for development.
    */
   readonly peers: Peers | undefined
   /** The data directory of this replica. It is made if it is missing. */
   readonly data: string | undefined
   /**
-   * A random text of at least 32 characters. Its holder may join, and gets all data. Of a list or of several lines,
-   * the first is shown and all are accepted. Without it or `tls`, all addresses must be on this machine.
+   * A random string of at least 32 characters, which all replicas share. Anyone who has it can join and read all data.
+   * To rotate it, pass an array or several lines: the replica presents the first secret, and accepts all. Without
+   * `secret` or `tls`, all addresses must be on this machine.
    */
   readonly secret?: Secret | undefined
   /** In place of `secret`: a certificate that names this replica, as for `tcpNetwork`. */
@@ -39,15 +41,15 @@ export interface ReplicaOptions extends WaitOptions {
   /** The name of the cluster. Replicas with another one are refused. Default `rxraft`. */
   readonly cluster?: string | undefined
   /**
-   * Where the others reach this replica. Default: its entry in `peers`. Without one: the address from which it reaches
-   * the founders, and their port.
+   * The address at which the others reach this replica. Default: its entry in `peers`. A replica outside `peers` uses
+   * the IP address from which it reaches the founders, and their port.
    */
   readonly address?: string | Address | undefined
   /** Where it listens. Default: the port of `address`, on all interfaces unless that address is loopback. */
   readonly listen?: string | Address | undefined
   /**
-   * False forbids bootstrapping. Set it after the first deployment: then the loss of all volumes is no first day.
-   * Default true.
+   * False forbids bootstrapping a new cluster. Set it after the first deployment, so that replicas that have all lost
+   * their disks wait for a restore, and do not start an empty cluster. Default true.
    */
   readonly mayFound?: boolean | undefined
   /**
@@ -56,8 +58,8 @@ export interface ReplicaOptions extends WaitOptions {
    */
   readonly mayVote?: boolean | undefined
   /**
-   * Whether the leader changes the members by itself, or the limits with which it does. Default: true for a cluster
-   * that has bootstrapped itself, false for one of `rxraft init` or `bootstrap`.
+   * Whether the leader replaces, promotes and removes members by itself. An object changes the limits for that.
+   * Default: true, but false for a cluster that `rxraft init` or `bootstrap` has created.
    */
   readonly heal?: boolean | Partial<Healing> | undefined
   /** Gets each value of `event$`. Null: nothing is logged. Default: a line on the console's standard error. */

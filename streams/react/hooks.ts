@@ -36,8 +36,8 @@ export function useQuery(page: Querying<Queries>, name: string, args?: unknown, 
 }
 
 /**
- * Follows a list that grows with `loadMore`, as `infiniteQuery` does. Other arguments begin a new list, and another
- * function `rows` does not.
+ * Follows a list for infinite scrolling, which grows with `loadMore`. The query must pass its argument `limit` to its
+ * search. New arguments begin a new list, but a new function in the option `rows` does not.
  *
  * @example
  * import type { Query, Querying, Selection } from 'rxraft/store'
@@ -63,8 +63,9 @@ export function useInfiniteQuery(
 }
 
 /**
- * A part of `page`, `page.optimistic`, `page.status` or `page.connection`, by default all of it. The component renders
- * again when `isEqual` says that the part differs. Default: `shallow`. On a server it has the initial value.
+ * Subscribes a component to `page`, `page.optimistic`, `page.status` or `page.connection`, and returns the selected
+ * part, or by default the whole value. The component renders again when that part changes, by `isEqual`, which defaults
+ * to `shallow`. Server-side rendering gets the initial value.
  *
  * @example
  * import type { ConnectedStore } from 'rxraft/store'

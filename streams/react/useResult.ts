@@ -7,7 +7,10 @@ import type { ExternalStore } from '../store/read/stateReader.js'
 
 /** The options of the hooks that follow a query. */
 export interface UseQueryOptions {
-  /** While new arguments load, the hook gives the value of the former ones as `Stored`. Default false: `Loading`. */
+  /**
+   * If true, the hook keeps the previous value as `Stored` while new arguments load. Default false: it returns
+   * `Loading`.
+   */
   readonly keepPrevious?: boolean | undefined
 }
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { format } from 'prettier'
-import { Application, Converter } from 'typedoc'
+import { Application, CommentTag, Converter, ReflectionKind } from 'typedoc'
 import ts from 'typescript'
 import { replaceInProse } from './pages.js'
 
@@ -18,6 +18,20 @@ const entryPointsOf = (app) => {
 
 const removeDeprecated = ({ project }) => {
   for (const reflection of Object.values(project.reflections)) if (reflection.isDeprecated()) project.removeReflection(reflection)
+}
+
+/** The names that the code in the manual imports from rxraft. */
+const namesInGuides = (root) => {
+  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
+  const manual = pages.map((name) => readFileSync(join(root, 'docs', name), 'utf8')).join('')
+  return new Set([...manual.matchAll(/^import \{([^}]*)\} from 'rxraft/gm)].flatMap(([, names]) => names.match(/\w+/g)))
+}
+
+/** Moves the functions with these names into the group that `typedoc.json` puts first. */
+const putFirst = (names, { project }) => {
+  for (const { name, signatures } of project.getReflectionsByKind(ReflectionKind.Function))
+    if (names.has(name))
+      signatures[0].comment?.blockTags.push(new CommentTag('@group', [{ kind: 'text', text: 'Functions in the guides' }]))
 }
 
 /** TypeDoc prints a declaration in one line, or indents it badly. A member is valid only inside of a class. */
@@ -50,6 +64,7 @@ const tidied = async (page, wayToRoot) => {
 export const writeApi = async (root, to) => {
   const app = await Application.bootstrapWithPlugins({ options: join(root, 'typedoc.json'), out: to })
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, removeDeprecated)
+  app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => putFirst(namesInGuides(root), context))
   const project = app.converter.convert(entryPointsOf(app))
   app.validate(project)
   await app.generateOutputs(project)

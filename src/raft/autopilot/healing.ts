@@ -8,17 +8,20 @@ import { maxMembers, namesText, type Prospect, type Status } from './status.js'
 
 /* The leader's policy: from the members, who answers since when, and who asks, to the next change (§6) or none. */
 
-/** The limits of the policy. */
+/** The limits by which a leader promotes, demotes, replaces and removes members by itself (docs/healing.md). */
 export interface Healing {
-  /** Promotions aim at an odd number of voters up to this one. Further replicas stay learners. Default 5. */
+  /** The leader promotes learners up to this number of voters, and aims at an odd number. Default 5. */
   readonly maxVoters: number
-  /** A learner votes when it has caught up, and has answered for so long. Default 2,000. */
+  /** A learner becomes a voter when it has caught up, and has answered for this long. Default 2,000. */
   readonly promoteAfterMs: number
-  /** A new data directory takes the name of one that is silent for so long. Default 3,000. */
+  /**
+   * A replica with a new data directory replaces the member of the same name once that member has been silent for this
+   * long. Default 3,000.
+   */
   readonly readmitAfterMs: number
-  /** A voter that is silent for so long becomes a learner, if three voters remain. Default 5,000. */
+  /** A voter that is silent for this long becomes a learner, if three voters remain. Default 5,000. */
   readonly demoteAfterMs: number
-  /** A learner that is silent for so long is removed. Default 86,400,000: a day. */
+  /** A learner that is silent for this long is removed. Default 86,400,000: a day. */
   readonly removeAfterMs: number
 }
 

@@ -17,7 +17,10 @@ export class Follower {
   constructor(
     /** The leader of the current term, if it is known. */
     readonly leader: NodeId | null,
-    /** A server that leads this term but would replace committed entries. */
+    /**
+     * A server that claims to lead this term. The follower rejects its entries, because they would replace committed
+     * ones.
+     */
     readonly disbelieved?: NodeId,
     /** Its question to the leader about reads, while that has no answer. */
     readonly question?: Question,

@@ -6,9 +6,11 @@ import { InvalidOption } from '../../options/invalidOption.js'
 
 /** The context that the functions of a query get. */
 export interface QueryContext<User> {
-  /** The user who asks, as `authenticate` has named them. A function that never reads it runs once for all users. */
+  /**
+   * The user who asks, as `authenticate` has returned them. A function that never reads `user` runs once for all users.
+   */
   readonly user: User
-  /** The version of the store that is in force. The state has its shape. */
+  /** The active version of the store. The state has the shape of this version, which may be older than your code. */
   readonly version: number
 }
 
@@ -25,8 +27,8 @@ export type RunContext = QueryContext<unknown> & QueryClock
  */
 export interface QueryOptions<S, User, Args, Value, Clock = QueryClock> {
   /**
-   * True if the user may have the result. Else it is refused, with the sentence that this returns. Needed where pages
-   * have users.
+   * Returns true if the user may see the result. Any other value denies the query, and a string becomes the message. It
+   * is required if pages have users.
    */
   readonly allow?: ((state: S, args: Args, context: QueryContext<User> & Clock) => boolean | string) | undefined
   /** The result: selections, rows and other JSON values, in any shape. Nothing else leaves the server. */
@@ -35,7 +37,9 @@ export interface QueryOptions<S, User, Args, Value, Clock = QueryClock> {
 
 /** A part of the state `S` that a page may ask for, with arguments of the type `Input`. `query` makes one. */
 export interface Query<S, User, Input, Value> extends QueryOptions<S, User, any, Value, Partial<QueryClock>> {
-  /** The arguments as the functions get them, or a sentence that names their faults. */
+  /**
+   * Validates the arguments. Returns them as `allow` and `select` receive them, or a message that says what is wrong.
+   */
   readonly parse: (input: Input) => Either<string, unknown>
 }
 

@@ -9,7 +9,8 @@ import { fromJson, toJson } from '../values/json.js'
  */
 
 /**
- * `query$` emits these. Only `Live` and `Stored` have a `value`, so "not loaded" is never "empty".
+ * A value of `query$`. Only `Live` and `Stored` have a `value`, so you cannot mistake a loading result for an empty
+ * one.
  *
  * @example
  * const textOf = (count: QueryResult<number>) => (count._tag === 'Refused' ? count.message : (count.value ?? 'Loading…'))

@@ -16,22 +16,24 @@ type FieldOf<Item> = Item extends unknown ? keyof Item & string : never
 type NeedsIndex = '`where` needs an index of this one field: add `.index(field)`. For an index of several fields, use `by` in a query.'
 
 /**
- * The items of a list whose field has this value, or is an array that contains it. With several fields or values, one
- * match is enough. In a `view` or a query it uses an index: that runs again only when such an item changes. With
- * `filter` it would run at each change of the list.
+ * Returns the items of a list whose field has this value, or is an array that contains it. With several fields or
+ * values, one match is enough. Prefer it to `filter` in a view or a query, which then runs again only when a matching
+ * item changes.
  *
  * @example
  * const todos = [{ text: 'write', owner: 'ann', sharedWith: ['ben'] }, { text: 'read', owner: 'cleo', sharedWith: [] }]
  * console.log(where(todos, ['owner', 'sharedWith'], 'ben').map(({ text }) => text)) // ['write']
  */
 export function where<Item>(list: ReadonlyArray<Item>, field: OneOrSome<FieldOf<Item>>, value: OneOrSome<LookupValue>): Item[]
-/** The same for an object that has its items by their ids. */
+/** Returns the items of a record whose field has this value, or is an array that contains it. */
 export function where<Item>(
   map: Readonly<Record<string, Item>>,
   field: OneOrSome<FieldOf<Item>>,
   value: OneOrSome<LookupValue>,
 ): Record<string, Item>
-/** The same for a table, which needs an index of each field. It gives a table, and null finds no row. */
+/**
+ * Returns a table of the rows whose field has this value. The table needs an index of each field. Null finds no row.
+ */
 export function where<Row, Indexes>(
   table: Table<Row, Indexes>,
   field: OneOrSome<FieldOf<Row> & keyof Indexes> | NeedsIndex,

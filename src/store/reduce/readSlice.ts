@@ -8,8 +8,8 @@ import { type AnySlice, definition } from './definition.js'
 import type { ReducerContext } from './reducer.js'
 
 /**
- * In a reducer: the frozen state of another slice, after all commands before this one. A page that has not received
- * what is read makes no prediction for the command.
+ * Lets a reducer read another slice. Returns that slice's frozen state, after all earlier commands. If a page has not
+ * received the data that the reducer reads, it does not predict the command.
  *
  * @example
  * const billing = slice({ name: 'billing', initial: { seats: 5 }, reducers: {} })

@@ -11,7 +11,7 @@ import type { Answer, Decline } from './reply.js'
 
 /** The context that a reducer gets beside its draft and its payload. */
 export interface ReducerContext {
-  /** The version of the store that is in force. */
+  /** The active version of the store. Until a migration has run, it is older than the version of your code. */
   readonly version: number
   /**
    * The id of the user who dispatched the command: the one that `authenticate` named for a page, or the option `user`
@@ -19,9 +19,9 @@ export interface ReducerContext {
    */
   readonly user: string | null
   /**
-   * The leader's time when it reduced the command, in milliseconds since 1970. From one command to the next it can step
-   * back, by the difference of two clocks. An optimistic state estimates it by its own clock. A reducer always
-   * gets it: a function that needs it takes a `Required<ReducerContext>`.
+   * The leader's time when it reduced the command, in milliseconds since 1970. After a failover it can go backwards, by
+   * the difference of two clocks. An optimistic state estimates it with the local clock. A reducer always gets it, so a
+   * helper function may take a `Required<ReducerContext>`.
    */
   readonly now?: number
 }
@@ -42,10 +42,12 @@ export type Recipe<D, A, R = NoInfer<D> | void> = <Call>(draft: D, payload: A, c
 export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A], R = NoInfer<D> | void> {
   /** Decodes the payload before each run. With a `schema` it takes the payload as it is. */
   readonly codec: t.Type<A, unknown>
-  /** Makes the payload of the log from that of the command, once. */
+  /** Validates and converts the payload before the command is sent to the leader. Its output is replicated. */
   readonly schema?: StandardSchema
   readonly recipe: Recipe<D, A, R>
-  /** Makes the payload where the command is made. Null: the argument is the payload. */
+  /**
+   * Computes the payload from the arguments, when the command is created. If it is null, the argument is the payload.
+   */
   readonly prepare: ((...args: Args) => A) | null
   readonly since: number
   /** True if no page may dispatch it. */
@@ -56,13 +58,19 @@ export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A
 
 export type AnyReducer<D = any> = Reducer<D, any, any, Returned<D>>
 
-/** How the payload of a command comes about, and who may dispatch it from which version on. */
+/** The options of `reducer`: how the payload is computed, who may dispatch the command, and from which version on. */
 export interface ReducerOptions<A, Args extends ReadonlyArray<unknown> = [payload: A]> {
-  /** Makes the payload, once, where the command is made. Randomness belongs here, and never in a reducer. */
+  /**
+   * Computes the payload from the arguments, once, when the command is created. Draw random ids here, because a reducer
+   * may run several times.
+   */
   readonly prepare?: (...args: Args) => A
-  /** The version of the store that brought this reducer. Default 1. */
+  /** Until this version of the store is active, the reducer's commands end as `NotInForce`. Default 1. */
   readonly since?: number
-  /** True: only servers may dispatch it, whatever `mayDispatch` says. For webhooks, backfills and due work. */
+  /**
+   * If true, pages cannot dispatch this command, whatever `mayDispatch` says. Use it for webhooks, backfills and due
+   * work.
+   */
   readonly internal?: boolean
 }
 
@@ -71,19 +79,22 @@ type ArgsOf<Input> = undefined extends Input ? [payload?: Input] : [payload: Inp
 
 /** `reducer` for a slice whose draft has the type `D`. `slice` passes it to its option `reducers`. */
 export interface ReducerFor<D> {
-  /** With an io-ts codec, which decodes the payload before each run. */
+  /** Defines a reducer with an io-ts codec, which decodes the payload before each run. */
   <A, Args extends ReadonlyArray<unknown> = [payload: A], R extends Returned<D> = void>(
     codec: t.Type<A, unknown>,
     recipe: Recipe<D, A, R>,
     options?: ReducerOptions<A, Args>,
   ): Reducer<D, A, NoInfer<Args>, R>
-  /** With a Standard Schema, whose output at the server that takes the command is replicated. */
+  /**
+   * Defines a reducer whose payload is validated by a Standard Schema, such as one from zod. The schema runs on the
+   * server that receives the command, and the reducer gets its output.
+   */
   <Input, Output, Args extends ReadonlyArray<unknown> = ArgsOf<Input>, R extends Returned<D> = void>(
     schema: StandardSchema<Input, Output>,
     recipe: Recipe<D, Output, R>,
     options?: ReducerOptions<NoInfer<Input>, Args>,
   ): Reducer<D, Output, NoInfer<Args>, R> & { readonly schema: StandardSchema }
-  /** For a command without a payload. */
+  /** Defines a reducer for a command without a payload. */
   <R extends Returned<D> = void>(
     recipe: Recipe<D, void, R>,
     options?: Pick<ReducerOptions<void>, 'since' | 'internal'>,
@@ -106,13 +117,16 @@ export function reducer<A, Args extends ReadonlyArray<unknown> = [payload: A], D
   recipe: Recipe<D, A>,
   options?: ReducerOptions<A, Args>,
 ): Reducer<D, A, Args>
-/** The same for a recipe that returns an `answer` or a `decline`. */
+/** Defines a reducer that returns `answer(value)` or `decline(reason)`. An io-ts codec checks its payload. */
 export function reducer<A, D, R extends Returned<NoInfer<D>>, Args extends ReadonlyArray<unknown> = [payload: A]>(
   codec: t.Type<A, unknown>,
   recipe: Recipe<D, A, R>,
   options?: ReducerOptions<A, Args>,
 ): Reducer<D, A, Args, R>
-/** The same with a Standard Schema, whose output at the server that takes the command is replicated. */
+/**
+ * Defines a reducer whose payload is validated by a Standard Schema, such as one from zod. The schema runs on the
+ * server that receives the command, and the reducer gets its output.
+ */
 export function reducer<Input, Output, D = any, R extends Returned<NoInfer<D>> = void, Args extends ReadonlyArray<unknown> = ArgsOf<Input>>(
   schema: StandardSchema<Input, Output>,
   recipe: Recipe<D, Output, R>,

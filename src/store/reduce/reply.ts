@@ -15,9 +15,9 @@ export interface Decline<E> {
 }
 
 /**
- * A reducer returns this to answer the dispatcher of its command, which gets the value from `outcome()`. The changes of
- * the draft count. A reducer that replaces its state gives the next one as `state`. The reducer of a
- * `scanMachine` answers in the same way.
+ * Return `answer(value)` from a reducer to give its caller a result, which `outcome()` delivers. The changes to the
+ * draft are committed too. A reducer that replaces its state passes the next state as the second argument. It works in
+ * a store and in a `scanMachine`.
  *
  * @example
  * const tickets = slice({ name: 'tickets', initial: 0, reducers: (reducer) => ({ drawn: reducer((last) => answer(last + 1, last + 1)) }) })

@@ -23,8 +23,9 @@ import { formatOf, supports } from '../format/formats.js'
 /* The entries that replace the whole state: the one that begins it, and those that raise its version. */
 
 /**
- * Makes a state of a version from one of the version before. The state is frozen, so it returns another one. The
- * function runs in one turn. The tables of `tableFrom`, `mapRows` and `filterRows` are made after it, in time slices.
+ * Converts the state of the previous version. That state is frozen, so return a new one. The function blocks the event
+ * loop, so convert tables with `tableFrom`, `mapRows` and `filterRows`, which the store executes afterwards in short
+ * steps.
  *
  * @example
  * const migrations: Record<number, Migration> = { 2: (state) => ({ ...state, counter: Number(state['counter']) * 100 }) }

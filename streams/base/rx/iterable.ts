@@ -2,7 +2,7 @@ import { from, Observable, type ObservableInput, Subject, takeUntil } from 'rxjs
 import { currentValve } from './backpressure.js'
 
 /**
- * More values came than the reader of an async iterator took. The iteration ended so that the values could not fill the
+ * A `for await` loop has fallen too far behind its stream. The iteration ends, so that unread values cannot fill the
  * memory.
  *
  * @example

@@ -23,9 +23,9 @@ import { BackupError, type BackupSummary, contentsIn, maxBackupBytes, summaryOf,
 export type RestoreOptions = Pick<ReplicaOptions, 'id' | 'data'>
 
 /**
- * Makes the directory of one replica from a backup: a path, bytes or a stream. It is the only founder of a new cluster,
- * which never mixes with the old one. Open it as always, and the other replicas with empty directories: they join. Call
- * it once, for one replica, and never at each start. Rejects with `BackupError` or `InvalidOption`.
+ * Creates the data directory of one replica from a backup, which is a path, bytes or a stream. Open that replica as
+ * always, and start the others with empty directories, so that they join it. Each call begins a new cluster, so restore
+ * only one replica, and never in a start script. Rejects with `BackupError` or `InvalidOption`.
  *
  * @example
  * await restoreReplica('monday.backup', { id: 'n1', data: '/data' })

@@ -30,9 +30,9 @@ export interface Group {
 export interface Host {
   readonly id: NodeId
   /**
-   * The parts for the server of a group, one server at a time. `founders` are the members with which the group begins,
-   * the same on each of them; `[]` if it joins a group that runs. They count at the first start here and never again,
-   * so a program may name them at each start. Without them, a group that was never here fails with `NotBootstrapped`.
+   * Returns the options for this machine's server of a group. Only one server can use them at a time. `founders` are
+   * the first members of the group, and must be the same on each of them. Pass `[]` to join a running group. Only the
+   * first start reads them, so you may always pass them. Without them, a new group fails with `NotBootstrapped`.
    */
   group(group: number, founders?: Founders): Group
   /** Emits the numbers of the groups that are stored here, ascending. */

@@ -61,37 +61,45 @@ export function scanMachine<S, C, T extends Returned<S>, R = S, Seed = S>(
   seed: Seed & NoInfer<SeedOf<S, Seed> & IfReplies<T>>,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
-/** The same for a reducer that returns neither `answer(value)` nor `decline(reason)`. */
+/**
+ * Defines a replicated `scan` by a reducer and a seed (docs/scan.md). The reducer returns the next state, or changes
+ * its draft.
+ */
 export function scanMachine<S, C, R = S, Seed = S>(
   reducer: (state: S, command: C) => NoInfer<S> | void,
   seed: Seed & NoInfer<SeedOf<S, Seed>>,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, R>
-/** The same for a reducer that replies, where the seed gives the type of the state. */
+/**
+ * Defines a replicated `scan` whose reducer may return `answer` or `decline` (docs/scan.md). The state has the type of
+ * the seed.
+ */
 export function scanMachine<S, C, T extends Returned<S>, R = S>(
   reducer: ((state: S, command: C) => T) & NoInfer<IfReplies<T>>,
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
-/** The same, where the seed gives the type of the state. */
+/** Defines a replicated `scan` by a reducer and a seed (docs/scan.md). The state has the type of the seed. */
 export function scanMachine<S, C, R = S>(
   reducer: (state: S, command: C) => NoInfer<S> | void,
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, R>
-/** The same for a state with `readonly` fields, whose reducer takes a `Draft`. */
+/**
+ * Defines a replicated `scan` for a state with `readonly` fields (docs/scan.md). The reducer takes a `Draft` of immer.
+ */
 export function scanMachine<S, C, R = S>(
   reducer: (draft: Draft<NoInfer<S>>, command: C) => NoInfer<S> | void,
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, R>
-/** The same for a reducer that takes a `Draft`, and replies. */
+/** Defines a replicated `scan` whose reducer takes a `Draft`, and may return `answer` or `decline` (docs/scan.md). */
 export function scanMachine<S, C, T extends Returned<S>, R = S>(
   reducer: (draft: Draft<NoInfer<S>>, command: C) => T,
   seed: S,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
-/** The same for the seed `null`, which has another type than the states that the reducer returns. */
+/** Defines a replicated `scan` whose state is null until the first command (docs/scan.md). */
 export function scanMachine<Seed extends null, C, Next, R = Next>(
   reducer: (state: NoInfer<Seed>, command: C) => Next,
   seed: Seed,

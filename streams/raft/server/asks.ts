@@ -11,8 +11,8 @@ import { isBytes } from '../../../src/options/kind.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 
 /**
- * Answers what another member asks with `raft.ask`. Emits the answer once; nothing if there is none. An error, or a
- * value that is no `Uint8Array`, counts as no answer.
+ * Answers a question that another member has sent with `raft.ask`. The stream emits one `Uint8Array`. If it fails, is
+ * empty or emits anything else, the other member gets no answer.
  *
  * @example
  * createRaft({ id: 'n1', network, storage, answer: (question) => of(question) }) // says what it hears

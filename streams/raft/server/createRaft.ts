@@ -82,7 +82,9 @@ export function createRaft<C = Uint8Array, R = undefined>(
  * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
  */
 export function createRaft<C, S, R, Input, E = never>(options: ScanRaftOptions<C, S, R, Input, E>): ScanRaft<C, S, R, InputOf<C, Input>, E>
-/** Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command. */
+/**
+ * Creates a Raft server (§5) from options that may or may not have a codec. `propose` checks each command at run time.
+ */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>): Raft<C, R> | NeedsCodec {
   record('options', options)

@@ -1,6 +1,6 @@
 /**
- * How long something took, counted by length. `atMost` says for each bound how many took at most so long. The next
- * bound counts them too, as Prometheus expects it.
+ * A histogram of durations. For each bound, `atMost` counts the durations up to that bound. The counts are cumulative,
+ * as Prometheus expects.
  */
 export interface Durations {
   readonly count: number

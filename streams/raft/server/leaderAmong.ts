@@ -2,8 +2,8 @@ import { filter, map, merge, type Observable } from 'rxjs'
 import type { Raft } from './createRaft.js'
 
 /**
- * The server of `servers` that leads, each time there is a new one. Two servers may claim to lead for a moment: an old
- * leader that was cut off and does not know it yet, and the one elected since.
+ * Emits the server that leads among `servers`, and then each new leader. For a moment two servers may claim to lead,
+ * because a leader that is cut off learns late that it was replaced.
  *
  * @example
  * const leader = await firstValueFrom(leaderAmong(servers))

@@ -29,10 +29,10 @@ export interface MovedServer {
 }
 
 /**
- * A change of members. A name that is in both `remove` and `add` gets a new data directory: so a server comes back that
- * lost its disk. It keeps its addresses if `add` gives none. A change after which no majority would answer is refused
- * (`NoMajorityAnswers`), unless `force` is true. A cluster that heals itself does not admit a removed data directory
- * again, unless `mayReturn` is true.
+ * A change of members. To readmit a server that has lost its disk, put its name into both `remove` and `add`. It keeps
+ * its addresses if `add` gives none. A change after which no majority would answer is refused as `NoMajorityAnswers`,
+ * unless `force` is true. A cluster that heals itself does not admit a removed data directory again, unless `mayReturn`
+ * is true.
  *
  * @example
  * server.changeMembership({ add: ['n4'], promote: ['n5'], demote: ['n2'], remove: ['n1'] })

@@ -33,27 +33,27 @@ export interface Metrics extends Counts, Timings {
   readonly storageBytes: number
   /** How long the oldest write has been in flight; 0 if there is none. The disk hangs if this exceeds `diskStallMs`. */
   readonly diskWaitMs: number
-  /** The versions that all members know (docs/upgrade.md): that of the cluster, and that of the commands. */
+  /** The cluster version and the state machine version that all members support (docs/upgrade.md). */
   readonly clusterVersion: number
   readonly stateMachineVersion: number
   /** Servers that run from a copy of their data directory. They are refused (docs/operations.md). */
   readonly copies: ReadonlyArray<string>
   readonly proposals: ProposalCounts
   readonly reads: ReadCounts
-  /** At the leader, of each other server; elsewhere empty. */
+  /** The progress of each other server. It is empty unless this server leads. */
   readonly followers: ReadonlyArray<FollowerMetrics>
 }
 
-/** A leader knows this of each other server. */
+/** What a leader knows about one of its followers. */
 export interface FollowerMetrics {
   readonly id: NodeId
   /** Entries of the leader's log that are not known to be on its disk. */
   readonly behind: number
-  /** Since its last answer. */
+  /** The time since the follower's last answer. */
   readonly silentMs: number
 }
 
-/** Counted since the start. */
+/** The counters of a server, since its start. */
 export interface Counts {
   readonly steps: number
   readonly electionsStarted: number

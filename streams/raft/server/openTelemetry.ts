@@ -29,7 +29,7 @@ export interface Meter {
 export interface MeterInstrument {
   /** Has `callback` called whenever the values are collected. */
   addCallback(callback: MeterCallback): void
-  /** Ends that. */
+  /** Removes a callback that `addCallback` has added. */
   removeCallback(callback: MeterCallback): void
 }
 

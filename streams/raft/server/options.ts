@@ -50,9 +50,7 @@ export interface Tuning extends Omit<Settings, 'holdsVersion'>, FormerOptions {
   readonly maxEffectsPerTurn: number
   /** The most commands that the state machine gets before other work gets a turn. */
   readonly maxAppliesPerTurn: number
-  /**
-   * The time limit for new servers that receive nothing. Then the change of members gives up, and they stay learners.
-   */
+  /** If a new server receives nothing for this long, `changeMembership` gives up, and the server stays a learner. */
   readonly catchUpTimeoutMs: number
   /** The time between two values of `metrics$`. */
   readonly metricsMs: number
@@ -112,21 +110,26 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
    */
   readonly snapshots?: SnapshotOptions
   /**
-   * Other servers that are lost for good. The first leader of a cluster needs the votes of all servers but these. Later
-   * the option changes nothing. A server of the list comes back as one that lost its disk. Default: none.
+   * Servers that were lost before the first election. That election normally needs every server, but does not wait for
+   * these. Later the option has no effect. If such a server returns, it counts as having lost its disk. Default: none.
    *
    * @example
    * createRaft({ id: 'n1', network, storage, lost: ['n3'] })
    */
   readonly lost?: ReadonlyArray<string>
-  /** Default: commands are `Uint8Array`s, and `propose` throws for anything else. */
+  /**
+   * Turns commands into bytes and back, such as `json()`. By default commands must be `Uint8Array`s, or JSON with a
+   * `scanMachine`.
+   */
   readonly codec?: Codec<C, Input>
   /**
    * Default: the real clock, or the time of `TestScheduler.run`. With a `VirtualScheduler`, time moves only when you
    * move it.
    */
   readonly scheduler?: SchedulerLike
-  /** Uniform in [0, 1). Default `Math.random`. */
+  /**
+   * Returns a random number in [0, 1), for election timeouts. Pass a seeded function in tests. Default `Math.random`.
+   */
   readonly random?: () => number
   /**
    * How an event reduces the state. By default immer makes and freezes each state that `state$` or `inspect$` emits.

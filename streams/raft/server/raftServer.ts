@@ -48,7 +48,10 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
   close(): Observable<StopReason>
   /** Stops at once, as a crash would. */
   kill(): void
-  /** Proposes a command, and waits until the signal is aborted. */
+  /**
+   * Sends a command to the log, and returns its progress. Await `result()` for the state machine's result. If the
+   * signal aborts first, only the wait ends, and the command may still be applied.
+   */
   propose(command: Input, options: WaitOptions | undefined): Call<ProposalEvent<R> | Aborted, R>
   /**
    * Proposes a command, at once and only once. `Proposal` emits its progress. Only the leader accepts it; other servers
@@ -56,21 +59,27 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
    * its own state machine. Throws if the codec cannot encode the command. Bytes are copied, so you may use them again.
    */
   propose(command: Input): Proposal<R>
-  /** Reads an index, and waits until the signal is aborted. */
+  /**
+   * Emits an index once this server has applied every command that was acknowledged before the call. The signal ends
+   * the wait.
+   */
   readIndex(options: AbortableRead): Call<ReadEvent<LogIndex> | Aborted, LogIndex>
   /**
    * Emits an index when the state machine here has applied everything up to it. That includes everything that any
    * server acknowledged before the call (thesis §6.4). Any server can answer. Nothing is written.
    */
   readIndex(options?: ReadOptions): Reading<LogIndex>
-  /** Reads a value, and waits until the signal is aborted. After that, `read` is not called. */
+  /**
+   * Calls `read` once this server has applied every command that was acknowledged before the call, and emits its
+   * result. If the signal aborts first, `read` is not called.
+   */
   read$<A>(read: (index: LogIndex) => A, options: AbortableRead): Call<ReadEvent<A> | Aborted, A>
   /**
    * Like `readIndex`, but then calls `read` with the index, once and at once, and emits its result. Use it to read your
    * own state machine. If `read` throws, the stream fails with that error.
    */
   read$<A>(read: (index: LogIndex) => A, options?: ReadOptions): Reading<A>
-  /** Changes the members, and waits until the signal is aborted. The change then goes on. */
+  /** Adds, removes, promotes or demotes members (§6). An aborted signal ends only the wait, and the change goes on. */
   changeMembership(change: Membership, options: WaitOptions | undefined): Call<MembershipStage | Aborted, Configuration>
   /**
    * Changes the members (§6), at once and only once. `MembershipStage` reports the progress. Servers in `add` join as
@@ -79,12 +88,13 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
    */
   changeMembership(change: Membership): MembershipStory
   /**
-   * Asks another member something over the connections of the log; its option `answer` answers. Emits the answer once.
-   * Completes without one if it was probably lost. It waits for a member that says nothing, and if the question or the
-   * answer is too long for the network. Null if that member, or this one, has no such option or is of an older release.
+   * Sends a question to another member over Raft's connections, and emits the reply of that member's option `answer`.
+   * It completes without a value if a message was probably lost. Add a timeout, because it keeps waiting if the member
+   * stays silent, or if a message is too long for the network. Returns null if either server lacks the option `answer`,
+   * or is too old for it.
    */
   ask(to: string, question: Uint8Array): Observable<Uint8Array> | null
-  /** Hands over the leadership, and waits until the signal is aborted. The transfer then goes on. */
+  /** Hands the leadership to another voter. An aborted signal ends only the wait, and the transfer goes on. */
   transferLeadership(to: string | undefined, options: WaitOptions | undefined): Call<TransferEvent | Aborted, NewLeader>
   /**
    * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
@@ -100,7 +110,10 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
    * a `DurableStateMachine`, `data` has the pieces of its `read()`.
    */
   snapshot(index: number, data: Uint8Array): SnapshotAnswer
-  /** The state since the storage was read; replays the last. `distinctUntilChanged()` on any part of it is cheap. */
+  /**
+   * Raft's own state, with the term, the role and the log. It emits once the storage is read, and replays the latest
+   * state. Unchanged parts stay identical, so `distinctUntilChanged()` is cheap.
+   */
   readonly state$: IterableObservable<Server>
   /** The role of this server. Replays the last one. */
   readonly role$: IterableObservable<Role['_tag']>
@@ -109,13 +122,13 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
   /** The latest configuration in its log, committed or not (§6); replays the last. */
   readonly configuration$: IterableObservable<Configuration>
   /**
-   * The newest version of commands that every member can apply (option `stateMachineVersion`). Propose a command that
-   * came with a version only from then on. It rises by itself when the last server was replaced. Replays the last.
+   * The newest `stateMachineVersion` that every member supports. Propose a new kind of command only after this has
+   * emitted its version. It rises by itself when the last server is upgraded, and replays its latest value.
    */
   readonly stateMachineVersion$: IterableObservable<number>
   /**
-   * A copy of each command that the state machine gets, from now on (hot). It lacks those that a snapshot replaces, so
-   * compute a state with `scanMachine` or from `changes`.
+   * Emits a copy of each command that the state machine receives, from now on. A server that catches up by a snapshot
+   * skips commands, so compute a state with `scanMachine` or from `changes` instead.
    */
   readonly apply$: IterableObservable<ApplyMsg<C>>
   /**

@@ -2,7 +2,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
 import { type Durations, Histogram, IndexWaits } from './durations.js'
 
-/** How long the parts of a command's way take on one server, since its start. */
+/** How long the stages of a command have taken on one server, since its start. */
 export interface Timings {
   /** For each entry that this server appended as the leader: until it was committed. */
   readonly commit: Durations

@@ -17,13 +17,13 @@ export type App<Slices extends AnySlices = AnySlices> = Pick<
 /** The type of an application's state. */
 export type AppState<A extends App> = StateOf<A['slices']>
 
-/** The type of its store at a server. That of `openStore` is `AppStore<A> & Replica`. */
+/** The type of an application's store on a server. `openStore` returns an `AppStore<A> & Replica`. */
 export type AppStore<A extends App> = Store<AppState<A>, CommandTypeOf<A['slices']>>
 
-/** The type of its store in a page. */
+/** The type of an application's store in a page, as `connectStore` returns it. */
 export type AppPage<A extends App> = ConnectedStore<AppState<A>, CommandTypeOf<A['slices']>>
 
-/** The type of any of its commands. */
+/** The type of any command of an application. */
 export type AppCommand<A extends App> = Command<CommandTypeOf<A['slices']>>
 
 /** The state `S` as a migration returns it. Its tables need no indexes, because the store builds those. */

@@ -12,11 +12,11 @@ import { queryEngine } from '../read/queries.js'
 
 /** `query` for the state `S` and the users of an application. */
 export interface QueryFor<S, User> {
-  /** With an io-ts codec. */
+  /** Defines a query whose arguments an io-ts codec validates. */
   <Args, Input, Value>(codec: t.Type<Args, Input>, options: QueryOptions<S, User, Args, Value>): Query<S, User, Input, Value>
-  /** With a Standard Schema. */
+  /** Defines a query whose arguments a Standard Schema validates, such as one from zod. */
   <Input, Args, Value>(schema: StandardSchema<Input, Args>, options: QueryOptions<S, User, Args, Value>): Query<S, User, Input, Value>
-  /** Without arguments. */
+  /** Defines a query without arguments. */
   <Value>(options: QueryOptions<S, User, undefined, Value>): Query<S, User, undefined, Value>
 }
 
@@ -35,7 +35,7 @@ export function query<Input, Args, Value, S, User = unknown>(
   schema: StandardSchema<Input, Args> | t.Type<Args, Input>,
   options: QueryOptions<S, User, Args, Value>,
 ): Query<S, User, Input, Value>
-/** The same without arguments. */
+/** Defines a query without arguments (docs/queries.md). */
 export function query<Value, S, User = unknown>(options: QueryOptions<S, User, undefined, Value>): Query<S, User, undefined, Value>
 export function query(...given: ReadonlyArray<unknown>): AnyQuery {
   const options = given.at(-1) as AnyQuery
@@ -49,7 +49,7 @@ export function query(...given: ReadonlyArray<unknown>): AnyQuery {
 }
 
 /**
- * `query` with the types of an application: its state, and the user that `authenticate` names.
+ * Returns a `query` function that knows the type of your state, and the type of the user that `authenticate` returns.
  *
  * @example
  * import { z } from 'zod'

@@ -59,9 +59,12 @@ export type Slice<S, R, Name extends string = string> = {
 
 /** The parts of a slice. `S` is the type of the state, `R` that of the reducers. */
 export interface SliceOptions<S, R, Name extends string = string> {
-  /** The name that it has in the state, and in the log. It never changes. */
+  /** The key of the slice in the state. The log holds this name, so do not change it later. */
   readonly name: Name
-  /** The state before the first command: JSON values and `Uint8Array`s. It, or its fields, may be tables. */
+  /**
+   * The state before the first command, made of JSON values and `Uint8Array`s. It may be a table, or have tables as
+   * fields.
+   */
   readonly initial: S
   readonly reducers: R
 }
@@ -87,14 +90,20 @@ export interface SliceOptions<S, R, Name extends string = string> {
 export function slice<S, R extends Readonly<Record<string, object>>, Name extends string>(
   options: SliceOptions<S, (reducer: ReducerFor<SliceDraft<S>>) => R, Name> & { readonly initial: HasTable<NoInfer<S>> },
 ): Slice<S, R, Name>
-/** The same for a slice without tables. */
+/**
+ * Defines a slice: a named part of the state, with the reducers that change it. The slice has a function for each
+ * reducer, which creates its command. Throws `InvalidOption`.
+ */
 export function slice<S, R extends Readonly<Record<string, object>>, Name extends string>(
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- a union would leave the draft without a type
   options: SliceOptions<S, (reducer: ReducerFor<Draft<S>>) => R, Name>,
 ): Slice<S, R, Name>
-/** The same with reducers that were made before, each with the type of its draft. Its store takes any command. */
+/**
+ * Defines a slice from a plain object of reducers, each of which declares the type of its draft. The compiler then lets
+ * its store take any command.
+ */
 export function slice<S, R extends { readonly [Name in keyof R]: ReducerOf<Draft<S>> }>(options: SliceOptions<S, R>): Slice<S, R>
-/** The same for a slice with tables. The type of its draft is `SliceDraft`. */
+/** Defines a slice with tables from a plain object of reducers. Declare each draft as a `SliceDraft`. */
 export function slice<S, R extends { readonly [Name in keyof R]: ReducerOf<SliceDraft<S>> }>(options: SliceOptions<S, R>): Slice<S, R>
 export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
   record('options', options)

@@ -43,11 +43,16 @@ export type DispatchOutcome<V = unknown, E = unknown> = Reduced<V> | Declined<E>
 export interface DispatchOptions extends WaitOptions {
   /** The id of the user on whose behalf the server dispatches. The reducer gets it as `user`. */
   readonly user?: string | undefined
-  /** The version that the command is made for. Under a later one it is converted or `Refused`. Default: it fits any. */
+  /**
+   * The version that the command was made for. If a later version is active, `commandMigrations` converts the command,
+   * or it is `Refused`. By default a command runs unchanged under any version.
+   */
   readonly version?: number | undefined
 }
 
-/** Why a command changed nothing, or perhaps nothing. */
+/**
+ * Why a command did not succeed. It has changed nothing, except that an `Indeterminate` command may have been applied.
+ */
 export type DispatchFailure<E = unknown> =
   | Declined<E>
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
@@ -118,10 +123,10 @@ const nobody: ReadonlyArray<EndListener> = []
 const dispatchKind: CallKind<DispatchFailure> = { name: 'store.dispatch(…)', Error: DispatchError }
 
 /**
- * A command that was dispatched: an Observable that emits how it ended, and completes. It replays that to late
- * subscribers. The call dispatches once; subscribing and unsubscribing only watch. It is not a promise: await its
- * `outcome()`, or its `result()`, which resolves with the command's index in the log and rejects with a `DispatchError`
- * if it was not reduced. A `signal` there acts as one at `dispatch`.
+ * The result of `dispatch`. It is not a promise, so await its `outcome()` or its `result()`. `result()` resolves with
+ * the command's index in the log, and rejects with a `DispatchError` if the command was not reduced. Both take a
+ * `signal`, as `dispatch` does. It is also an Observable that replays the outcome. Subscribing sends nothing, and
+ * unsubscribing cancels nothing.
  *
  * @example
  * const dispatched: Dispatched = store.dispatch(counter.added(1))

@@ -29,20 +29,21 @@ import { failureText, type Runs } from './runs.js'
 import type { Holder, HeldJob, JobOptions, Work } from './singleton.js'
 import { kindOf } from '../../../src/options/kind.js'
 
-/** When a job runs, and how often each tick. Give `everyMs` or `next`. Times are milliseconds since 1970. */
+/** The options of `schedule`. Give either `everyMs` or `next`. Times are milliseconds since 1970. */
 export interface ScheduleOptions extends JobOptions {
-  /** A tick at each multiple of this time. */
+  /** The work runs at each multiple of this interval since 1970, so 3,600,000 means every full hour of UTC. */
   readonly everyMs?: number
-  /** The first planned time after this one, for example from a library for cron expressions. Null: there is none. */
+  /**
+   * Returns the first planned time after the given time, for example from a cron expression, or null if there is none.
+   */
   readonly next?: (afterMs: number) => number | null
   /**
-   * For ticks that have passed without a holder, or during a long run. `last`: the newest one runs. `all`: each runs,
-   * in order. `skip`: the newest one runs only if it is at most five seconds late. Default `last`.
+   * What happens to ticks that have passed during an outage or a long run. `last` runs the newest tick, and `all` runs
+   * each in order. `skip` runs the newest tick only if it is at most five seconds late. Default `last`.
    */
   readonly missed?: 'last' | 'all' | 'skip'
   /**
-   * With `atLeastOnce`, the end of a run is recorded too, and the next holder repeats a run that has none. Default
-   * `atMostOnce`.
+   * With `atMostOnce`, the default, a run is lost if its replica dies. With `atLeastOnce`, the next leader repeats it.
    */
   readonly runs?: 'atMostOnce' | 'atLeastOnce'
 }
@@ -51,11 +52,11 @@ export interface ScheduleOptions extends JobOptions {
 export interface Tick extends Holder {
   /** Its planned time. It names the run, so it is a good idempotency key. */
   readonly at: number
-  /** True if an earlier holder began this run. */
+  /** True if an earlier leader has begun this run, so some of its effects may have happened. */
   readonly isRepeat: boolean
 }
 
-/** `Failed` and `Ahead` are shown on the console too, and `CutOff` is logged. */
+/** What has happened to a tick of a schedule. `Failed` and `Ahead` also go to the console, and `CutOff` is logged. */
 export type ScheduleEvent =
   | { readonly _tag: 'Done'; readonly at: number }
   /** The run has ended, and is not repeated. */

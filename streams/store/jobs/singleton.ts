@@ -28,10 +28,11 @@ import type { ProposeJob } from './log.js'
 /** The `AbortSignal` of the program that uses these types, from the DOM or from Node. */
 export type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
 
-/** The right to run a job. Work gets a `Required<Holder>`, and a test may leave out `version`. */
+/** What the work of every job receives. All fields are set then, but a test may leave out `version`. */
 export interface Holder {
   /**
-   * It is higher than that of every earlier holder. A resource that has seen a higher one should refuse this holder.
+   * A fencing token, which is higher than every earlier token of this job. Send it with each write to another system,
+   * and let that system refuse a lower token than it has seen.
    */
   readonly token: number
   /** It is aborted when this replica no longer holds the job. */
@@ -42,7 +43,7 @@ export interface Holder {
 
 /** The options of each kind of job. */
 export interface JobOptions {
-  /** The version of the store that brought this job. It waits until that is active. Default 1. */
+  /** The job waits until this version of the store is active. Default 1. */
   readonly since?: number
 }
 

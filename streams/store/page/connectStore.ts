@@ -32,19 +32,25 @@ import type { AnySlice } from '../../../src/store/reduce/definition.js'
  *   connection$.subscribe(({ _tag }) => console.log(_tag === 'Following' ? 'online' : 'offline'))
  */
 export interface ConnectedStore<S, Type extends string = string> extends StateReader<S>, Disposing {
-  /** How this page stands with the servers; replays the last. */
+  /**
+   * Emits the state of the connection, at once and at each change: `Connecting`, `Following`, or `Waiting` with a
+   * reason.
+   */
   readonly connection$: IterableObservable<Connection>
-  /** The same for React. */
+  /** The state of the connection, for `useSelect` in React. */
   readonly connection: ExternalStore<Connection>
   /** Whether the state has arrived, whose it is, and how many commands wait; replays the last. */
   readonly status$: IterableObservable<Required<PageStatus>>
-  /** The same for React. */
+  /** The status of the page, for `useSelect` in React. */
   readonly status: ExternalStore<Required<PageStatus>>
-  /** With `offline`: the end of each command that a closed page has left, and that this one has taken; replays. */
+  /**
+   * With `offline`, this page sends the commands that were pending when an earlier tab closed. They have no caller any
+   * more, so this stream emits their outcomes. It replays them to late subscribers.
+   */
   readonly restored$: IterableObservable<RestoredCommand>
   /**
-   * With `offline`: each command that may have been applied, and that the store has no record of; replays. No page
-   * sends it again, so look at the state, or ask the user.
+   * With `offline`, emits each sent command whose outcome the store no longer knows, and replays them to late
+   * subscribers. Such a command may have been applied, so no page sends it again. Look at the state, or ask the user.
    */
   readonly handedBack$: IterableObservable<StoreCommand>
   /**
@@ -53,22 +59,23 @@ export interface ConnectedStore<S, Type extends string = string> extends StateRe
    */
   renewToken(): Promise<Connection>
   /**
-   * Dispatches a command, once. It waits while no server is reached, and is reduced once, over whatever servers it
-   * goes. Commands of one page keep their order. Throws `InvalidCommand` if no server could reduce it.
+   * Sends a command to the store. It waits while the page is offline, and is applied once across reconnects and
+   * failovers. The commands of one page keep their order. To wait, await `result()` or `outcome()`. Throws
+   * `InvalidCommand` for an unknown command or an invalid payload.
    */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: WaitOptions): Dispatched<V, E>
-  /** The same as a callback, which gets an index too: `commands.map(store.dispatch)`. */
+  /** Dispatches a command, and ignores the index that `commands.map(page.dispatch)` passes. */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>): Dispatched<V, E>
   /**
-   * Ends the connection. What was sent and has no answer ends as `Indeterminate`, and so does what `offline` keeps for
-   * a later page.
+   * Closes the connection. Sent commands without an answer end as `Indeterminate`. So do the commands that `offline`
+   * has saved, because a later page sends them.
    */
   close(): void
 }
 
 /**
- * Follows the store of a cluster from a page or another process, over a WebSocket to `serveStore`. It connects at once,
- * and again after each cut. Throws `InvalidOption`.
+ * Connects a web page or another process to `serveStore` over a WebSocket, to follow the state and dispatch commands.
+ * It connects at once, and reconnects by itself. Throws `InvalidOption`.
  *
  * @example
  * const store = connectStore({ url: 'wss://example.org/store', slices: { counter } })

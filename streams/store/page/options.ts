@@ -10,7 +10,9 @@ import type { Queries } from '../../../src/store/query/query.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { webSocketUrl } from '../../base/net/webSocketUrl.js'
 
-/** The part of a `WebSocket` that a page needs. That of browsers has it, and so has that of the package `ws`. */
+/**
+ * The members of a `WebSocket` that a page uses. The browsers' class fits, and so does the class from the package `ws`.
+ */
 export interface PageSocket {
   /** Sends a message. */
   send(text: string): void
@@ -42,13 +44,13 @@ export interface ConnectOptions<
   Slices extends Readonly<Record<string, AnySlice>>,
   Q extends Queries = Queries,
 > extends Partial<ConnectTuning> {
-  /** The address of `serveStore`, or those of several servers. After a cut the next one is tried. */
+  /** The URL of `serveStore`, or the URLs of several replicas. When a connection fails, the page tries the next URL. */
   readonly url: string | ReadonlyArray<string>
   /** The slices of the servers, or some of them. The page gets no others. */
   readonly slices: Slices
   /**
-   * The version of the store that this page was built for. It shows no state of another one, and its commands carry it
-   * (docs/versions.md). Default: the page takes any version.
+   * The version of the store that this page was built for. The page shows only states of this version, and its commands
+   * name it, so that the store can convert them (docs/versions.md). By default the page accepts any version.
    */
   readonly version?: number | undefined
   /** Lets the page follow the queries of its servers: see `remoteQueries`. Default: it has only its view. */
@@ -69,9 +71,15 @@ export interface ConnectOptions<
  * }
  */
 export interface ConnectTuning {
-  /** The class `WebSocket`. Default: that of the platform. Node 20 has none: give it that of the package `ws`. */
+  /**
+   * The `WebSocket` class to connect with. Default: the global one. Node 20 has no global `WebSocket`, so pass the
+   * class from the package `ws` there.
+   */
   readonly webSocket: new (url: string) => PageSocket
-  /** Shows the server who this is. A function is called for each connection, and may find none. Default null. */
+  /**
+   * The credential that the server's `authenticate` receives. A function is called for each new connection, so it can
+   * refresh the token. It may return nothing if no user is logged in. Default null.
+   */
   readonly token: string | null | (() => string | null | undefined | Promise<string | null | undefined>)
   /** The most commands that were dispatched here and have not ended. The next one is `Overloaded`. Default 1,000. */
   readonly maxPending: number
@@ -83,7 +91,7 @@ export interface ConnectTuning {
    */
   readonly reconnectMs: { readonly min: number; readonly max: number }
   readonly scheduler: SchedulerLike
-  /** Uniform in [0, 1). Default `Math.random`. */
+  /** Returns a random number in [0, 1), which spreads out reconnects. Default `Math.random`. */
   readonly random: () => number
 }
 

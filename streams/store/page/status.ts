@@ -26,8 +26,8 @@ export interface PageStatus {
   /** The active version of the store. Null before it is known. */
   readonly version?: number | null
   /**
-   * How the option `version` compares with that. `Outdated`: the page must be loaded again. `Early`: its version is not
-   * active yet. In both cases its state stays as it is.
+   * How the page's option `version` compares with the active version. `Outdated` means that the page must be reloaded,
+   * and `Early` that its version is not active yet. In both cases the page's state is frozen.
    */
   readonly fit?: 'Current' | 'Outdated' | 'Early'
 }

@@ -83,7 +83,7 @@ export interface DevToolsOptions {
 }
 
 /**
- * A store in the extension, until `unsubscribe` is called.
+ * The connection of a store to the Redux DevTools extension. `unsubscribe` ends it.
  *
  * @example
  * const tools: DevTools<{ readonly counter: number }> = devTools(store)
@@ -91,14 +91,13 @@ export interface DevToolsOptions {
  * tools.unsubscribe()
  */
 export interface DevTools<S> extends Unsubscribable {
-  /** The state that the reader of the extension has chosen, or else the present one; replays the last. */
+  /** Emits the state that you have selected in the extension, or else the current state. Replays the latest value. */
   readonly view$: IterableObservable<S>
 }
 
 /**
- * Shows a store in the Redux DevTools extension: each command, and the state after it. Its reader travels in `view$`
- * only: the state is replicated, and stays as it is. Without the extension, `view$` is `state$`. Throws
- * `InvalidOption`.
+ * Shows each command of a store, and the state after it, in the Redux DevTools extension. Time travel changes only
+ * `view$`, and never the replicated state. Without the extension, `view$` is `state$`. Throws `InvalidOption`.
  *
  * @example
  * const { view$ } = devTools(store, { name: 'shop' })

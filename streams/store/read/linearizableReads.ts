@@ -9,11 +9,12 @@ import { retryMs } from '../dispatch/executor.js'
 /** Reads that see every command that any server had acknowledged when they began (thesis §6.4). */
 export interface LinearizableReads<S> {
   /**
-   * Resolves with a part of the state, by default with all of it. Any server can answer. Without a leader it waits, as
-   * a command does. Rejects with a `ReadError` if the server stops, `maxReads` reads wait, or the signal is aborted.
+   * Resolves with a part of the state, or by default all of it, including every command that was acknowledged before
+   * the call. Any server can answer. Without a leader it waits. Rejects with a `ReadError` if the server stops, if
+   * `maxReads` reads are waiting, or if the signal is aborted.
    */
   read<T = S>(select?: (state: S) => T, options?: WaitOptions): Promise<T>
-  /** The same as a cold stream: subscribing begins a read, and unsubscribing ends it. */
+  /** A linearizable read as a cold stream: subscribing begins a read, and unsubscribing cancels it. */
   read$<T = S>(select?: (state: S) => T): Observable<T>
 }
 

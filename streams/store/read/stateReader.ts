@@ -51,7 +51,10 @@ export const externalStore = <T>(value$: Observable<T>, getState: () => T, initi
 
 /** The state as a server or a page has it. Subscribing only watches. */
 export interface StateReader<S> extends ExternalStore<S> {
-  /** The state that is committed and applied here; replays the last. Emits the initial one at first. */
+  /**
+   * Emits the committed state of this server or page, at once and at each change. It begins with the initial state, and
+   * may lag behind the leader.
+   */
   readonly state$: IterableObservable<S>
   /**
    * The version that is active in the cluster, as far as it is known here. Null at first, while the state is the
@@ -59,16 +62,19 @@ export interface StateReader<S> extends ExternalStore<S> {
    * (docs/versions.md).
    */
   readonly getVersion: () => number | null
-  /** The same, from the first that is known; replays the last. */
+  /** Emits the active version as soon as it is known, and at each activation. Replays the latest value. */
   readonly version$: IterableObservable<number>
-  /** A part of the state; replays the last. Emits when `isEqual` says that it differs. Default: `shallow`. */
+  /**
+   * Emits a part of the committed state, at once and whenever it changes. `isEqual` compares two values, and defaults
+   * to `shallow`.
+   */
   select<T>(part: (state: S) => T, isEqual?: (a: T, b: T) => boolean): IterableObservable<T>
   /**
    * The committed state, with this replica's uncommitted commands applied on top; replays the last. When a command is
    * committed, one emission replaces its predicted effect by the real one. A command whose reducer throws is left out.
    */
   readonly optimistic$: IterableObservable<S>
-  /** The same for React. */
+  /** The committed state with the pending commands applied, for `useSelect` in React. */
   readonly optimistic: ExternalStore<S>
 }
 

@@ -29,7 +29,9 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
 > {
   /** Port 0 takes any free port. */
   readonly port?: number
-  /** A server for HTTP or HTTPS. It serves the page too, so the page needs no other address and no `corsOrigins`. */
+  /**
+   * Your own HTTP or HTTPS server. If it also serves your HTML, the page needs no other address and no `corsOrigins`.
+   */
   readonly server?: HttpServer | HttpsServer
   /**
    * The part of the state that a user sees. Nothing else leaves the server. It runs again when a part that it has read
@@ -39,26 +41,27 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
   // As a rest parameter, the context is never undefined in a view, and a test that calls one may leave it out.
   readonly view?: (state: S, user: UserOf<Result>, ...context: ReadonlyArray<{ readonly version: number }>) => PartOf<S>
   /**
-   * The queries that pages may follow, by their names (docs/queries.md). They need a `view`, which has only what each
-   * page needs all the time. Default: none.
+   * The queries that pages may follow, by name (docs/queries.md). With queries you must give a `view` too, which should
+   * hold only what every screen needs. Default: none.
    */
   readonly queries?: Queries<S, UserOf<Result>>
   /**
-   * Is called when a page is let in. The function or the subscription that it returns is ended when that page has gone.
+   * Runs when a page is admitted. It may return a function or a subscription, which is called or unsubscribed when the
+   * page leaves.
    */
   readonly onPage?: (user: UserOf<Result>) => TeardownLogic
   /**
-   * True if the user may dispatch the command. Else it ends as `Refused`, with the sentence that this returns. The
-   * payload is the one that will be replicated, and `version` is the one that it was made for. Needed with users.
-   * Default: true.
+   * Returns true if the user may dispatch the command. With any other value the command is `Refused`, and a string
+   * becomes the message. The command has the schema's output as its payload, and the `version` that it was made for. It
+   * is required if pages have users. Default: true.
    */
   readonly mayDispatch?: (
     command: StoreCommand & { readonly type: Type; readonly version?: number },
     user: UserOf<Result>,
   ) => boolean | string
   /**
-   * The version of the pages that name none. Their commands count as made for it, and they are disconnected while
-   * another one is active. Default: they fit any version.
+   * The version to assume for pages that name no version. Their commands count as made for this version, and they are
+   * disconnected while another version is active. By default such pages accept any version.
    */
   readonly defaultVersion?: number
 }
@@ -82,16 +85,19 @@ export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   /** The path of the address at which pages connect. Give one if `server` has other WebSockets too. Default: any. */
   readonly path: string
   /**
-   * Judges the `token` of a page, and names its user. If it throws or takes ten seconds, the page is refused, and
-   * `onTrouble` says why. Default: every page is let in, without a user, and beyond loopback `onTrouble` warns.
+   * Checks the `token` of a page, and returns its user, or false to refuse the page. If it throws or takes ten seconds,
+   * the page is refused, and `onTrouble` says why. By default every page is admitted without a user, with a warning if
+   * the server listens beyond loopback.
    */
   readonly authenticate: (token: string | null) => Result | Promise<Result>
   /**
-   * The time after which `authenticate` is asked again for an open connection. Default 60,000 for the page of a user,
-   * and never for another page.
+   * How often `authenticate` checks the token of an open connection again. Default 60,000 for a page with a user, and
+   * never for a page without one.
    */
   readonly reauthenticateMs: number
-  /** Other host names under which pages reach this server, as those of `kvHttp`. Default none. */
+  /**
+   * The public host names under which pages reach this server. A request for an unknown name is refused. Default none.
+   */
   readonly hostNames: ReadonlyArray<string>
   /** The origins of pages from elsewhere that may connect. Default none: only pages of the same host and port may. */
   readonly corsOrigins: ReadonlyArray<string>
@@ -99,18 +105,21 @@ export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   readonly maxConnections: number
   /** The longest message of a page. A command must fit in it. Default 64 KiB. */
   readonly maxMessageBytes: number
-  /** What may wait in the connection of a slow page. After that it gets its changes later. Default 1 MiB. */
+  /**
+   * How many bytes may wait in the connection of a slow page. Beyond that, the page gets its changes later. Default 1
+   * MiB.
+   */
   readonly maxBufferedBytes: number
   /**
-   * The last changes, as text, for pages that come back or are behind. A page that is further behind gets the whole
-   * state. Default 4 MiB.
+   * How many bytes of recent changes the server keeps for pages that reconnect or lag. A page that is further behind
+   * gets the whole state. Default 4 MiB.
    */
   readonly maxRingBytes: number
   /** The most queries that one page may follow. The next one is refused. Default 100. */
   readonly maxQueries: number
   /** The most rows in the selections of all queries of one page. A query beyond them is refused. Default 10,000. */
   readonly maxQueryRows: number
-  /** The same for the size of their results, as JSON. Default 8 MiB. */
+  /** The maximum size of all query results of one page, as JSON. A query that exceeds it is refused. Default 8 MiB. */
   readonly maxQueryBytes: number
   /** The time between two keep-alives. A page that sends none in that time is cut off. Default 10,000. */
   readonly heartbeatMs: number

@@ -9,7 +9,8 @@ export interface User {
 }
 
 /**
- * The result of `authenticate`: a user, the id of one, or true for a page without a user. The others refuse the page.
+ * The result of `authenticate`: a user, a user's id, or true to admit the page without a user. Any other value refuses
+ * the page.
  */
 export type Authenticated = User | string | boolean | null | undefined
 

@@ -28,18 +28,21 @@ import { supports } from '../../../src/store/format/formats.js'
 /** How far the activation of the next version is, or what holds it up. `message` says the same for people. */
 export type Activation = Stage & { readonly message: string }
 
-/** The means by which an operator brings a new version into force (docs/versions.md). */
+/** The methods that show and start the activation of a new version (docs/versions.md). */
 export interface ActivationApi {
-  /** The activation of the next version, as far as this server has the log. Null if no member has newer code. */
+  /**
+   * Returns the stage of the next version's activation, as far as this server knows. Null if no member has newer code.
+   */
   activation(): Activation | null
   /**
-   * Activates a version, by default that of this server's code, or tries its failed migration again. Any server can do
-   * that. Resolves with the active version, once that is this one or a later one. Rejects with an `ActivationError`.
+   * Activates a version, or retries its failed migration. The default is the version of this server's code. You can
+   * call it on any server. Resolves with the active version once that is at least the requested one, or rejects with an
+   * `ActivationError`.
    */
   activate(version?: number, options?: WaitOptions): Promise<number>
   /**
-   * The migrations, and the reducers of a former format, that members need to start. Once it names no `members`, that
-   * code can go. Null if there is none to speak of.
+   * Says which `members` still need an old migration or old reducers to replay their logs. When it names none, you can
+   * delete that code. Null if there is no such code.
    */
   formerCode(): FormerCode | null
 }

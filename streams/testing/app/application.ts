@@ -36,7 +36,7 @@ export interface SimulatedUser<S, Type extends string = any, Q extends Queries =
     name: Name,
     ...args: QueryCallArgs<Q[Name]>
   ) => Observable<QueryResult<QueryValue<Q[Name]>>>
-  /** Its first value that is live. Rejects with a `QueryError`. */
+  /** Resolves with the first live value of a query at the user's page. Rejects with a `QueryError`. */
   readonly query: <Name extends keyof Q & string>(
     name: Name,
     ...args: QueryCallArgs<Q[Name], [options: WaitOptions]>
@@ -47,13 +47,13 @@ export interface SimulatedUser<S, Type extends string = any, Q extends Queries =
   readonly random: () => number
   /** One of the values, from the seed. Undefined if there is none. */
   readonly pick: <T>(values: Iterable<T>) => T | undefined
-  /** Waits for so many milliseconds of simulated time. */
+  /** Waits for this many milliseconds of simulated time. */
   readonly sleep: (ms: number) => Promise<void>
   /** Aborts when the faults are over. A visit with a loop ends then. */
   readonly signal: HostSignal
 }
 
-/** The options of `serveStore`, and those of the pages, in `simulateStore`. */
+/** The options of `serveStore` and of the simulated pages in `simulateStore`. */
 export interface SimulatedServe<S, Type extends string = string, Result extends Authenticated = boolean, Q extends Queries = Queries> {
   /** Gives the user of a token, as at `serveStore`. */
   readonly authenticate?: (token: string | null) => Result | Promise<Result>
@@ -64,7 +64,9 @@ export interface SimulatedServe<S, Type extends string = string, Result extends 
     command: StoreCommand & { readonly type: Type; readonly version?: number },
     user: UserOf<Result>,
   ) => boolean | string
-  /** The queries that pages may follow. Each result is compared with its query on the state of its place. */
+  /**
+   * The queries that pages may follow. The simulation checks each result against the state at the page's log position.
+   */
   readonly queries?: Q & Queries<S, UserOf<Result>>
   readonly maxQueries?: number
   readonly maxQueryRows?: number
@@ -131,8 +133,8 @@ export interface SimulatedApp<
   /** Must come true after the faults and the visits have ended. */
   readonly eventually?: (state: StateOf<NoInfer<Slices>>) => Holds
   /**
-   * The release that runs at first, and whose `setup` counts. The operator deploys this application over it. With
-   * `users` of its own, it has old pages too, and all pages and commands name their version.
+   * The release that runs first, with its own `setup`. A simulated operator then deploys this application over it. If
+   * it has `users`, their old pages stay open, and all pages and commands name their version.
    */
   readonly previous?: PreviousRelease
 }

@@ -1,6 +1,6 @@
 import type { networkFaults } from '../simulate/faults/network.js'
 
-/** The faults of `simulateStore`, and the acts of its operator (docs/store-reference.md). */
+/** The faults of `simulateStore`, and the actions of its simulated operator (docs/simulate-store-reference.md). */
 export type StoreFaultName =
   | keyof typeof networkFaults
   | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longIsolation')
@@ -20,13 +20,13 @@ export type PlannedStoreFault = readonly [name: StoreFaultName, atMs: number, fo
 export interface SimulateStoreOptions {
   /** The number of replicas at first, 3 to 7. Default 3. */
   readonly replicas?: number
-  /** How long faults and visits begin. Default 30,000. */
+  /** For how long the simulation starts new faults and visits. Default 30,000. */
   readonly durationMs?: number
   /** Only these faults. Default: the seed chooses among all but `restore` and `recover`. */
   readonly faults?: ReadonlyArray<StoreFaultName>
   /** True: the seed may also choose `restore` and `recover`, which lose acknowledged commands. Default false. */
   readonly disasters?: boolean
-  /** The most visits of each user, or those of some users by name. Default: no limit. */
+  /** The maximum number of visits of each user, or such numbers by the names of users. Default: no limit. */
   readonly visits?: number | Readonly<Record<string, number>>
   /** The longest pause before a visit. Default 1,000. */
   readonly pauseMs?: number

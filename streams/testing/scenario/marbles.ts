@@ -31,7 +31,10 @@ export function marbles<Rows, C = unknown, R = unknown, S = unknown>(
   text: string,
   options?: MarbleCluster<Rows, C, R, S> | MarbleStreams,
 ): void
-/** The same call. `Parameters<typeof marbles>` takes this signature, whose options let a program read `run`. */
+/**
+ * Plays a marble diagram, and throws if a row differs. This signature lets a program read `run` from `Parameters<typeof
+ * marbles>`.
+ */
 export function marbles<Rows, C = unknown, R = unknown, S = unknown>(
   text: string,
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- a union of both would have no `run`

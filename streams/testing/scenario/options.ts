@@ -37,9 +37,12 @@ export type MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unkno
   readonly never?: (rows: MergedRows<Rows>) => Observable<unknown>
   /** As for `createRaft`. Default, unless there is a `codec`: a `scanMachine` that keeps the last command. */
   readonly stateMachine?: ScanMachine<C, S, R, unknown> | StateMachine<C, R>
-  /** In place of `stateMachine`: makes one with its own snapshots, for each start of each server. */
+  /**
+   * Use it in place of `stateMachine` for a state machine with its own snapshots. It is called at each start of each
+   * server.
+   */
   readonly snapshotMachine?: () => SnapshotMachine<C, R>
-  /** Default: `json()`. */
+  /** Turns commands into bytes and back. Default: `json()`. */
   readonly codec?: Codec<C>
   /** The commands that the letters of `n1 client` stand for. A search proposes them at random times. */
   readonly commands?: Readonly<Record<string, NoInfer<C>>>

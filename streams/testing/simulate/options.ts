@@ -61,7 +61,7 @@ export interface SimulateOptions<C = unknown, R = unknown> {
   readonly history?: boolean
   /** Check at the end that the clients' history is linearizable, if the workload has a model. Default true. */
   readonly linearizable?: boolean
-  /** Called with the run as lines for people. */
+  /** Receives a readable description of the run, line by line. */
   readonly tell?: (line: string) => void
   /** Called with every step, and the time of the simulation. The step itself has the time of its server's clock. */
   readonly inspect?: (step: Inspection, atMs: number) => void
@@ -111,7 +111,7 @@ export interface Simulated {
   readonly commits: number
   /** Operations that were answered. */
   readonly operations: number
-  /** The part of them that was read, by any server, and is in no log. */
+  /** How many of the answered operations were reads that did not go through the log. */
   readonly reads: number
   /** Snapshots that state machines took, and snapshots of leaders that others installed (§7). */
   readonly snapshots: { readonly taken: number; readonly installed: number }

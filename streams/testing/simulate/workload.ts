@@ -29,14 +29,15 @@ export interface Workload<C, R> {
   /** True if a command changes nothing. Default: no command is known to. */
   readonly reads?: (command: C) => boolean
   /**
-   * True: a client may propose a command again when its outcome is unknown. It may if sessions keep the command from
-   * taking effect twice (§8).
+   * If true, a client proposes a command again when its outcome is unknown. Set it only if your state machine ignores
+   * duplicates, as with sessions (§8).
    */
   readonly retries: boolean
   /** True if two answers are the same. Default: by their contents. */
   readonly same?: (a: R, b: R) => boolean
   /**
-   * The slow, obvious twin of the state machine. It gives the right answer for each command, in the order of the log.
+   * A simple reference implementation of the state machine. It gives the right answer for each command, in the order of
+   * the log.
    */
   readonly model?: () => WorkloadModel<C, R>
   /**

@@ -14,7 +14,7 @@ import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
 import { computeEdit } from '../../../src/store/changes/edits.js'
 
-/** The end of a command at a `PureStore`, and the state after it. Only `Reduced` can change the state. */
+/** The outcome of a command in a `PureStore`, and the state after it. Only `Reduced` can change the state. */
 export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
   | { readonly _tag: 'Reduced'; readonly answer: V; readonly patches: ReadonlyArray<Patch> }
   | { readonly _tag: 'Declined'; readonly reason: E }
@@ -25,11 +25,11 @@ export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
 export interface PureStore<S, Type extends string = string> {
   readonly initial: S
   /**
-   * By default the command has no user, `now` is 0, and the version is that of the application. Throws
-   * `InvalidCommand`.
+   * Runs the reducer of a command on a state. By default there is no user, `now` is 0, and the application's version is
+   * active. Throws `InvalidCommand`.
    */
   readonly reduce: <V = unknown, E = never>(state: S, command: Command<Type, V, E>, context?: Partial<ReducerContext>) => Reduction<S, V, E>
-  /** Migrates a state of the version `from` to that of the application. Throws where an activation would fail. */
+  /** Migrates a state of the version `from` to the application's version. Throws if an activation would fail. */
   readonly migrate: (state: Readonly<Record<string, unknown>>, from: number) => S
 }
 

@@ -32,8 +32,8 @@ export interface MemoryNetwork {
   /** Stops all messages between `a` and `b`, also those in flight. */
   cut(a: string, b: string): void
   /**
-   * The same, as a firewall does that also refuses calls. With `tellsEnds` each of the two takes the process of the
-   * other for ended.
+   * Cuts the link like a firewall that refuses connections. With `tellsEnds`, each of the two servers believes that the
+   * other's process has ended.
    */
   reject(a: string, b: string): void
   /** Stops the messages from `from` to `to`. The other direction does not change. */

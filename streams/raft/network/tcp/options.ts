@@ -35,7 +35,7 @@ export interface TcpNetworkOptions {
   readonly id: string
   /** Servers of another cluster are refused. At most 128 characters. */
   readonly clusterId: string
-  /** The name of this server's data directory: 32 hexadecimal digits. Default: that of its storage. */
+  /** The identity of this server's data directory: 32 hexadecimal digits. Default: the incarnation of its storage. */
   readonly incarnation?: string
   /** Where to listen. Port 0 takes any free port; `listening$` emits it. */
   readonly listen: Address
@@ -52,8 +52,9 @@ export interface TcpNetworkOptions {
    */
   readonly tls?: Renewable<Credentials> | null
   /**
-   * In place of `tls`: TLS 1.3 with a key that all servers share. It has at least 32 characters. Of a list or of
-   * several lines, the first is shown and all are accepted, so a secret can be replaced without a stop. Default null.
+   * Encrypts the connections with TLS 1.3 and a shared secret of at least 32 characters, in place of `tls`. To rotate
+   * it without downtime, pass an array or several lines: the server presents the first secret, and accepts all. Default
+   * null.
    */
   readonly secret?: Secret | null
   /** Settings that both ends compare in the handshake, as they do with `maxFrameBytes`. Default none. */
@@ -84,8 +85,8 @@ export interface TcpNetworkOptions {
   /** The time limit after that for both ends to greet. Default 2,000. */
   readonly handshakeTimeoutMs?: number
   /**
-   * A connection is dead if nothing arrives for so long. Both ends send a keep-alive three times as often. Default
-   * 1,500.
+   * A connection counts as dead if nothing arrives for this long. Both ends send three keep-alives in that time.
+   * Default 1,500.
    */
   readonly idleTimeoutMs?: number
   /**

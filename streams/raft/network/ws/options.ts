@@ -41,7 +41,7 @@ export interface WebSocketNetworkOptions
    * servers the whole list. An entry for `id` itself is ignored. A stream of lists changes it.
    */
   readonly peers: WebSocketUrls | Observable<WebSocketUrls>
-  /** The certificates of the authorities that this server trusts, in PEM. Default null: those of Node. */
+  /** The certificates of the authorities that this server trusts, in PEM. Default null: Node's built-in authorities. */
   readonly ca?: string | null
   /** The token that this server sends when it connects: visible ASCII characters, without spaces. Default null. */
   readonly token?: string | null

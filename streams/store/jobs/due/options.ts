@@ -8,9 +8,9 @@ import { internals } from '../../../../src/store/values/tableInternals.js'
 import type { TableOf } from '../../../../src/store/values/tableTypes.js'
 import type { Holder, JobOptions, Work } from '../singleton.js'
 
-/** Which rows have a time, and what happens then. */
+/** The options of `due`: the table and the index with the timestamps, and the work for each row that is due. */
 export interface DueOptions<S, Row, Indexes, Type extends string = string> extends JobOptions {
-  /** Names a table of the state. */
+  /** Returns the table whose rows have the timestamps. */
   readonly rows: (state: S) => TableOf<Row, Indexes>
   /** An index of that table. Its field has the time in milliseconds since 1970, a list of times, or null for never. */
   readonly at: { [Name in keyof Indexes & string]: [Extract<Indexes[Name], number>] extends [never] ? never : Name }[keyof Indexes & string]
@@ -24,15 +24,15 @@ export interface DueOptions<S, Row, Indexes, Type extends string = string> exten
   /** The pause after a failure. It doubles from `min` to `max`. Default 1,000 to 60,000. */
   readonly retryMs?: { readonly min: number; readonly max: number }
   /**
-   * The pause of a row whose work has ended or blocked several holders. It doubles from `min` to `max` with each
-   * further one. Default a minute to a day.
+   * How long a row is paused after its work has crashed or blocked several leaders. The pause doubles from `min` to
+   * `max` with each further leader. Default: a minute to a day.
    */
   readonly pauseMs?: { readonly min: number; readonly max: number }
   /** Work that takes longer fails, and its signal is aborted. Default 60,000. */
   readonly timeoutMs?: number
 }
 
-/** One time of one row. */
+/** Identifies a timestamp in a row. */
 export interface DueTime {
   /** The key of the row in its table. */
   readonly id: string
@@ -46,7 +46,10 @@ export interface DueTime {
 export interface DueRun<Row> extends DueTime, Required<Holder> {
   /** The row, as it is at the start of the run. */
   readonly row: Row
-  /** 1, and one more after each failure. A new holder begins with 1, plus the lost runs that the log has counted. */
+  /**
+   * The number of this attempt, from 1. It rises with each failure. A new leader starts at 1 plus the number of runs
+   * that the log has recorded as lost.
+   */
   readonly attempt: number
 }
 

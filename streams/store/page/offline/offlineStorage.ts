@@ -12,12 +12,13 @@ import type { WatchedStorage } from './types.js'
 
 /** The options of `offlineStorage`. */
 export interface OfflineOptions {
-  /** Names the store among those of this site. */
+  /** A name that tells this store from other stores of the same site. */
   readonly name: string
   /** The id of the user, as `authenticate` names it. Null if the pages have no users. */
   readonly user: string | null
   /**
-   * Raise it when the state gets another shape. A state of another version is not restored; commands are. Default 1.
+   * Raise it when the shape of your view changes. The page then ignores the stored state, but keeps the stored
+   * commands. Default 1.
    */
   readonly version?: number
   /** Gets a sentence if something cannot be stored or restored. The page goes on. Default: a warning on the console. */

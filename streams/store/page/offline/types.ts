@@ -25,7 +25,9 @@ export interface OfflineStorage {
    * number of pending commands that were deleted. Rejects if the database does not answer.
    */
   erase(): Promise<number>
-  /** The `Observable<void>` of `offlineStorage`. A wrapper may leave it out. */
+  /**
+   * An `Observable<void>` that emits when any tab has called `erase()`. Your own wrapper of a storage may leave it out.
+   */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- only `any` may be left out, and yet be read without a check
   readonly erased$?: any
   /** @internal Opens the journal of a page. */
@@ -38,9 +40,9 @@ export interface WatchedStorage extends OfflineStorage {
   readonly erased$: Observable<void>
 }
 
-/** How a command ended that a closed page had left. */
+/** The outcome of a command that was still pending when its tab closed, and that this page has taken over. */
 export interface RestoredCommand {
-  /** As it was dispatched: a schema has not changed its payload yet. */
+  /** The command as it was dispatched, before a schema converted its payload. */
   readonly command: StoreCommand
   readonly event: DispatchEvent
 }

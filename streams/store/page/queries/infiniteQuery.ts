@@ -41,7 +41,7 @@ export type InfiniteResult<Value, Rows = Value> = QueryResult<Value> & {
   readonly isLoadingMore: boolean
   /** Why the last `loadMore` has failed, or null. The rows stay live, and another call tries again. */
   readonly refusal: QueryRefused | null
-  /** Adds a page of rows. It does nothing while rows are loading, or at the end of the list. */
+  /** Adds `pageSize` rows. It does nothing while rows are loading, or at the end of the list. */
   readonly loadMore: () => void
 }
 

@@ -38,15 +38,16 @@ export interface Querying<Q extends Queries> {
   /** Only for the compiler. */
   readonly '~queries'?: Q
   /**
-   * Follows a query while it is subscribed to, and for a second after that. Emits its present result at once, and then
-   * each other one, with the effects of the page's pending commands. It never fails, and completes with the page.
+   * Follows a live query. It emits the current result at once and then at each change, with the predicted effects of
+   * the page's pending commands. The page keeps the query for a second after you unsubscribe. The stream never fails,
+   * and completes when the page is closed.
    */
   query$<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name]>): IterableObservable<QueryResult<QueryValue<Q[Name]>>>
-  /** The same for React. */
+  /** Follows a live query in the form that React's `useSyncExternalStore` takes. `useQuery` does that for you. */
   queryStore<Name extends keyof Q & string>(name: Name, ...args: QueryCallArgs<Q[Name]>): ExternalStore<QueryResult<QueryValue<Q[Name]>>>
   /**
-   * Resolves with the first value that is live, and has the commands that the page has dispatched before. It waits
-   * while the page is offline. Rejects with a `QueryError`, also if a server refuses the page or its token.
+   * Resolves with one value of a query, which includes this page's earlier commands. It waits while the page is
+   * offline. Rejects with a `QueryError` if the server refuses the query, the page or its token.
    */
   query<Name extends keyof Q & string>(
     name: Name,

@@ -25,9 +25,9 @@ export type MarbleSearch<Rows = Record<string, unknown>, C = unknown, R = unknow
   readonly never: NonNullable<MarbleCluster<Rows>['never']>
   /** The same seed gives the same runs. Default 1. */
   readonly seed?: number
-  /** Default 200. */
+  /** How many random runs the search tries. Default 200. */
   readonly runs?: number
-  /** Default: partitions and crashes. */
+  /** The kinds of faults that the search injects. Default: partitions and crashes. */
   readonly faults?: ReadonlyArray<MarbleFault>
 }
 
