@@ -131,8 +131,8 @@ export function openRaft<C, S, R, Input, E = never>(
   options: OpenRaftOptions & Omit<ScanRaftOptions<C, S, R, Input, E>, Own>,
 ): Promise<ScanRaft<C, S, R, InputOf<C, Input>, E> & Replica>
 /**
- * The same for a Raft server with a state machine of your own. It resolves without waiting for a leader, and proposals
- * wait for one. Followers forward them, unless `forwardProposals` is false.
+ * Opens a Raft server with your own state machine on this machine, with a disk and TCP. It resolves without waiting for
+ * a leader, and proposals wait for one. Followers forward proposals, unless `forwardProposals` is false.
  *
  * @example
  * import { utf8 } from 'rxraft'

@@ -39,13 +39,16 @@ import { notifying, pilotedRuntime, type Platform, starting } from './runtime.js
 
 /** The members that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
-  /** The things that it does and notices by itself, each with its reason. Replays the last 64. */
+  /**
+   * Emits what the replica does and notices, such as joining or a new leader, each with a message. Replays the last 64
+   * events.
+   */
   readonly event$: IterableObservable<ReplicaEvent>
-  /** Its condition at this moment. */
+  /** Returns the replica's current health, which `/readyz` reports too. */
   health(): ReplicaHealth
   /**
-   * A backup as a stream of bytes, for `restoreReplica`. It has all that any replica had acknowledged when it began. It
-   * waits for a leader, and the cluster serves meanwhile. If the stream fails, there is no backup.
+   * Streams a backup for `restoreReplica`. The backup includes every write that was acknowledged before it began. It
+   * waits for a leader, and the cluster serves meanwhile. If the stream fails, discard its bytes.
    */
   backup(options?: WaitOptions): Readable
 }

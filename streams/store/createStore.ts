@@ -59,7 +59,10 @@ export interface Store<S, Type extends string = string>
    * last. Without a subscriber, an alarm is shown on the console.
    */
   readonly hashAlarm$: IterableObservable<HashAlarm | null>
-  /** The size of the state at this server, and its limit. That is null until every member knows limits. */
+  /**
+   * Returns the size of the state at this server, and its limit. The limit is null until every member runs a release
+   * that supports limits.
+   */
   size(): { readonly bytes: number; readonly maxBytes: number | null }
   /** Opens the storage and joins the cluster. */
   start(): void
@@ -71,11 +74,12 @@ export interface Store<S, Type extends string = string>
   /** Ends at once, like a killed process. */
   kill(): void
   /**
-   * Dispatches a command, once, from any server. It is sent to the leader until it is answered, and takes
-   * effect once. Commands of one server keep their order. Throws `InvalidCommand` if no server could reduce it.
+   * Sends a command to the leader, from any server. The store retries until it has an answer, and applies the command
+   * once. The commands of one server keep their order. To wait, await `result()` or `outcome()`. Throws
+   * `InvalidCommand` for an unknown command or an invalid payload.
    */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: DispatchOptions): Dispatched<V, E>
-  /** The same as a callback, which gets an index too: `commands.map(store.dispatch)`. */
+  /** Dispatches a command, and ignores the index that `commands.map(store.dispatch)` passes. */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>): Dispatched<V, E>
   /**
    * Every command after a position, once and in order, with its patches and the state after it. Where the log no longer

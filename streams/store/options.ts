@@ -17,7 +17,7 @@ import type { Heap } from '../../src/store/log/heap.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 
 /**
- * The options of `createRaft`, which has the store as its state machine, and those of the store.
+ * The options of `createStore`. They include the options of the Raft server below it.
  *
  * @example
  * const counter = slice({ name: 'counter', initial: 0, reducers: {} })
@@ -37,24 +37,21 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   /** The parts of the state, each under its own name. */
   readonly slices: Slices
   /**
-   * The version of your state. Raise it, with a migration, when the shape or the meaning of stored data changes. Other
-   * reducers need none. It is activated once the code of every member has it. Default 1.
+   * The version of your state. Raise it, with a migration, when the shape or the meaning of stored data changes.
+   * Changing a reducer needs no new version. The store activates a version once every member has its code. Default 1.
    */
   readonly version?: number
   /**
-   * By version: makes a state of that version from one of the version before. Every server runs it at the same index of
-   * the log.
+   * `migrations[n]` converts the state of the previous version to version `n`. Every server runs it at the same index
+   * of the log.
    */
   readonly migrations?: Readonly<Record<number, Migration>>
   /**
-   * By version: converts a command that was made for the version before, such as that of an old page. Default: it is
-   * refused.
+   * `commandMigrations[n]` converts a command of the previous version, as an old page sends it, to version `n`. Without
+   * it, such a command is refused.
    */
   readonly commandMigrations?: Readonly<Record<number, CommandMigration>>
-  /**
-   * `'manual'`: a new version waits for `activate()`, so its code can run everywhere with a way back. Default
-   * `'automatic'`.
-   */
+  /** With `'manual'`, a new version waits for `activate()`, and you can roll back until then. Default `'automatic'`. */
   readonly activation?: 'automatic' | 'manual'
   /** The most commands that were dispatched here and have not ended. The next one is `Overloaded`. Default 1,000. */
   readonly maxPending?: number
@@ -65,8 +62,8 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   /** How long a session may be unused. Then it ends. Default 600,000: ten minutes. */
   readonly sessionTtlMs?: number
   /**
-   * How long the answers and reasons of commands are kept for a page that returns. A deleted value has left the disks
-   * of the replicas about a tenth of this time later (docs/erasure.md). At least 1,000. Default: three weeks.
+   * How long the store keeps the answers and reasons of commands for a page that returns late. A deleted value leaves
+   * the replicas' disks after this time plus about a tenth (docs/erasure.md). At least 1,000. Default: three weeks.
    */
   readonly forgetAfterMs?: number
   /**

@@ -1,6 +1,8 @@
 import * as t from './shape.js'
 
-/** A command of a store, as a value: `slice` makes functions that make them. */
+/**
+ * A request to change the state of a store. A slice has a function that creates each command, such as `todos.added`.
+ */
 export interface StoreCommand<P = unknown> {
   /** The name of the slice, a slash, and the name of the reducer. */
   readonly type: string

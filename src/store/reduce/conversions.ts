@@ -8,8 +8,8 @@ import { ignoreRejection } from '../values/ignoreRejection.js'
 import { supports } from '../format/formats.js'
 
 /**
- * Makes a command of a version from one of the version before, or returns null to refuse it. Both are as the log holds
- * them, so no schema runs after it. The leader runs it, and so does a server that checks the command of a page.
+ * Converts a command of the previous version, or returns null to refuse it. It receives the output of the schema, and
+ * no schema checks its result. The leader runs it, and so does a server that checks the command of a page.
  *
  * @example
  * const toCents: CommandMigration = (command) =>

@@ -58,7 +58,7 @@ export interface ValidatedCommand {
 }
 
 /**
- * A command that no server could reduce. Nothing was proposed.
+ * `dispatch` throws this if a command has no reducer, or if its payload is invalid. The command was not sent.
  *
  * @example
  * try {

@@ -33,8 +33,8 @@ import type { IndexOptions, Table } from '../values/tableTypes.js'
 import { lineAt } from '../rows/deferred.js'
 
 /**
- * Makes an empty table, for the `initial` of a slice: as the slice itself, or as one of its fields. A command costs the
- * rows that it uses, however many the table has (docs/tables.md).
+ * Creates an empty table: a large collection of rows with string keys and indexes. Use it as the `initial` of a slice,
+ * or as a field of it. A command pays only for the rows that it uses (docs/tables.md).
  *
  * @example
  * interface Booking { owner: string; show: string; seat: number }

@@ -19,15 +19,18 @@ export interface Rows<Row> extends Iterable<[key: string, row: Row]> {
 
 /** The rows that `by` or `range` has found. They are read when they are asked for. */
 export interface Selection<Row> extends Rows<Row> {
-  /** If `limit` has left rows out, the option `after` that gives the next page. Else null. */
+  /** The cursor to pass as `after` for the following rows. It is null if `limit` has left no row out. */
   readonly next: string | null
 }
 
-/** One page of a long list. */
+/** The options for the pagination of a search. */
 export interface PageOptions {
-  /** The most rows. Default: all. */
+  /** The maximum number of rows. Default: all. */
   readonly limit?: number | undefined
-  /** The `next` of the page before, of the same search. It stays valid when rows change. */
+  /**
+   * Continues after the rows of an earlier selection: pass its `next`. The search must be the same. The cursor stays
+   * valid when rows change.
+   */
   readonly after?: string | null | undefined
   /** True: the last row comes first. */
   readonly reverse?: boolean | undefined
@@ -35,17 +38,17 @@ export interface PageOptions {
 
 /** A range of keys, or of the values of an index. */
 export interface RangeOptions<Value> extends PageOptions {
-  /** The lowest value in the range, also with `reverse`. Default: no bound. */
+  /** The lower bound, which is included. It is the lower bound with `reverse` too. Default: none. */
   readonly from?: Value | undefined
-  /** The lowest value above the range. Default: no bound. */
+  /** The upper bound, which is excluded. Default: none. */
   readonly to?: Value | undefined
 }
 
 /** The options of an index of several fields. */
 export interface IndexOptions {
   /**
-   * For a row that has no value in a field after the first. True: the field counts as null, which comes before all
-   * values. False: the row is left out. Default: it is left out, and a search that may miss it warns once.
+   * Decides on rows that lack a value in any indexed field but the first. True keeps them, with a null that sorts
+   * first. False leaves them out. By default they are left out, and a search that may miss them warns once.
    */
   readonly withNull?: boolean
 }
@@ -57,8 +60,8 @@ export interface TableReads<Row, Indexes> extends Rows<Row> {
   /** The row with this key. Throws if the key is not a string. */
   get(key: string): Row | undefined
   /**
-   * The rows that have this value in an index. An index of several fields takes a list with the values of the first
-   * ones. The rows are in the order of the other fields, and then of their keys.
+   * Finds the rows that have this value in an index. For an index of several fields, pass an array with the values of
+   * its first fields. The rows are sorted by the remaining fields, and then by key.
    */
   by<Name extends keyof Indexes & string>(index: Name, value: Indexes[Name], options?: PageOptions): Selection<Row>
   /** The rows in a range of keys. */
@@ -77,7 +80,7 @@ export interface Table<Row, Indexes = unknown> extends TableReads<Row, Indexes> 
     fields: Fields,
     options?: IndexOptions & { readonly withNull?: false },
   ): Table<Row, Indexes & Record<Name, Beginnings<{ [At in keyof Fields]: ValueAt<Row, Fields[At]> }>>>
-  /** The same, in which each field after the first may be null. */
+  /** Returns the table with an index of several fields, in which each field after the first may be null. */
   index<Name extends string, const Fields extends readonly [IndexedField<Row>, ...IndexedField<Row>[]]>(
     name: Name,
     fields: Fields,
@@ -97,7 +100,7 @@ export interface TableDraft<Row, Indexes = unknown> extends TableReads<Draft<Row
   clear(): void
 }
 
-/** The draft of a slice with tables. Immer's own `Draft` knows none. */
+/** The type of the draft of a slice with tables. Use it in place of immer's `Draft`, which does not know tables. */
 export type SliceDraft<S> = S extends TableOf<infer Row, infer Indexes> ? TableDraft<Row, Indexes> : FieldDrafts<S>
 
 type FieldDrafts<S> = {

@@ -12,7 +12,10 @@ import { type ArchiveSink, type SinkCallOptions, takingLimit } from './sink.js'
 
 /** The options of `directorySink`. */
 export interface DirectorySinkOptions {
-  /** The space that it leaves for a log on the same volume. Default: 1 GiB, or a quarter of a small volume. */
+  /**
+   * The sink refuses to write if less space would stay free, to leave room for a log on the same volume. Default: 1
+   * GiB, or a quarter of a small volume.
+   */
   readonly reserveBytes?: number | undefined
 }
 

@@ -44,14 +44,14 @@ export interface SnapshotOptions {
    */
   readonly check?: (snapshot: Snapshot) => ObservableInput<unknown>
   /**
-   * Take a snapshot after so many applied entries. Default 100,000. Without this and `everyBytes`, a snapshot also
-   * waits until the log is half as long as the last one: so its cost for each write does not grow with the state.
-   * And some members take theirs up to a third sooner than others.
+   * Takes a snapshot after this many applied entries. Default 100,000. If you set neither this nor `everyBytes`, the
+   * server also waits until the log is half as large as the last snapshot, so a large state does not raise the cost of
+   * a write. Some members then take their snapshots up to a third sooner than others.
    */
   readonly everyEntries?: number
   /**
-   * Take a snapshot after so many bytes of commands. At most `maxLogBytes` less `maxCommandBytes`; otherwise the log
-   * could be full before. Default 64 MiB, or that bound if it is lower.
+   * Takes a snapshot after this many bytes of commands. The maximum is `maxLogBytes` minus `maxCommandBytes`, because
+   * otherwise the log could fill up first. Default 64 MiB, or that maximum if it is lower.
    */
   readonly everyBytes?: number
   /**

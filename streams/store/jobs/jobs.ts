@@ -48,15 +48,15 @@ import { warnIfUnheld } from './unheld.js'
 /** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
 export interface StoreJobs<S = unknown, Type extends string = string> {
   /**
-   * Runs `work` while this replica leads, and emits its values (cold). It unsubscribes from the work and aborts its
-   * signal before the replica hands over or reports that it leads no more. A suspended holder may run beside the next
-   * one, so fence with the token. It begins anew when another version is activated. An error of the work is that of the
-   * stream. Completes when the store stops.
+   * Runs `work` while this replica leads, and emits its values. Nothing runs until you subscribe. Before the replica
+   * hands over or reports that it has stepped down, it unsubscribes from the work and aborts its signal. A suspended
+   * leader may still run beside the next one, so send the fencing `token` to other systems. The work restarts when a
+   * new version is activated. The stream fails if the work fails, and completes when the store stops.
    */
   singleton<T = never>(name: string, work: <Call>(holder: Filled<Holder, Call>) => Work<T>, options?: JobOptions): Observable<T>
   /**
-   * A singleton that runs `work` at planned times (cold). Each tick is claimed in the log, once. Throws
-   * `InvalidOption`.
+   * Runs `work` on the leader at planned times, each of which is claimed once in the log. Nothing runs until you
+   * subscribe. Throws `InvalidOption`.
    */
   schedule(name: string, options: ScheduleOptions, work: <Call>(tick: Filled<Tick, Call>) => Work<unknown>): Observable<ScheduleEvent>
   /**
@@ -66,9 +66,9 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
    */
   due<Row, Indexes>(name: string, options: DueOptions<S, Row, Indexes, Type>): Observable<DueEvent>
   /**
-   * For a scheduler that runs on every replica: resolves with true at the one replica whose claim of the planned time
-   * is the first in the log, unless a later time is claimed. It waits for a leader. A replica whose clock is wrong
-   * claims nothing. Rejects with a `DispatchError`.
+   * Lets a scheduler that runs on every replica, such as node-cron, run each tick once. It resolves with true only on
+   * the replica that claims this time first, and only if no later time was claimed. It waits for a leader. A replica
+   * whose clock is wrong claims nothing. Rejects with a `DispatchError`.
    */
   claimTick(name: string, at: number | { getTime(): number }, options?: WaitOptions): Promise<boolean>
 }

@@ -26,7 +26,10 @@ import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
 export type StateChange<S> = ChangeWith<
   S,
   {
-    /** As a store gives it: a number or null. A change that a program makes itself may leave it out. */
+    /**
+     * The leader's time of the command, or null if the log lacks it. A change that you create yourself may leave it
+     * out.
+     */
     // eslint-disable-next-line @typescript-eslint/no-explicit-any -- only `any` may be left out, and yet be read without a check
     readonly now?: any
   }

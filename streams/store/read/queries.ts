@@ -9,23 +9,23 @@ import type { ReadIndex } from '../log/machine.js'
 import type { LinearizableReads } from './linearizableReads.js'
 import type { ClockCheck } from '../lead/clockCheck.js'
 
-/** For whom a server asks. */
+/** The user on whose behalf a server runs a query. */
 export interface QueryAs<User> {
   /**
-   * The user that the functions of the query get. Null and undefined stand for a visitor, for whom `allow` gets null.
-   * Only a call without this key skips `allow`.
+   * The user that `allow` and `select` receive. Null and undefined mean that no user is logged in, and `allow` then
+   * gets null. Only a call without this key skips `allow`.
    */
   readonly user?: User | undefined
 }
 
 type Args<Input, Options> = undefined extends Input ? [args?: Input, options?: Options] : [args: Input, options?: Options]
 
-/** The queries of a server (docs/queries.md). It has their code, so it gives the query in place of its name. */
+/** The methods that run queries on a server (docs/queries.md). They take the query itself, and not its name. */
 export interface StoreQueries<S> {
   /**
-   * Follows a query on the committed state while it is subscribed to. Emits its present result at once, and then each
-   * other one. Until the server has caught up after its start, none is `Live`, and a user gets no value. It never
-   * fails, and completes when the server stops. Throws `InvalidOption`.
+   * Follows a live query on the committed state. It emits the current result at once, and then at each change. Until
+   * the server has caught up after its start, no result is `Live`, and a call with `user` gets no value. The stream
+   * never fails, and completes when the server stops. Throws `InvalidOption`.
    */
   query$<Input, Value, User>(
     query: Query<S, User, Input, Value>,
