@@ -65,7 +65,7 @@ const jsonOf = (change: Change): string => {
   const { position, now, isApproximate, rows, isGap, migration } = change
   const common = { position, now, time: timeWithZone(now), isApproximate }
   if (change._tag === 'State') return toJson({ ...common, outcome: 'Replaced', isGap, migration })
-  return toJson({ ...common, outcome: change.outcome, ...change.command, user: change.user, rows })
+  return toJson({ ...common, outcome: change.outcome, ...change.command, user: change.user, origin: change.origin, rows })
 }
 
 const maxRows = 20
@@ -82,7 +82,10 @@ const textOf = (change: Change): string => {
 }
 
 const fieldsOf = (change: Change): ReadonlyArray<string> => {
-  if (change._tag === 'Command') return [change.outcome, change.command.type, change.user ?? '–', showValue(change.command.payload)]
+  if (change._tag === 'Command') {
+    const { outcome, command, user, origin } = change
+    return [outcome, command.type, user ?? '–', showValue(command.payload), ...(origin === undefined ? [] : [`origin=${origin}`])]
+  }
   const gap = change.isGap ? [`The archive lacks the commands that led to entry ${change.index}.`] : []
   if (change.migration !== null) return ['Migrated', ...gap]
   return change.isGap ? ['Skipped', ...gap] : ['Replaced', 'A release has added slices or fields.']

@@ -1,12 +1,18 @@
 import type { Stall } from '../../streams/recorder/eventLoop.js'
 import { type Fact, slowMs } from './facts.js'
 import type { Happened } from './timeline.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 /** A stall, with what took most of its time. */
-export const factOf = ({ forMs, gcMs, cpuMs }: Stall): Fact => {
-  if (gcMs >= forMs / 2) return { _tag: 'Paused', forMs, cause: 'the garbage collector paused it' }
-  if (cpuMs >= forMs / 2) return { _tag: 'Paused', forMs, cause: 'code in its process blocked the event loop' }
-  return { _tag: 'Paused', forMs, cause: 'its process was suspended, had no processor, or waited in a synchronous call' }
+export const factOf = (stall: Stall): Fact => ({ _tag: 'Paused', forMs: stall.forMs, cause: printable(causeOf(stall)) })
+
+const causeOf = ({ forMs, gcMs, cpuMs, culprit, suspects }: Stall): string => {
+  if (gcMs >= forMs / 2) return `the garbage collector paused it${culprit === undefined ? '' : ` in ${culprit}`}`
+  const isBusy = cpuMs >= forMs / 2
+  const idle = 'its process was suspended, had no processor, or waited in a synchronous call'
+  if (culprit !== undefined) return isBusy ? `${culprit} blocked the event loop` : `${idle} in ${culprit}`
+  const cause = isBusy ? 'code in its process blocked the event loop' : idle
+  return suspects === undefined ? cause : `${cause} while ${suspects.join(' and ')} ran`
 }
 
 /** A process that stands still sees the end of a write and the answer of a peer late. Neither was slow then. */

@@ -12,7 +12,7 @@ import { type Cluster, withCluster } from './cluster.js'
 
 const Change = t.intersection([
   t.type({ index: t.number, outcome: t.string }),
-  t.partial({ type: t.string, user: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
+  t.partial({ type: t.string, user: t.string, origin: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
 ])
 const Line = t.union([Change, t.type({ after: t.number })])
 
@@ -69,7 +69,7 @@ const gapOf = (from: number, index: number, json: boolean): string =>
     ? JSON.stringify({ index, outcome: 'Skipped', from })
     : `${index}\tSkipped\tThe replica was lost, so commands of the entries ${from} to ${index} may be missing.`
 
-const textOf = ({ index, outcome, type, user = '–', payload, problem, patches = [] }: t.TypeOf<typeof Change>): string => {
+const textOf = ({ index, outcome, type, user = '–', origin, payload, problem, patches = [] }: t.TypeOf<typeof Change>): string => {
   if (type === undefined) return `${index}\t${outcome}\tA migration or a snapshot has replaced the state. A snapshot skips commands.`
   const fields = [
     String(index),
@@ -77,7 +77,9 @@ const textOf = ({ index, outcome, type, user = '–', payload, problem, patches 
     type,
     user,
     payload === undefined ? '–' : JSON.stringify(payload),
-    ...(problem === undefined ? [] : [problem]),
+    // The origin has a column of its own, so that no message can pass for it.
+    ...((problem ?? origin) === undefined ? [] : [problem ?? '–']),
+    ...(origin === undefined ? [] : [`origin=${origin}`]),
   ]
   return [fields.map(printable).join('\t'), ...patches.map((patch) => `\t${JSON.stringify(patch)}`)].join('\n')
 }

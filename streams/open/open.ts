@@ -24,6 +24,7 @@ import { archiveFamilies } from './archive/health.js'
 import { type ArchiveOptions, tunedArchive } from './archive/options.js'
 import type { ReplicaHealth } from './health.js'
 import { warnOfIgnoredOptions } from './ignoredOptions.js'
+import { createMonitor } from './monitor/monitor.js'
 import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
@@ -73,10 +74,13 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const hooks: ServerHooks = { handOver, logWarning: events.notice }
     const raft = (): Store<unknown>['raft'] => server.raft
     const abstention = createAbstention({ ...options, ...parts, raft, warn: events.notice })
-    const own = { ...hooks, ...parts, ...abstention.hooks }
+    const inform = (line: string): void => events.notice(line, 'info')
+    const codeMonitor = createMonitor({ scheduler: options.scheduler, warn: others.onTrouble, inform })
+    const own = { ...hooks, ...parts, ...abstention.hooks, codeMonitor }
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own })
     const archiveHealth =
       archive && attachArchive(server, { ...archive, ...origin, drainMs: options.drainMs ?? defaultDrainMs, notice: events.notice })
+    codeMonitor.attach(server)
     return {
       server,
       raft: server.raft,
@@ -99,6 +103,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         clockFamily(internalsOfStore(server).clock.verdict()),
         ...pageFamilies(internalsOfStore(server).pageCounts),
         ...dueFamilies(internalsOfStore(server)),
+        ...codeMonitor.families(),
         ...(archiveHealth === null ? [] : archiveFamilies(archiveHealth())),
       ],
     }

@@ -2,9 +2,11 @@ import { type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import { Observable, share } from 'rxjs'
 import { realClock } from '../base/time/clock.js'
 import { Histogram } from '../raft/server/durations.js'
+import { stopwatchOf } from '../base/time/stopwatch.js'
+import { type Blame, Culprits } from './culprits.js'
 
 /** A time in which the event loop of this process did not turn. */
-export interface Stall {
+export interface Stall extends Blame {
   /** When it ended, by `realClock`. */
   readonly at: number
   readonly forMs: number
@@ -15,6 +17,9 @@ export interface Stall {
 
 /** How late a timer was, and how long each collection paused the process. They grow while `stall$` has a subscriber. */
 export const eventLoopTimes = { delay: new Histogram(), gc: new Histogram() }
+
+/** The stores of this process note their code here, so that a stall can name it. */
+export const culprits = new Culprits(stopwatchOf(realClock))
 
 const everyMs = 50
 /** A shorter delay causes no election with the default timeouts. */
@@ -36,10 +41,12 @@ export const stall$: Observable<Stall> = new Observable<Stall>((subscriber) => {
     if (stalled !== null) subscriber.next({ ...stalled, gcMs: within(collections, stalled) })
     const forMs = Math.max(0, now.at - last.at - everyMs)
     eventLoopTimes.delay.add(forMs)
-    stalled = forMs < stallMs ? null : { at: now.at, forMs, cpuMs: Math.round(now.cpuMs - last.cpuMs) }
+    stalled = forMs < stallMs ? null : { at: now.at, forMs, cpuMs: Math.round(now.cpuMs - last.cpuMs), ...culprits.blame(forMs) }
+    culprits.clear()
     collections = collections.filter(({ startTime }) => startTime >= last.at)
     last = now
   }
+  culprits.clear()
   const timer = setInterval(tick, everyMs).unref()
   subscriber.add(() => clearInterval(timer))
   // Bun and Deno report no collections.

@@ -9,13 +9,14 @@ import { withDefaults } from '../../src/options/given.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { ShardedServer } from '../shards/shardedServer.js'
-import { realClock, wallNowOf } from '../base/time/clock.js'
+import { wallNowOf } from '../base/time/clock.js'
 import { checkpointOf } from './checkpoint.js'
 import { digestOf } from './digest.js'
 import type { PartHead } from './recorded.js'
 import { blockHeaderBytes, type OpenFile, Ring } from './ring.js'
 import { StepWriter } from './stepWriter.js'
 import { type Stall, stall$ } from './eventLoop.js'
+import { isRealTime } from '../base/time/stopwatch.js'
 
 /** The options of `flightRecorder`. */
 export interface FlightRecorderOptions {
@@ -60,8 +61,7 @@ export const flightRecorder = (
   return new Observable((subscriber) => {
     const recording = new Recording(tuned, (warning) => subscriber.next(warning))
     // In virtual time, stalls of this process mean nothing.
-    if (options.scheduler === undefined || options.scheduler === realClock)
-      subscriber.add(stall$.subscribe((stall) => recording.note(stall)))
+    if (isRealTime(options.scheduler)) subscriber.add(stall$.subscribe((stall) => recording.note(stall)))
     const groups$ = 'servers$' in server ? groupsOf(server) : of({ group: rootGroup, raft: server })
     return groups$.pipe(mergeMap(({ group, raft }) => recorded(raft, new Recorder(recording, group)))).subscribe(subscriber)
   })

@@ -22,7 +22,7 @@ import { type StoreQueries, storeQueries } from './read/queries.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { createSettling } from './dispatch/settling.js'
 import { ServerOutbox, tooManyBytes } from './dispatch/serverOutbox.js'
-import { attachInternals } from './internals.js'
+import { attachInternals, type StoreInternals } from './internals.js'
 import { hasAppliedBatch, type StoreResult } from '../../src/store/log/replica.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
 import { timeWarnings } from './lead/upkeep.js'
@@ -125,7 +125,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { version, scheduler, onTrouble, heap, maxHistory } = tuned
+  const { version, scheduler, onTrouble, heap, maxHistory, codeMonitor } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes })
   const { rootReducer } = code
@@ -146,10 +146,25 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
   const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const served = { store$: served$, stopped$, hasCaughtUp$, readIndex, clock, scheduler }
+  const served = { store$: served$, stopped$, hasCaughtUp$, readIndex, clock, scheduler, codeMonitor }
   const reader = createStoreReader({ ...served, outbox, rootReducer, version, maxHistory }) as StoreReader<StateOf<Slices>>
   let background: Subscription | undefined
   let warning: Subscription | undefined
+  const dispatchFrom: StoreInternals['dispatchFrom'] =
+    (origin) =>
+    <V, E>(command: Command, callOptions?: DispatchOptions) => {
+      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
+      if (background === undefined) warning ??= warnOfStart(raft, scheduler)
+      if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
+      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
+      const valid = rootReducer.validate(command, maxCommandBytes)
+      if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
+      if (outbox.isFull(tuned.maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
+      return outbox.add(origin ? { ...valid, sent: valid.sent && { ...valid.sent, origin } } : valid, signal, user, madeFor) as Dispatched<
+        V,
+        E
+      >
+    }
   const store: Store<StateOf<Slices>> = {
     id: raft.id,
     raft: jobRunner.raft,
@@ -165,16 +180,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
     close,
     kill: () => raft.kill(),
-    dispatch: <V, E>(command: Command, callOptions?: DispatchOptions) => {
-      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
-      if (background === undefined) warning ??= warnOfStart(raft, scheduler)
-      if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
-      const valid = rootReducer.validate(command, maxCommandBytes)
-      if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
-      if (outbox.isFull(tuned.maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
-      return outbox.add(valid, signal, user, madeFor) as Dispatched<V, E>
-    },
+    dispatch: dispatchFrom(),
     changes: (callOptions) =>
       stateChanges({ raft, code, store$, isStopped$, scheduler }, callOptions) as IterableObservable<TimedChange<StateOf<Slices>>>,
     ...reader,
@@ -186,6 +192,6 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   }
   const pageCounts = { pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }
   const reads = { replica$: served$, hasCaughtUp$, readIndex, settledReadIndex: versions.readIndex, isRestoring }
-  const ends = { stopped$, isStopped$, isClosing$ }
-  return attachInternals(store, { ...code, ...reads, execute, clock, maxCommandBytes, scheduler, ...ends, dueReports, pageCounts })
+  const watched = { stopped$, isStopped$, isClosing$, dueReports, pageCounts, codeMonitor }
+  return attachInternals(store, { ...code, ...reads, ...watched, execute, dispatchFrom, clock, maxCommandBytes, scheduler })
 }

@@ -6,6 +6,10 @@ import type { ClockCheck } from './lead/clockCheck.js'
 import type { ReadIndex } from './log/machine.js'
 import type { ReplicaState } from '../../src/store/log/replica.js'
 import type { CommandCode } from '../../src/store/reduce/conversions.js'
+import type { LoggedCommand } from '../../src/store/format/command.js'
+import type { CodeMonitor } from './codeMonitor.js'
+import type { Command } from './define/slice.js'
+import type { Dispatched, DispatchOptions } from './dispatch/dispatch.js'
 
 /** The internals of a store that `serveStore` needs. */
 export interface StoreInternals extends CommandCode {
@@ -13,6 +17,9 @@ export interface StoreInternals extends CommandCode {
   readonly version: number
   readonly replica$: BehaviorSubject<ReplicaState>
   readonly execute: Execute
+  /** Makes a `dispatch` whose commands have this origin. No option sets one, so no request can pass it on. */
+  readonly dispatchFrom: (origin?: LoggedCommand['origin']) => <V, E>(command: Command, options?: DispatchOptions) => Dispatched<V, E>
+  readonly codeMonitor?: CodeMonitor | undefined
   readonly readIndex: ReadIndex
   /** The ReadIndex that `read` uses. After a start, it first waits for an activation that is in progress. */
   readonly settledReadIndex: ReadIndex

@@ -15,6 +15,7 @@ import type { CommandMigration } from '../../src/store/reduce/conversions.js'
 import { defaultForgetAfterMs } from '../../src/store/log/sweeps.js'
 import type { Heap } from '../../src/store/log/heap.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
+import type { CodeMonitor } from './codeMonitor.js'
 
 /**
  * The options of `createRaft`, which has the store as its state machine, and those of the store.
@@ -98,6 +99,8 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly holdsVersion?: boolean
   /** @internal The memory that the engine gives to objects. */
   readonly heap?: Heap
+  /** @internal Counts and times the reducers, queries and jobs. */
+  readonly codeMonitor?: CodeMonitor
   /**
    * The growth of the log after which a snapshot replaces it (§7). Default: 100,000 entries or 64 MiB of commands. One
    * is also taken when the log would take some seconds to replay.

@@ -37,7 +37,8 @@ export const createReplicatedStore = (
   const code = { rootReducer: new RootReducer(slices), version, migrations, commandMigrations }
   const trialCache = createTrialCache()
   const reducedHere = new Map<string, ReducedBatch>()
-  const timing = timeReducers(warnOfMissingBranches(code, onTrouble), scheduler, onTrouble)
+  const reduce = warnOfMissingBranches(code, onTrouble)
+  const timing = timeReducers(options.codeMonitor?.watchReducers(reduce) ?? reduce, scheduler, onTrouble)
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere.get(id) }
   const { createMachine = createStoreMachine } = options
   const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)

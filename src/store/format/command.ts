@@ -13,6 +13,8 @@ export interface LoggedCommand extends StoreCommand {
   readonly user?: string | undefined
   /** The version of the store that it was made for, if its dispatcher names one. */
   readonly version?: number | undefined
+  /** Set for a command of `rxraft dispatch`. It changes no state, so a release that ignores it applies the same log. */
+  readonly origin?: 'operator' | undefined
 }
 
 /** A reducer's answer, or the reason for which it declined. An expired reply has lost its value. */
@@ -32,7 +34,10 @@ export const LoggedCommand: t.Shape<LoggedCommand> = t.intersection([
 ])
 
 /** The command with its fields in the order of the log, and without those that are undefined. */
-export const normalizeCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => {
-  const command = payload === undefined ? { type } : { type, payload }
-  return Object.assign(command, user === undefined ? null : { user }, version === undefined ? null : { version })
+export const normalizeCommand = ({ type, payload, user, version, origin }: LoggedCommand): LoggedCommand => {
+  const command: { -readonly [Field in keyof LoggedCommand]: LoggedCommand[Field] } = payload === undefined ? { type } : { type, payload }
+  if (user !== undefined) command.user = user
+  if (version !== undefined) command.version = version
+  if (origin !== undefined) command.origin = origin
+  return command
 }

@@ -1,5 +1,5 @@
 import type { Conversions } from '../format/versioned.js'
-import type { LoggedCommand, StoreCommand } from '../format/command.js'
+import { type LoggedCommand, normalizeCommand, type StoreCommand } from '../format/command.js'
 import { clonePlain } from '../values/json.js'
 import { findFlaw } from '../values/plain.js'
 import { CannotApply } from '../format/cannotApply.js'
@@ -55,7 +55,7 @@ export const convertCommand = (
 ): LoggedCommand | null => {
   const { version: active } = inForce
   if (logged.version === undefined || logged.version === active) return logged
-  const { version, user, ...given } = logged
+  const { version, user, origin, ...given } = logged
   const steps = stepsFrom(version, inForce, commandMigrations)
   if (steps === null) return null
   const missing = steps.find((to) => commandMigrations[to] === undefined)
@@ -70,7 +70,7 @@ export const convertCommand = (
     if (command === null || (rootReducer.reducerOf(command.type)?.since ?? Infinity) > active) return null
     const { type, payload } = command
     if (payload !== undefined && findFlaw(payload, 'payload', supports(inForce, 'jsonValues')) !== null) return null
-    return frozenCopy({ type, ...(payload !== undefined && { payload }), ...(user !== undefined && { user }), version: active })
+    return frozenCopy(normalizeCommand({ type, payload, user, version: active, origin }))
   } catch {
     return null // A conversion that throws refuses the command.
   }

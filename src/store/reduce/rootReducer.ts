@@ -27,6 +27,8 @@ import { withOwnBytes } from './ownBytes.js'
 export interface ReduceResult {
   readonly state: State
   readonly problem: string | null
+  /** The exception behind the problem. If the reducer itself has thrown, its `cause` is the thrown value. */
+  readonly error?: unknown
   /** Absent unless the reducer answered or declined. */
   readonly reply?: Reply
   /** By how many bytes the state is larger than before. Absent if it is the same. */
@@ -54,7 +56,7 @@ export const declinedProblem = 'The reducer declined the command.'
 export interface ValidatedCommand {
   readonly command: StoreCommand
   /** Null: it is too long, so no payload was made. */
-  readonly sent: StoreCommand | null
+  readonly sent: LoggedCommand | null
 }
 
 /**
@@ -173,7 +175,7 @@ export class RootReducer {
       return Object.assign(produceSlice(state, this.slices.get(name)!, rules.wrapRecipe?.(runRecipe) ?? runRecipe, rules), replied)
     } catch (error) {
       const problem = problemOf(error).slice(0, maxProblemLength)
-      return { state, problem, ...(problem === declinedProblem && replied) }
+      return { state, problem, ...(problem === declinedProblem ? replied : { error }) }
     }
   }
 }

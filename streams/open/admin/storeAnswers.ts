@@ -1,5 +1,6 @@
 import { concatMap, distinctUntilChanged, firstValueFrom, ignoreElements, merge, mergeMap } from 'rxjs'
 import * as either from '../../../src/either.js'
+import { supports } from '../../../src/store/format/formats.js'
 import { describeStage, isInProgress } from '../../../src/store/versions/rollout.js'
 import { present } from '../../base/rx/present.js'
 import type { Store } from '../../store/createStore.js'
@@ -16,7 +17,7 @@ import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from '
 import { type Administered, behind, raftAnswers } from './raftAnswers.js'
 import { showState } from './showState.js'
 
-type AnyStore = Pick<Store<unknown>, 'id' | 'dispatch' | 'activate' | 'getVersion' | 'size' | 'hashAlarm$'>
+type AnyStore = Pick<Store<unknown>, 'id' | 'activate' | 'getVersion' | 'size' | 'hashAlarm$'>
 
 /** The requests that a replica of `openStore` answers. */
 export const storeAnswers = (replica: Administered, store: AnyStore): Answers => {
@@ -57,13 +58,15 @@ const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { s
 }
 
 const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dispatch'>, { signal, log }: Caller): Promise<Ending> => {
-  const { rootReducer, maxCommandBytes } = internalsOfStore(store)
+  const { rootReducer, maxCommandBytes, replica$, dispatchFrom } = internalsOfStore(store)
+  // In a former format each replica hashes the batch itself, and an older release would leave the origin out.
+  const origin = supports(replica$.value, 'changes') ? 'operator' : undefined
   // The objects of a long text could fill the heap.
   if (payload !== null && leastLengthOfJson(payload) > maxCommandBytes) return tooLarge(payload, maxCommandBytes)
   try {
     const command = { type, payload: payloadIn(type, payload, rootReducer.reducerOf(type)) }
     // The payload was written for the state that the operator has seen, and an activation may come first.
-    const dispatched = store.dispatch<unknown, unknown>(command, {
+    const dispatched = dispatchFrom(origin)<unknown, unknown>(command, {
       signal,
       user: user ?? undefined,
       version: store.getVersion() ?? undefined,

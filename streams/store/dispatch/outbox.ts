@@ -116,8 +116,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
 
   add({ sent: given, command }: ValidatedCommand, signal?: Signal, user?: string, version?: number): Dispatched {
     if (signal?.aborted === true && this.state.phase._tag !== 'Stopped') return abortedWith(signal)
-    const { type, payload } = given ?? command
-    const sent = normalizeCommand({ type, payload, user, version })
+    const sent = normalizeCommand({ user, version, ...(given ?? command) })
     const pending: PendingCommand = {
       command: user === undefined ? command : { ...command, user },
       version,

@@ -8,6 +8,7 @@ import {
   filter,
   finalize,
   firstValueFrom,
+  identity,
   map,
   merge,
   Observable,
@@ -44,6 +45,7 @@ import { failureText, Runs } from './runs.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, ScheduleRunner, tunedSchedule } from './schedule.js'
 import { type Holder, type HeldJob, type JobOptions, Singletons, type Work } from './singleton.js'
 import { warnIfUnheld } from './unheld.js'
+import type { CodeMonitor, WatchRun } from '../codeMonitor.js'
 
 /** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
 export interface StoreJobs<S = unknown, Type extends string = string> {
@@ -89,6 +91,7 @@ interface JobsContext {
   readonly settleCommands: DrainOptions['settleCommands']
   readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
+  readonly codeMonitor?: CodeMonitor
   readonly random?: (() => number) | undefined
 }
 
@@ -101,7 +104,7 @@ interface Jobs {
 }
 
 export const createJobs = (context: JobsContext): Jobs => {
-  const { raft, execute, clock, store$, isStopped$, version, scheduler, onTrouble } = context
+  const { raft, execute, clock, store$, isStopped$, version, scheduler, onTrouble, codeMonitor } = context
   const propose = jobLog(execute, store$, version)
   const warnings = (name: string): Observable<unknown> => warnIfUnheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
   const time$ = clock.usable$.pipe(map(wallNowOf(scheduler)))
@@ -124,9 +127,10 @@ export const createJobs = (context: JobsContext): Jobs => {
       checkJobName(name)
       fn('work', work)
       const turn$ = combineLatest([versionsFor(options, context), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
+      const watch: WatchRun = codeMonitor?.watchJob(name) ?? identity
       return singletons.run(
         name,
-        ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(tap({ error: (error: unknown) => explain(name, error) })),
+        ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(watch, tap({ error: (error: unknown) => explain(name, error) })),
         turn$,
       )
     },
@@ -134,7 +138,7 @@ export const createJobs = (context: JobsContext): Jobs => {
       checkJobName(name)
       const tuned = tunedSchedule(options)
       fn('work', work)
-      const markers = new RunMarkers(scheduler, raft.stopped$)
+      const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name))
       return runSingleton<ScheduleEvent>(name, versionsFor(options, context), (holding, emit) => {
         const onCutOff = (at: number): void => {
           onTrouble(`The run of the schedule ${JSON.stringify(name)} for the time ${at} was cut off.`)
@@ -150,7 +154,7 @@ export const createJobs = (context: JobsContext): Jobs => {
       const version$ = versionsFor(options, context)
       return defer(() => {
         const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
-        const markers = new RunMarkers(scheduler, raft.stopped$)
+        const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name, Boolean))
         dueReports.add(report)
         return runSingleton<DueEvent>(name, version$, (holding, emit) => {
           const onCutOff = (event: DueEvent): void => {

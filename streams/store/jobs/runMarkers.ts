@@ -1,8 +1,9 @@
-import { concatMap, defer, delay, finalize, interval, NEVER, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
+import { concatMap, defer, delay, finalize, identity, interval, NEVER, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
 import { maxGraceMs } from '../../../src/service/grace.js'
 import { blockingMs, commitNoticeMs, graceAfter } from '../../../src/store/log/attempts.js'
 import { preciseNow } from '../../base/time/defaultClock.js'
 import type { RunLog } from './log.js'
+import type { WatchRun } from '../codeMonitor.js'
 
 /** Runs work, after an attempt marker if it needs one. `lostLeaders` were lost during its earlier runs. */
 export type MarkRun = <T>(run$: Observable<T>, lostLeaders: number) => Observable<T>
@@ -31,6 +32,7 @@ export class RunMarkers {
   constructor(
     private readonly scheduler: SchedulerLike,
     private readonly stopped$: Observable<unknown>,
+    private readonly monitorRun: WatchRun = identity,
   ) {}
 
   /** Each marked run begins the grace period anew, and the last one to end takes it back. */
@@ -79,6 +81,7 @@ export class RunMarkers {
         .pipe(take(maxGraceMs / probeMs))
         .subscribe(look)
       return run$.pipe(
+        this.monitorRun,
         finalize(() => {
           if (!probing.closed) look()
           probing.unsubscribe()

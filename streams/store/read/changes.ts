@@ -48,6 +48,8 @@ type ChangeWith<S, Time> = { readonly position: string; readonly index: number; 
       readonly command: StoreCommand
       /** The id of the user who dispatched it; null if there is none. */
       readonly user: string | null
+      /** Set if an operator has sent it with `rxraft dispatch`. Then `user` is the user whom the operator has named. */
+      readonly origin?: 'operator'
       /** Only `Reduced` can change the state. */
       readonly outcome: 'Reduced' | 'Declined' | 'Threw'
       /** Immer's patches: with `applyPatches` on the state before, they give `state`. */
@@ -141,9 +143,9 @@ export function* changesIn({ changes, state: last }: ReplicaState, before: State
     state = change === changes.at(-1) ? last : applyPatches(state, patches)
     if (command === null) yield { _tag: 'State', position, index, state }
     else {
-      const { user = null, version: _, ...dispatched } = command
+      const { user = null, origin, version: _, ...dispatched } = command
       const outcome = outcomeOf(problem)
-      yield { _tag: 'Command', position, index, command: dispatched, user, now, outcome, patches, state }
+      yield { _tag: 'Command', position, index, command: dispatched, user, ...(origin && { origin }), now, outcome, patches, state }
     }
   }
 }

@@ -16,6 +16,7 @@ import type { QueriedStore, QueryAs, StoreQueries } from './queries.js'
 import { firstLiveValue, validQueryKey } from './queryError.js'
 import { untilStopped, withoutRepeats } from './stateReader.js'
 import { shallow } from './shallow.js'
+import { type QueryWatch, unwatchedQuery } from '../codeMonitor.js'
 
 /** Implements `query$` and `query` of a server, on its own replica. */
 export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => {
@@ -33,14 +34,16 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
     // `{ user: request.user }` must not give a visitor more than a user. Only the server's own calls skip `allow`.
     const needsAllow = 'user' in options
     const skipsPast = needsAllow || store$.value.version === 0
+    const watch = store.codeMonitor?.watchQuery(query) ?? unwatchedQuery
+    const hooks = hooksOf(watch)
     const evaluate = (compute: Evaluation['compute'], now: number, askedAt: number): QueryResult<unknown> => {
       // Read through the cache, so that a query that is still loading has a dependency which wakes it.
       const version = compute('version', () => store$.value.version)
       if (either.isLeft(parsed)) return parsed.left
       if (version === 0 || (skipsPast && !hasCaughtUp$.value)) return loadingResult
-      const evaluation = { compute, principal, version, now, askedAt, onError }
+      const evaluation = { compute, principal, version, now, askedAt, ...hooks }
       const refusal = needsAllow ? authorizeQuery(parsed.right, evaluation) : null
-      return refusal ?? runSelect(parsed.right, evaluation, hasCaughtUp$.value ? 'Live' : 'Stored')
+      return refusal ?? runSelect(parsed.right, evaluation, watch, hasCaughtUp$.value ? 'Live' : 'Stored')
     }
     return <S>(computations: ComputationCache<S>, subscriber: S, askedAt: number): QueryResult<unknown> => {
       const now = wallNow()
@@ -90,11 +93,21 @@ const followComputations = (store: QueriedStore): Observable<ComputationCache<()
     return merge(work$.pipe(ignoreElements()), of(computations))
   }).pipe(shareReplay({ bufferSize: 1, refCount: true }))
 
-const onError: Evaluation['onError'] = (name, error) => `${name}: ${error instanceof Error ? error.message : String(error)}`
+const hooksOf = (watch: QueryWatch): Pick<Evaluation, 'guard' | 'onError'> => ({
+  guard: (_what, _key, _run, call) => watch.time(call),
+  onError: (name, error) => {
+    watch.count('threw')
+    return `${name}: ${error instanceof Error ? error.message : String(error)}`
+  },
+})
 
-const runSelect = (parsed: ParsedQuery, evaluation: Evaluation, _tag: 'Live' | 'Stored'): QueryResult<unknown> => {
+const runSelect = (parsed: ParsedQuery, evaluation: Evaluation, watch: QueryWatch, _tag: 'Live' | 'Stored'): QueryResult<unknown> => {
   const { query, args } = parsed
-  const value = runShared('select', parsed, evaluation, (run, context) => unwrapValue(run, query.select(run.tracked(), args, context)))
+  const value = runShared('select', parsed, evaluation, (run, context) => {
+    const selected = unwrapValue(run, query.select(run.tracked(), args, context))
+    watch.count('ok')
+    return selected
+  })
   return either.isLeft(value) ? value.left : { _tag, value: value.right }
 }
 

@@ -8,6 +8,7 @@ import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { ReadIndex } from '../log/machine.js'
 import type { LinearizableReads } from './linearizableReads.js'
 import type { ClockCheck } from '../lead/clockCheck.js'
+import type { CodeMonitor } from '../codeMonitor.js'
 
 /** For whom a server asks. */
 export interface QueryAs<User> {
@@ -47,6 +48,7 @@ export interface QueriedStore {
   readonly hasCaughtUp$: BehaviorSubject<boolean>
   readonly readIndex: ReadIndex
   readonly clock: ClockCheck
+  readonly codeMonitor: CodeMonitor | undefined
   readonly scheduler: SchedulerLike
   /** The state of `store$`, with all slices of the code. */
   readonly getState: () => State

@@ -26,6 +26,7 @@ import type { TunedServeStore, User } from '../options.js'
 import { createCursorCipher } from '../signing.js'
 import { guardHeap } from './heapGuard.js'
 import { SlowRuns } from './slowRuns.js'
+import { type CodeMonitor, type QueryWatch, unwatchedQuery } from '../../codeMonitor.js'
 
 /** A user with one set of permissions. Pages with the same principal share their computations. */
 export interface PagePrincipal {
@@ -68,19 +69,29 @@ interface StartedQuery {
   readonly isSpare: boolean
 }
 
+/** What surrounds the runs of one query. */
+interface QueryHooks extends Pick<Evaluation, 'onError'> {
+  readonly guard: Guard
+  readonly watch: QueryWatch
+}
+
 /**
  * Evaluates the view and the queries of pages. The functions for one page run synchronously, so all see the same log
  * index. Their rows are read afterwards, in time slices.
  */
 export class Evaluator {
   private readonly slowRuns: SlowRuns
+  private readonly viewWatch: QueryWatch
   private readonly reportOnce: ReportError = once((what, error) => this.report(what, error))
 
   constructor(
     private readonly options: TunedServeStore,
     private readonly report: ReportError,
+    private readonly monitor: CodeMonitor | undefined,
   ) {
     this.slowRuns = new SlowRuns(wallNowOf(options.scheduler), options.onTrouble)
+    this.viewWatch = monitor?.watchView() ?? unwatchedQuery
+    for (const [name, query] of Object.entries(options.queries ?? {})) monitor?.watchQuery(query, name)
   }
 
   /** The query and the arguments in a key. Null if it is not a key. */
@@ -97,11 +108,14 @@ export class Evaluator {
   evaluateView({ compute, replica, principal }: RoundContext): SharedWork<State> {
     const outcome = compute(
       `view ${principal.key}`,
-      (run) =>
-        either.tryCatch(
+      (run) => {
+        const started = either.tryCatch(
           () => this.startView(run, replica, principal.user),
           (error) => error,
-        ),
+        )
+        this.viewWatch.count(either.isLeft(started) ? 'threw' : 'ok')
+        return started
+      },
       principal.revision,
     )
     if (either.isLeft(outcome)) throw withCloneAdvice(outcome.left)
@@ -135,9 +149,10 @@ export class Evaluator {
     const { replica, principal } = round
     if (either.isLeft(parsed)) return parsed.left
     const { name, query } = parsed.right
-    const evaluation: Evaluation = { ...round, askedAt, version: replica.version, onError: this.onError, guard: this.guard }
+    const { watch, guard, onError } = this.hooksOf(this.monitor?.watchQuery(query, name))
+    const evaluation: Evaluation = { ...round, askedAt, version: replica.version, onError, guard }
     if (query.allow === undefined && principal.user !== null)
-      return refuseQuery('Failed', this.onError(name, 'With users, each query needs `allow`. `() => true` allows it to all.'))
+      return refuseQuery('Failed', onError(name, 'With users, each query needs `allow`. `() => true` allows it to all.'))
     const refusal = authorizeQuery(parsed.right, evaluation)
     if (refusal !== null || !wantsResult) return refusal
     if (noRoom !== null) return noRoom
@@ -145,13 +160,13 @@ export class Evaluator {
     const selected = runShared('select', parsed.right, evaluation, (run, context): Selected => {
       const copied = new SizeCounter(maxSize)
       const packing = selectForPage(run, context, { ...parsed.right, cursors: createCursorCipher(replica.pagesKey!), maxSize }, copied)
-      return { pack: shared(catchAsRefusal(packing, errorToRefusal(name, this.onError))), bytes: copied.bytes }
+      return { pack: shared(catchAsRefusal(packing, watch, errorToRefusal(name, onError))), bytes: copied.bytes }
     })
     return either.isLeft(selected) ? selected.left : selected.right
   }
 
   private startView(run: TrackedRun, { state, version }: ReplicaState, user: User | null): SharedWork<State> {
-    const slices = this.slowRuns.time('`view`', () => runView(run, (tracked) => this.options.view!(tracked, user, { version })))
+    const slices = this.time('`view`', this.viewWatch, () => runView(run, (tracked) => this.options.view!(tracked, user, { version })))
     this.checkSlices(slices, state)
     return shared(materializeTables(slices, [...run.lookups.values()]))
   }
@@ -163,14 +178,22 @@ export class Evaluator {
       this.reportOnce(`\`view\` returns ${unknown}, and the store has no such slice. It has`, Object.keys(state).join(', '))
   }
 
-  /** The error may quote any part of the state, so the page does not get it. */
-  private readonly onError = (name: string, error: unknown): string => {
-    this.report(`The query ${name} has failed, and is refused`, error)
-    return `${name}: it has failed at the server, and the server's log says why`
+  private hooksOf(watch: QueryWatch = unwatchedQuery): QueryHooks {
+    return {
+      watch,
+      guard: (what, key, run, work) => this.slowRuns.throttle(key, run, () => this.time(what, watch, () => guardHeap(work))),
+      // The error may quote any part of the state, so the page does not get it.
+      onError: (name, error) => {
+        watch.count('threw')
+        this.report(`The query ${name} has failed, and is refused`, error)
+        return `${name}: it has failed at the server, and the server's log says why`
+      },
+    }
   }
 
-  private readonly guard: Guard = (what, key, run, work) =>
-    this.slowRuns.throttle(key, run, () => this.slowRuns.time(what, () => guardHeap(work)))
+  private time<T>(what: string, watch: QueryWatch, work: () => T): T {
+    return this.slowRuns.time(what, () => watch.time(work))
+  }
 }
 
 /** A packed result stays in memory, so none is packed once the budget is spent. */
@@ -205,9 +228,15 @@ function* materializeTables(slices: State, tables: ReadonlyArray<AnyTable>): Tim
   return slices
 }
 
-function* catchAsRefusal<T>(work: TimeSliced<T>, onError: (error: unknown) => QueryRefused): TimeSliced<either.Either<QueryRefused, T>> {
+function* catchAsRefusal<T>(
+  work: TimeSliced<T>,
+  watch: QueryWatch,
+  onError: (error: unknown) => QueryRefused,
+): TimeSliced<either.Either<QueryRefused, T>> {
   try {
-    return either.right(yield* work)
+    const result = yield* work
+    watch.count('ok')
+    return either.right(result)
   } catch (error) {
     return either.left(onError(error))
   }

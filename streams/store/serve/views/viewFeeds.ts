@@ -55,7 +55,10 @@ export class ViewFeeds implements Feeds, FeedContext {
   private count = 0
 
   constructor(
-    store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version' | 'readIndex' | 'scheduler' | 'pageCounts' | 'clock'>,
+    store: Pick<
+      StoreInternals,
+      'replica$' | 'rootReducer' | 'version' | 'readIndex' | 'scheduler' | 'pageCounts' | 'codeMonitor' | 'clock'
+    >,
     private readonly options: TunedServeStore,
     readonly report: ReportError,
   ) {
@@ -64,7 +67,7 @@ export class ViewFeeds implements Feeds, FeedContext {
     this.complete = createStateCompleter(store.rootReducer.initial, store.version)
     this.replica = this.withAllSlices(store.replica$.value)
     this.computations = new ComputationCache(this.replica.state)
-    this.evaluator = new Evaluator(options, report)
+    this.evaluator = new Evaluator(options, report, store.codeMonitor)
     this.turns = turnsOf(options.scheduler, roundsAtOnce)
     this.counts = store.pageCounts
     this.readIndex$ = awaitReadIndex(store)
