@@ -42,7 +42,9 @@ const run = (project, env, command, ...args) =>
 /** Runs `npm start` during a visit, which gets the running process. */
 const whileStarted = async (project, port, Running, visit) => {
   // The example reads variables with common names, which a shell or a build may have set for itself.
-  const inherited = Object.entries(process.env).filter(([name]) => !/^(DATA|PAGE|HOST|SECRET|MAIL_URL|VERSION|MAY_FOUND)$/.test(name))
+  const inherited = Object.entries(process.env).filter(
+    ([name]) => !/^(DATA|PAGE|HOST|SECRET|MAIL_URL|VERSION|MAY_FOUND|METRICS_HOST|METRICS_PORT)$/.test(name),
+  )
   const child = spawn('npm', ['start'], { cwd: project, env: { ...Object.fromEntries(inherited), PORT: String(port) }, detached: true })
   const cluster = new Running(child)
   // As Ctrl-C does, it signals the whole group of processes.
@@ -83,7 +85,10 @@ const starters = {
       writeFileSync(join(project, 'public/our logo.svg'), '<svg/>')
     },
     tests: 1,
-    visit: async (project, port) => {
+    visit: async (project, port, cluster) => {
+      await cluster.says(/npx rxraft dashboard --replicas/)
+      assert.match(await textAt(port, '/metrics'), /no such file/)
+      assert.match(await textAt(port + 200, '/metrics'), /rxraft_store_commands_total/)
       const html = await textAt(port, '/')
       assert.ok(html.includes(`http://127.0.0.1:${port + 2}`), html)
       const script = await textAt(port + 1, /\/assets\/[^"]+\.js/.exec(html)[0])

@@ -9,10 +9,10 @@ RUN npm ci && mkdir /package && npm pack --pack-destination /package
 FROM node:24-slim
 WORKDIR /app
 COPY --from=package /package /package
-RUN npm install /package/*.tgz rxjs@7 zod@4 && rm -r /package && install --directory --owner node /data
+RUN npm install /package/*.tgz rxjs@7 zod@4 && rm -r /package && install --directory --owner node /data /archive
 COPY examples/app/app.mjs .
 USER node
-VOLUME /data
+VOLUME /data /archive
 EXPOSE 3000 7501
 # The heap is six times the maxStateBytes of app.mjs.
 CMD ["node", "--max-old-space-size=384", "app.mjs"]

@@ -1,16 +1,17 @@
 // A counter that survives a machine, and a job that runs on one replica. Every replica runs this file.
 //   ID=n1 PEERS=local DATA=./data node app.mjs
 import { createServer } from 'node:http'
+import { resolve } from 'node:path'
 import process from 'node:process'
 import { setTimeout } from 'node:timers'
 import { interval } from 'rxjs'
-import { openStore } from 'rxraft/node'
+import { directorySink, openStore } from 'rxraft/node'
 import { slice } from 'rxraft/store'
 import { z } from 'zod'
 
 const counter = slice({ name: 'counter', initial: 0, reducers: (reducer) => ({ added: reducer(z.number(), (sum, n) => sum + n) }) })
 
-const { ID, PEERS, SECRET, DATA, MAY_FOUND } = process.env
+const { ID, PEERS, SECRET, DATA, ARCHIVE, MAY_FOUND } = process.env
 const store = await openStore({
   id: ID,
   peers: PEERS,
@@ -18,6 +19,8 @@ const store = await openStore({
   data: DATA,
   mayFound: MAY_FOUND !== 'false',
   maxStateBytes: 64 * 2 ** 20,
+  // The archive can bring back any moment of the last week. Keep it on another disk, or in a bucket with `s3Sink`.
+  archive: { sink: directorySink(ARCHIVE ?? `${resolve(DATA ?? 'data')}-archive`) },
   slices: { counter },
 })
 

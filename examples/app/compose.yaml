@@ -13,6 +13,7 @@ x-replica: &replica
 x-environment: &environment
   PEERS: n1,n2,n3
   DATA: /data/replica
+  ARCHIVE: /archive/app # the replicas share this volume: put it on another disk
   SECRET: ${SECRET:?make one with openssl rand -hex 32}
 
 services:
@@ -20,16 +21,16 @@ services:
     <<: *replica
     environment: { <<: *environment, ID: n1 }
     ports: ['127.0.0.1:3001:3000']
-    volumes: ['n1:/data']
+    volumes: ['n1:/data', 'archive:/archive']
   n2:
     <<: *replica
     environment: { <<: *environment, ID: n2 }
     ports: ['127.0.0.1:3002:3000']
-    volumes: ['n2:/data']
+    volumes: ['n2:/data', 'archive:/archive']
   n3:
     <<: *replica
     environment: { <<: *environment, ID: n3 }
     ports: ['127.0.0.1:3003:3000']
-    volumes: ['n3:/data']
+    volumes: ['n3:/data', 'archive:/archive']
 
-volumes: { n1: {}, n2: {}, n3: {} }
+volumes: { n1: {}, n2: {}, n3: {}, archive: {} }

@@ -68,6 +68,7 @@ spec:
                 fieldRef: { fieldPath: metadata.name }
             - { name: PEERS, value: 'app-0.app-peers,app-1.app-peers,app-2.app-peers' }
             - { name: DATA, value: /data/replica }
+            - { name: ARCHIVE, value: /archive/app }
             - { name: MAY_FOUND, value: 'true' } # set it to 'false' after the first deployment
             - name: SECRET
               valueFrom:
@@ -91,6 +92,7 @@ spec:
             limits: { memory: 1Gi }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: archive, mountPath: /archive }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -102,3 +104,9 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 10Gi }
+    - metadata:
+        name: archive
+      spec:
+        accessModes: [ReadWriteOnce] # choose a storage class that outlives the cluster
+        resources:
+          requests: { storage: 20Gi }

@@ -50,7 +50,14 @@ if (names[0] === 'replica') {
   const [, id, peers, data = '', port] = names
   const realNow = Date.now
   Date.now = () => realNow() + Number(process.env['CLOCK_ERROR_MS'] ?? 0)
-  const note = slice({ name: 'note', initial: '', reducers: (reducer) => ({ written: reducer(z.string(), (_, text) => text) }) })
+  const note = slice({
+    name: 'note',
+    initial: '',
+    reducers: (reducer) => ({
+      written: reducer(z.string(), (_, text) => text),
+      decoded: reducer(z.string(), (_, text) => decodeURI(text)),
+    }),
+  })
   const electionTimeoutMs = { min: 2_000, max: 4_000 } // a busy machine must cause no election
   const { SINK_ERROR } = process.env
   const fail = (): Promise<never> => Promise.reject(new Error(SINK_ERROR))

@@ -172,6 +172,11 @@ export const outages: Readonly<Record<string, Outage>> = {
     cause: (cluster) => cluster.atReplicas('dispatch', 'note/written', JSON.stringify('x'.repeat(9_000))),
     fires: ['StateNearlyFull'],
   },
+  'app-reducer-throws': {
+    ...apps,
+    cause: (cluster) => cluster.atReplicas('dispatch', 'note/decoded', '"%"'),
+    fires: ['ReducerThrows'],
+  },
   'app-clock-wrong': {
     ...apps,
     cause: async (cluster) => {

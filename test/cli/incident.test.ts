@@ -77,6 +77,14 @@ it.each([
   ])
 })
 
+it.each([
+  [{ culprit: 'the job \u001b[2J' }, 'the job \\x1b[2J blocked the event loop'],
+  [{ culprit: 'the query board', gcMs: 700 }, 'the garbage collector paused it in the query board'],
+  [{ suspects: ['the job a', 'the job b'] }, 'code in its process blocked the event loop while the job a and the job b ran'],
+])('a stall names the code of the application: %j', (blame, cause) => {
+  expect(factOf({ at: 1_800, forMs: 800, gcMs: 0, cpuMs: 800, ...blame })).toMatchObject({ cause })
+})
+
 it('finds equal clocks equal, although all commit notices have one number', () => {
   const { servers, elect, run } = cluster({ server: { oneWayCommits: true }, network: { delayMs: { min: 2, max: 2 } } })
   const clocks = new Clocks()

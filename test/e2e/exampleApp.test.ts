@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { killAll, Running } from './processes.js'
+import { killAll, run, Running } from './processes.js'
 
 /* How the process of examples/app ends. */
 
@@ -28,11 +28,11 @@ const started = async () => {
     void post()
       .on('response', (answer) => answer.resume().on('end', keepAsking))
       .end()
-  return { app, post, keepAsking }
+  return { app, post, keepAsking, archive: `${env.DATA}-archive` }
 }
 
-it('at SIGTERM it closes its store, also while connections are busy', async () => {
-  const { app, post, keepAsking } = await started()
+it('at SIGTERM it closes its store and its archive, also while connections are busy', async () => {
+  const { app, post, keepAsking, archive } = await started()
   const endless = post()
   endless.write('a body without an end')
   const [answer] = (await once(endless, 'response')) as [IncomingMessage]
@@ -40,6 +40,7 @@ it('at SIGTERM it closes its store, also while connections are busy', async () =
   for (let i = 0; i < 8; i++) keepAsking()
   await app.says(/reports: \d\d/)
   expect(await app.kill('SIGTERM')).toMatchObject({ code: 0 })
+  expect((await run(['archive', 'log', archive, '--since', '1h', '--limit', '1'], { cwd: scratch })).stdout).toContain('counter/added')
 })
 
 it('when its disk fails, it ends with an error', async () => {

@@ -129,7 +129,7 @@ let position: string | undefined
 it('finds who deleted the team', async () => {
   await operate('until rxraft archive log "$ARCHIVE" --since 1h | grep Later; do sleep 1; done')
   const found = await operate(block('Find the command'))
-  position = /\t(\S+)\tReduced\tteams\/deleted\tbob\t"t1"\n\tteams t1\t\{"name":"Acme"\} → –/.exec(found)?.[1]
+  position = /\t(\S+)\tReduced\tteams\/deleted\tbob\t"t1"\torigin=operator\n\tteams t1\t\{"name":"Acme"\} → –/.exec(found)?.[1]
   expect([found, position]).toEqual([expect.stringContaining('is whole'), expect.any(String)])
 })
 

@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
-import { asyncScheduler } from 'rxjs'
+import { asyncScheduler, noop } from 'rxjs'
 import { countedBackups } from '../../streams/open/backup/counted.js'
 import { archiveFamilies } from '../../streams/open/archive/health.js'
+import { createMonitor } from '../../streams/open/monitor/monitor.js'
 import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
 import { noLines } from '../../src/store/rows/lines.js'
 import { clockFamily } from '../../streams/store/lead/wrongClock.js'
@@ -22,6 +23,7 @@ beforeAll(async () => {
   const backups = countedBackups(() => Readable.from([])).family()
   const families = [
     backups,
+    ...createMonitor({ warn: noop, inform: noop }).families(),
     clockFamily({ _tag: 'Unknown' }),
     ...archiveFamilies({ position: null, lagMs: 0, problem: null }),
     ...sizeFamilies({ bytes: 0, maxBytes: 1 }),

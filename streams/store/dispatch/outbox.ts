@@ -94,7 +94,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
 
   /** Sends what is dispatched. Emits nothing. */
   readonly run$: Observable<never> = this.request$.pipe(
-    switchMap((request) => this.performRequest(request)),
+    switchMap((request) => this.#performRequest(request)),
     tap((event) => this.event$.next(event)),
     ignoreElements(),
   )
@@ -153,29 +153,29 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     switch (effect._tag) {
       case 'Keep':
         journal?.keep(effect.command)
-        return this.announceChange()
+        return this.#announceChange()
       case 'Unbatch':
         return journal?.unbatch(effect.commands)
       case 'End':
-        this.announceChange()
-        this.notifyCallers(journal === undefined ? effect.outcomes : effect.outcomes.filter(([, outcome]) => 'index' in outcome))
+        this.#announceChange()
+        this.#notifyCallers(journal === undefined ? effect.outcomes : effect.outcomes.filter(([, outcome]) => 'index' in outcome))
         return journal?.end(effect.outcomes)
       case 'Reject':
-        return this.notifyCallers(effect.outcomes)
+        return this.#notifyCallers(effect.outcomes)
       default:
         return this.request$.next(effect)
     }
   }
 
-  private announceChange(): void {
+  #announceChange(): void {
     if (this.changed$.observed) this.callbacks.push(() => this.changed$.next())
   }
 
-  private notifyCallers(outcomes: Outcomes<PendingCommand>): void {
+  #notifyCallers(outcomes: Outcomes<PendingCommand>): void {
     this.callbacks.push(() => outcomes.forEach(([{ dispatched }, outcome]) => dispatched.end(outcome)))
   }
 
-  private performRequest(request: OutboxRequest<PendingCommand>): Observable<OutboxEvent<PendingCommand>> {
+  #performRequest(request: OutboxRequest<PendingCommand>): Observable<OutboxEvent<PendingCommand>> {
     const { replica$, execute, scheduler } = this.options
     if (request._tag === 'Gather')
       return replica$.pipe(

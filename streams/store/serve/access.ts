@@ -7,6 +7,7 @@ import {
   map,
   Observable,
   of,
+  type SchedulerLike,
   Subscription,
   switchMap,
   takeWhile,
@@ -23,13 +24,27 @@ import type { TunedServeStore, User } from './options.js'
 /** Reports that a function of the program has failed. */
 export type ReportError = (what: string, error: unknown) => void
 
+/** Each function of the program gets at most this many lines in that time, because any page can make it fail. */
+const maxLines = 20
+const linesPerMs = 60_000
+
 /** Reports each error as one line, and not twice in a row. It may quote a page, so it loses its control characters. */
-export const errorReporter = (onTrouble: (warning: string) => void): ReportError => {
+export const errorReporter = (onTrouble: (warning: string) => void, clock: Pick<SchedulerLike, 'now'>): ReportError => {
+  const lines = new Map<string, number>()
+  let countedSince = clock.now()
   let last = ''
   return (what, error) => {
     const warning = `${what}: ${typeof error === 'string' ? error : inspect(error)}`.slice(0, 2_000).replace(/[\p{Cc}\s]+/gu, ' ')
-    if (warning !== last) onTrouble(warning)
+    if (warning === last) return
+    if (clock.now() >= countedSince + linesPerMs) {
+      lines.clear()
+      countedSince = clock.now()
+    }
+    const count = (lines.get(what) ?? 0) + 1
+    if (count > maxLines) return
+    lines.set(what, count)
     last = warning
+    onTrouble(count < maxLines ? warning : `${warning} (Further such lines are left out for up to a minute.)`)
   }
 }
 

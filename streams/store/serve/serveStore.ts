@@ -67,7 +67,7 @@ const listen = (
 ): Subscription => {
   const { host, port, path, maxConnections, maxMessageBytes } = options
   const lifetime = new Subscription()
-  const report = errorReporter(options.onTrouble)
+  const report = errorReporter(options.onTrouble, options.scheduler)
   const feeds: Feeds = options.view === undefined ? new WholeStateFeeds(store, options) : new ViewFeeds(store, options, report)
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, watchMajority(store))

@@ -4,6 +4,7 @@ import { idleArchive, twoClusters } from './archiveWriters.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
 import { commandLine } from './commandLine.js'
+import { onCall } from './onCall.js'
 import { copies } from './copies.js'
 import { demotedLeader } from './demotedLeader.js'
 import { differingReplica } from './differingReplica.js'
@@ -111,6 +112,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   reducers,
   activation,
   commandLine,
+  onCall,
   ...applications,
   autopilotRules,
   shardUsers,

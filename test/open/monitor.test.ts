@@ -1,0 +1,161 @@
+import { describe, expect, it } from '@jest/globals'
+import { BehaviorSubject, NEVER, throwError, timer } from 'rxjs'
+import { z } from 'zod'
+import { missingReducerProblem } from '../../src/store/format/problems.js'
+import { poisonProblem } from '../../src/store/log/attempts.js'
+import { Meters } from '../../streams/open/monitor/meters.js'
+import { countCommands, reducerKind } from '../../streams/open/monitor/reducers.js'
+import { describeThrown } from '../../streams/open/monitor/thrown.js'
+import { present } from '../../streams/base/rx/present.js'
+import { Culprits } from '../../streams/recorder/culprits.js'
+import { query } from '../../streams/store.js'
+import { internalsOfStore } from '../../streams/store/internals.js'
+import { errorReporter } from '../../streams/store/serve/access.js'
+import { monitoredCluster } from './monitored.js'
+
+const commands = (type: string, outcome: string): string => `commands_total{type="shop/${type}",outcome="${outcome}"}`
+
+describe('the monitor of reducers', () => {
+  it('counts each outcome from 0 on, once in the cluster', () => {
+    const { shop, followers, run, sum, text, lines } = monitoredCluster()
+    expect(text()).toContain(`${commands('broken', 'threw')} 0`)
+    for (const command of [shop.ordered('a'), shop.ordered('a'), shop.filled(), shop.spoiled()])
+      followers()[0]!.dispatch<unknown, unknown>(command)
+    run(500)
+    const series = [
+      commands('ordered', 'applied'),
+      commands('ordered', 'declined'),
+      commands('filled', 'failed'),
+      commands('spoiled', 'threw'),
+    ]
+    expect(series.map(sum)).toEqual([1, 1, 1, 1])
+    expect(lines).toEqual([expect.stringMatching(/^The reducer shop\/spoiled has /)])
+  })
+
+  it('counts a command once whenever its leader is cut off, even if two leaders have reduced it', () => {
+    const runs = [0, 1, 2, 3, 4, 5, 6].map((afterMs) => {
+      const { shop, leader, followers, network, run, sum } = monitoredCluster()
+      followers()[0]!.dispatch(shop.shipped('a'))
+      run(500)
+      followers()[0]!.dispatch(shop.ordered('a'))
+      run(afterMs)
+      network.isolate(leader().id)
+      run(3_000)
+      network.heal()
+      run(3_000)
+      expect(sum(commands('ordered', 'applied'))).toBe(1)
+      return sum('reducer_seconds_count{type="shop/ordered"}')
+    })
+    expect(new Set(runs)).toEqual(new Set([1, 2]))
+  })
+
+  it('logs the place of a throw once a minute, and counts the repeats', () => {
+    const { shop, leader, run, lines } = monitoredCluster()
+    for (const times of [37, 1]) {
+      for (let i = 0; i < times; i++) leader().dispatch(shop.broken('secret'))
+      run(61_000)
+    }
+    expect(lines).toEqual([
+      expect.stringMatching(/^The reducer shop\/broken has thrown RangeError at breakOrder \(.*monitored\.ts:\d+:\d+\)/),
+      expect.stringMatching(/Repeats since the last such line: 36\.$/),
+    ])
+    expect(lines.join()).not.toContain('secret')
+  })
+
+  it('names a poison command, and makes no label of a type that its code lacks', () => {
+    const { leader, lines } = monitoredCluster()
+    const { raft } = leader()
+    const meters = new Meters(reducerKind, { now: () => 0, warn: (line) => lines.push(line), culprits: null })
+    const entry = { index: 9, term: present(raft.state$)!.currentTerm }
+    const changes = [
+      { ...entry, command: { type: 'shop/slow' }, problem: poisonProblem },
+      { ...entry, command: { type: 'shop/new' }, problem: missingReducerProblem('n1', 'shop/new') },
+    ]
+    countCommands(meters, raft, { ...internalsOfStore(leader()), replica$: new BehaviorSubject({ appliedIndex: 9, changes }) as never })
+    const counted = meters.families()[0]!.samples.filter(({ value }) => value > 0)
+    expect(counted.map(({ labels }) => labels)).toEqual(['shop/slow', '(unknown)'].map((type) => ({ type, outcome: 'failed' })))
+    expect(lines).toEqual([expect.stringContaining('The reducer shop/slow was skipped')])
+  })
+
+  it('describes any thrown value without its contents', () => {
+    const { proxy, revoke } = Proxy.revocable({}, {})
+    revoke()
+    for (const thrown of [null, 'secret', { message: 'secret' }, proxy])
+      expect(describeThrown(thrown)).toBe('a value without a readable stack')
+    const stack = 'Error: a\n    at secret:1:1\n    at parse (/app/node_modules/zod/a.js:1:2)\n    at order (/app/shop.js:3:4)'
+    expect(describeThrown(Object.assign(new Error('a\n    at secret:1:1'), { stack }))).toBe('Error at order (/app/shop.js:3:4)')
+  })
+})
+
+it('a query of the server has the name of its function, and reading the user is not a failure', () => {
+  const { leader, block, run, sum, lines } = monitoredCluster()
+  const mine = query(z.number(), {
+    allow: (_state, _ms, { user }) => user === 'ann',
+    select: function mine(_, ms) {
+      if (ms === 0) throw new Error('a bug')
+      return block(ms)
+    },
+  })
+  for (const ms of [0, 100, 400]) leader().query$(mine, ms, { user: 'ann' }).subscribe()
+  run(100)
+  expect(['ok', 'threw'].map((outcome) => sum(`queries_total{query="mine",outcome="${outcome}"}`))).toEqual([2, 1])
+  expect(sum('query_seconds_sum{query="mine"}')).toBe(0.5)
+  expect(lines).toEqual([expect.stringContaining('The query mine has blocked the event loop for 400 ms')])
+})
+
+describe('the monitor of jobs', () => {
+  it('counts and times schedules, due rows and singletons', () => {
+    const { shop, leader, scheduler, block, run, sum, lines } = monitoredCluster()
+    const store = leader()
+    store.dispatch(shop.ordered('a'))
+    store.schedule('report', { next: (ms) => (ms < 4_000 ? 4_000 : null) }, () => timer(250, scheduler)).subscribe()
+    store
+      .due('ship', {
+        rows: (state) => state.shop,
+        at: 'at',
+        work: ({ id, attempt }) => (attempt === 1 ? throwError(() => new Error('down')) : shop.shipped(id)),
+      })
+      .subscribe()
+    store.singleton('feed', () => NEVER).subscribe()
+    store.singleton('odd\u001b[2J', () => block(300)).subscribe()
+    run(10_000)
+    store.kill()
+    const ends = { report: [1, 0, 0], ship: [1, 1, 0], feed: [0, 0, 1] }
+    for (const [name, counts] of Object.entries(ends))
+      expect(['ok', 'threw', 'stopped'].map((outcome) => sum(`jobs_total{name="${name}",outcome="${outcome}"}`))).toEqual(counts)
+    expect([sum('job_seconds_sum{name="report"}'), sum('job_seconds_count{name="feed"}')]).toEqual([0.25, 0])
+    expect(lines).toEqual([expect.stringContaining('The job odd\\x1b[2J has blocked the event loop for 300 ms')])
+  })
+
+  it('has a limit of names', () => {
+    const { leader, text } = monitoredCluster()
+    for (let i = 0; i < 300; i++) leader().singleton(`tenant ${i}`, () => NEVER)
+    expect(new Set(text().match(/name="[^"]+"/g)).size).toBe(257)
+  })
+})
+
+it('a stall is blamed only on code that ran for half of it', () => {
+  let now = 0
+  const culprits = new Culprits(() => now)
+  const end = culprits.beginRun('the job early')
+  now = 400
+  end()
+  culprits.beginRun('the job late')
+  culprits.addCall('the query board', 120)
+  expect(culprits.blame(400)).toEqual({ suspects: ['the job early'] })
+  culprits.addCall('the query board', 120)
+  expect(culprits.blame(400)).toEqual({ culprit: 'the query board' })
+  culprits.clear()
+  expect(culprits.blame(400)).toEqual({})
+})
+
+it('the errors that pages cause fill no log, even if each has another message', () => {
+  const lines: string[] = []
+  let now = 0
+  const report = errorReporter((line) => lines.push(line), { now: () => now })
+  for (let i = 0; i < 100; i++) report('a', `order ${i}`)
+  report('b', 'another')
+  now = 60_000
+  report('a', 'later')
+  expect(lines.slice(19)).toEqual([expect.stringMatching(/^a: order 19 .*left out/), 'b: another', 'a: later'])
+})
