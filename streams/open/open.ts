@@ -26,6 +26,7 @@ import { archiveFamilies } from './archive/health.js'
 import { type ArchiveOptions, tunedArchive } from './archive/options.js'
 import type { ReplicaHealth } from './health.js'
 import { warnOfIgnoredOptions } from './ignoredOptions.js'
+import { createMonitor } from './monitor/monitor.js'
 import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
@@ -76,22 +77,18 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const hooks: ServerHooks = { handOver, logWarning: events.notice }
     const raft = (): Store<unknown>['raft'] => server.raft
     const { drainMs = defaultDrainMs } = options
+    const scheduler = clockOf(options.scheduler ?? defaultClock)
     const unarchived = (): Unarchived | null => (archiving === null ? [] : archiving.unarchived())
-    const restarts = new QuickRestarts({
-      ...options,
-      ...parts,
-      ...origin,
-      drainMs,
-      unarchived,
-      warn: events.notice,
-      scheduler: clockOf(options.scheduler ?? defaultClock),
-    })
+    const restarts = new QuickRestarts({ ...options, ...parts, ...origin, drainMs, unarchived, warn: events.notice, scheduler })
     const { createMachine, storage, unarchivedIn } = restarts
     const abstention = createAbstention({ ...options, ...parts, createMachine, raft, warn: events.notice })
-    const own = { ...hooks, ...parts, storage, ...abstention.hooks }
+    const inform = (line: string): void => events.notice(line, 'info')
+    const codeMonitor = createMonitor({ scheduler: options.scheduler, warn: others.onTrouble, inform })
+    const own = { ...hooks, ...parts, storage, ...abstention.hooks, codeMonitor }
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own })
     restarts.attach(server)
     const archiving = archive && attachArchive(server, { ...archive, ...origin, drainMs, unarchivedIn, notice: events.notice })
+    codeMonitor.attach(server)
     return {
       server,
       raft: server.raft,
@@ -114,6 +111,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         clockFamily(internalsOfStore(server).clock.verdict()),
         ...pageFamilies(internalsOfStore(server).pageCounts),
         ...dueFamilies(internalsOfStore(server)),
+        ...codeMonitor.families(),
         ...(archiving === null ? [] : archiveFamilies(archiving.health())),
       ],
     }
