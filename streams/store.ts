@@ -14,7 +14,7 @@ export type { Signal, WaitOptions } from './base/abort.js'
 export type { StandardSchema } from '../src/options/standardSchema.js'
 export type { HashAlarm } from './service/hashCheck/alarm.js'
 export { ChangesError, type ChangesOptions } from './raft/server/changes.js'
-export { type App, type AppCommand, type AppPage, type AppState, type AppStore, type Migrated, migration } from './store/define/app.js'
+export { type App, type AppCommand, type AppPage, type AppState, type AppStore, type Migrated, migration } from './store/app.js'
 export type { StateChange } from './store/read/changes.js'
 export { createStore, type Store } from './store/createStore.js'
 export {
@@ -32,7 +32,7 @@ export {
   type DevToolsExtension,
   type DevToolsMessage,
   type DevToolsOptions,
-} from './store/read/devTools.js'
+} from './store/devTools.js'
 export { fromSlice, type FromSliceOptions, type ReduxSlice } from './store/define/fromSlice.js'
 export type { DueEvent, DueOptions, DueRun } from './store/jobs/due/options.js'
 export type { ScheduleEvent, ScheduleOptions, Tick } from './store/jobs/schedule.js'
@@ -47,7 +47,7 @@ export { type InfiniteOptions, infiniteQuery, type InfiniteResult } from './stor
 export { remoteQueries } from './store/page/queries/remoteQueries.js'
 export type { PageQueryOptions, Querying, RemoteQueries } from './store/page/queries/types.js'
 export type { QueryRefused, QueryResult } from '../src/store/query/results.js'
-export { query, type QueryFor, queryFor } from './store/define/query.js'
+export { query, type QueryFor, queryFor } from './store/read/query.js'
 export type { Queries, Query, QueryArgs, QueryContext, QueryOptions, QueryValue } from '../src/store/query/query.js'
 export type { QueryAs } from './store/read/queries.js'
 export { QueryError } from './store/read/queryError.js'

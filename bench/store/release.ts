@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
+import { commitOf } from '../../test/releases/commits.js'
 import { inDirectory } from '../processes.js'
 import { say } from '../report.js'
 import { costsOf, type Figures, type LargeOptions } from './large.js'
@@ -118,7 +119,9 @@ export const scratch = (): string => {
 
 /** Bundles the present service with the library of a commit. Returns the path of that program. */
 export const replicaAt = async (commit: string, folder: string, program: string): Promise<string> => {
-  const archive = execFileSync('git', ['archive', '--end-of-options', commit, 'src', 'streams', 'tsconfig.json'], { maxBuffer: 1 << 30 })
+  const archive = execFileSync('git', ['archive', '--end-of-options', commitOf(commit), 'src', 'streams', 'tsconfig.json'], {
+    maxBuffer: 1 << 30,
+  })
   execFileSync('tar', ['-x', '-C', folder], { input: archive })
   cpSync('bench/store', join(folder, 'bench/store'), { recursive: true })
   return bundleReplica(folder, program, join(folder, 'replica.mjs'))

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { Subject } from 'rxjs'
-import { devTools, type DevToolsExtension, type DevToolsMessage, type DevToolsOptions } from '../../../streams/store/read/devTools.js'
+import { devTools, type DevToolsExtension, type DevToolsMessage, type DevToolsOptions } from '../../../streams/store/devTools.js'
 import type { ConnectedStore } from '../../../streams/store/page/connectStore.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'

@@ -7,8 +7,8 @@ import { checkSpelling } from '../../../src/options/misspelt.js'
 import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
 import type { AnyQuery, Query, QueryOptions } from '../../../src/store/query/query.js'
 import { isCodec } from '../../../src/store/reduce/reducer.js'
-import { createLocalQueries } from '../read/localQueries.js'
-import { queryEngine } from '../read/queries.js'
+import { createLocalQueries } from './localQueries.js'
+import { queryEngine } from './queries.js'
 
 /** `query` for the state `S` and the users of an application. */
 export interface QueryFor<S, User> {

@@ -12,15 +12,15 @@ import {
   skip,
   type Unsubscribable,
 } from 'rxjs'
-import { check, having, optional, text, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
-import type { IterableObservable } from '../../base/rx/iterable.js'
-import type { Store } from '../createStore.js'
-import type { ConnectedStore } from '../page/connectStore.js'
-import { applyPatches } from '../../../src/store/values/applyPatches.js'
-import { untilStopped } from './stateReader.js'
-import { type State, tablesIn, withTables } from '../../../src/store/values/state.js'
-import { fromJson, toJson } from '../../../src/store/values/json.js'
+import { check, having, optional, text, whole } from '../../src/options/checks.js'
+import { withDefaults } from '../../src/options/given.js'
+import type { IterableObservable } from '../base/rx/iterable.js'
+import type { Store } from './createStore.js'
+import type { ConnectedStore } from './page/connectStore.js'
+import { applyPatches } from '../../src/store/values/applyPatches.js'
+import { untilStopped } from './read/stateReader.js'
+import { type State, tablesIn, withTables } from '../../src/store/values/state.js'
+import { fromJson, toJson } from '../../src/store/values/json.js'
 
 /**
  * A message from the Redux DevTools extension: a button was pressed. `state` is a state that it was sent, as
