@@ -94,6 +94,13 @@ describe('imports go one way', () => {
   })
 })
 
+it('the rooms of streams/store import one way', () => {
+  const order = ['define', 'log', 'dispatch', 'lead', 'read', 'versions', 'jobs', 'page', 'serve']
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/store/${name}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+  expect(sourcesIn(...order.map((name) => `streams/store/${name}`)).flatMap(leadsUp)).toEqual([])
+})
+
 describe('the rooms of src/store', () => {
   /** Each may import those before it. */
   const order = [

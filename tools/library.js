@@ -3,7 +3,7 @@
  * so a class is the same object through every entry.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { build } from 'esbuild'
 import * as rxjs from 'rxjs'
 import { writeLicences } from './licences.js'
@@ -33,9 +33,12 @@ const embedLibraries = (path) => {
   if (sourcesContent.some(Boolean)) writeFileSync(path, JSON.stringify({ ...map, sourcesContent }))
 }
 
-/** The values of RxJS that the library imports. */
+/** An application's page loads none of these folders. They import RxJS themselves, so a page lacks their names. */
+const isForServers = (path) => /(^|[\\/])(autopilot|disk|etcd|open|serve|testing)[\\/]/.test(path)
+
+/** The values of RxJS that the rest of the library imports. */
 const namesOfRxjs = () => {
-  const files = readdirSync('streams', { recursive: true }).filter((file) => file.endsWith('.ts'))
+  const files = readdirSync('streams', { recursive: true }).filter((file) => file.endsWith('.ts') && !isForServers(file))
   const imports = files.flatMap((file) => readFileSync(join('streams', file), 'utf8').match(/^import \{[^}]*\} from 'rxjs'$/gm) ?? [])
   return [...new Set(imports.join().match(/(?<=[{,]\s+)\w+/g))].filter((name) => name in rxjs).sort()
 }
@@ -46,7 +49,9 @@ const sharedRxjs = () => `export { ${namesOfRxjs().join(', ')} } from 'rxjs'`
 const oneImportOfRxjs = {
   name: 'rxjs',
   setup: ({ onLoad, onResolve }) => {
-    onResolve({ filter: /^rxjs$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'shared', sideEffects: false }))
+    onResolve({ filter: /^rxjs$/, namespace: 'file' }, ({ path, importer }) =>
+      isForServers(relative('streams', importer)) ? null : { path, namespace: 'shared', sideEffects: false },
+    )
     onLoad({ filter: /^rxjs$/, namespace: 'shared' }, () => ({ contents: sharedRxjs() }))
   },
 }

@@ -106,7 +106,8 @@ export const stepWriter = (state: WriterState, event: WriterEvent, now: number):
       return [withProblems(state, { forkedHistory: event.problem }), []]
     case 'RoundFailed': {
       const notBefore = now + Math.ceil(state.everyMs / (state.problems.round === null ? 10 : 2))
-      return [{ ...withProblems(state, { round: event.problem }), round: { _tag: 'Idle', notBefore }, checkAt: now }, []]
+      const uploadedAfter = Math.min(state.uploadedAfter, relistsAfter(state))
+      return [{ ...withProblems(state, { round: event.problem }), uploadedAfter, round: { _tag: 'Idle', notBefore }, checkAt: now }, []]
     }
     case 'BaseWritten': {
       const anchor = state.anchor?.last.index === event.base.index ? null : state.anchor
@@ -183,15 +184,18 @@ const takeBases = (state: WriterState, listed: ReadonlyArray<Base>, now: number)
   const coverage = newest?.index === known?.base.index ? known : newest && coverageOf(newest)
   const oldestIndex = known === null ? (listed[0]?.index ?? state.anchor?.last.index ?? 0) : state.oldestIndex
   const newestIndex = listed.at(-1)?.index ?? 0
-  const next = { ...state, coverage, oldestIndex, newestIndex, relistAt: now + relistMs(state), uploadedAfter: Infinity }
+  const round = { ...state.round, relistsAfter: state.uploadedAfter }
+  const next = { ...state, round, coverage, oldestIndex, newestIndex, relistAt: now + relistMs(state), uploadedAfter: Infinity }
   const warnings = known !== null && listed.length === 0 ? warn(describeLostBase(known.base)) : []
-  return [next, [...warnings, listSegments(next, 0, state.uploadedAfter)]]
+  return [next, [...warnings, listSegments(next, 0)]]
 }
 
+const relistsAfter = ({ round }: WriterState): number => (round._tag === 'Running' ? (round.relistsAfter ?? Infinity) : Infinity)
+
 /** Skips the segments that neither the tail nor the coverage needs, for example after a long absence. */
-const listSegments = (state: WriterState, listedUpTo: number, uploadedAfter = Infinity): WriterEffect => {
+const listSegments = (state: WriterState, listedUpTo: number): WriterEffect => {
   const waiting = itemsOf(recallVouched(state).tail.entries).find(({ index }) => index > listedUpTo)
-  const needed = Math.min(uploadedAfter, state.coverage?.index ?? Infinity, waiting?.previous.index ?? appliedIndexOf(state))
+  const needed = Math.min(relistsAfter(state), state.coverage?.index ?? Infinity, waiting?.previous.index ?? appliedIndexOf(state))
   return { _tag: 'ListSegments', after: Math.max(listedUpTo, needed) }
 }
 

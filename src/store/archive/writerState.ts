@@ -14,8 +14,11 @@ export interface WriterSettings {
 /** A round lists the bases if they may matter, lists the segments, and uploads the entries that are due. */
 type Round =
   | { readonly _tag: 'Idle'; readonly notBefore: number }
-  /** It ends with the first upload after `endsAt`. Otherwise a slow sink would never be listed, and get no base. */
-  | { readonly _tag: 'Running'; readonly endsAt: number }
+  /**
+   * It ends with the first upload after `endsAt`. Otherwise a slow sink would never be listed, and get no base.
+   * `relistsAfter` is the `uploadedAfter` that this round has taken over.
+   */
+  | { readonly _tag: 'Running'; readonly endsAt: number; readonly relistsAfter?: number }
 
 /** A base is written beside the rounds, so that a large one delays no segment. */
 type BaseTask =

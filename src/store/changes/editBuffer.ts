@@ -40,15 +40,15 @@ const maxCharacters = 1 << 16
  */
 export class EditBuffer {
   /** By their paths. */
-  private readonly tables = new Map<string, BufferedTable>()
+  readonly #tables = new Map<string, BufferedTable>()
 
-  private characters = 0
+  #characters = 0
 
   constructor(private state: State) {}
 
   /** True if the caller should flush, to bound the memory of the buffer. */
   get isFull(): boolean {
-    return this.characters >= maxCharacters
+    return this.#characters >= maxCharacters
   }
 
   /** Applies an edit of the slice `name`. Throws if it does not fit, and has then changed nothing. */
@@ -56,14 +56,14 @@ export class EditBuffer {
     const places = delta === null ? [] : tablesOfSlice(name, this.state[name])
     const [state, deltaPatches] = delta === null ? [this.state, []] : yield* applySliceDelta(this.state, name, places, delta)
     const edited: EditedRows[] = []
-    for (const edit of tables) edited.push(yield* editRows(this.openTable(state, name, edit), edit))
+    for (const edit of tables) edited.push(yield* editRows(this.#openTable(state, name, edit), edit))
     this.state = state
     const tablePatches: LazyPatches[] = []
     for (const { open, rows, diffs, isCleared } of edited) {
-      this.tables.set(keyOf(open.path), open)
+      this.#tables.set(keyOf(open.path), open)
       for (const row of rows) {
         open.rows.set(row.head, row)
-        this.characters += row.head.length + (row.json?.length ?? 0)
+        this.#characters += row.head.length + (row.json?.length ?? 0)
       }
       tablePatches.push(isCleared ? replacePatch(open.path, partAt(yield* this.flush(), open.path)) : patchesOfRows(open.path, diffs))
     }
@@ -74,10 +74,10 @@ export class EditBuffer {
 
   /** Writes the buffered rows to their tables, and returns the state after all edits so far. */
   *flush(): TimeSliced<State> {
-    const tables = [...this.tables.values()]
+    const tables = [...this.#tables.values()]
     const isPauseDue = createPacer()
-    this.tables.clear()
-    this.characters = 0
+    this.#tables.clear()
+    this.#characters = 0
     for (const { path, table, rows } of tables) {
       let { contents } = table[internals]
       for (const { head, line, json } of rows.values()) {
@@ -89,9 +89,9 @@ export class EditBuffer {
     return this.state
   }
 
-  private openTable(state: State, name: string, { field, isCleared }: TableEdit): BufferedTable {
+  #openTable(state: State, name: string, { field, isCleared }: TableEdit): BufferedTable {
     const path: PlacedTable['path'] = field === null ? [name] : [name, field]
-    const known = isCleared ? undefined : this.tables.get(keyOf(path))
+    const known = isCleared ? undefined : this.#tables.get(keyOf(path))
     if (known !== undefined) return known
     const table = partAt(state, path)
     if (!isTable(table)) throw new Error(`${path.join('.')} is not a table.`)

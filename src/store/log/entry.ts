@@ -5,7 +5,7 @@ import { JobEntry } from './jobs.js'
 import { RolloutCommand } from '../versions/rollout.js'
 import { crc32 } from '../../crc32.js'
 import { decodeUtf8, encodeUtf8 } from '../../platform.js'
-import { fromJson, stateToJson, toJson } from '../values/json.js'
+import { stateToJson, toJson, tryParse } from '../values/json.js'
 import { MarkerEntry } from './attempts.js'
 import { SweepEntry } from './sweeps.js'
 import { concatBytes, lineFeed } from '../rows/byteLines.js'
@@ -61,7 +61,7 @@ export const rolloutEntry = (rollout: RolloutCommand): StoreEntry => ({ _tag: 'E
 
 /**
  * The entry that follows the log in a recovery. That log may have lost sessions, whose names will be given again. So
- * all sessions end, and those of pages get another key. It cannot wait for a format, because it is written into the log
+ * all sessions end, and the pages' sessions get another key. It cannot wait for a format, because it is written into the log
  * of any release. Older releases end the sessions, and keep the key.
  */
 export const encodeRecoveryEntry = (pagesKey: string): Uint8Array =>
@@ -189,12 +189,4 @@ export const encodeRequest = (batch: BatchRequest): string =>
 export const decodeRequest = (text: string): BatchRequest | null => {
   const value = tryParse(text)
   return BatchRequest.is(value) ? value : null
-}
-
-const tryParse = (text: string): unknown => {
-  try {
-    return fromJson(text)
-  } catch {
-    return null
-  }
 }

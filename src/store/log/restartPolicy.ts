@@ -22,7 +22,7 @@ const acceptedReplayMs = 500
 const maxShare = 0.03
 
 export interface RestartFacts {
-  readonly replica: Pick<ReplicaState, 'appliedIndex' | 'stateBytes' | 'logFormat' | 'codeIndex'>
+  readonly replica: Pick<ReplicaState, 'appliedIndex' | 'stateBytes' | 'logFormat' | 'codeIndex' | 'sweeps'>
   readonly log: Log
   /** The last entry in the present restart snapshot, or 0. */
   readonly savedIndex: number
@@ -32,10 +32,10 @@ export interface RestartFacts {
 }
 
 export const isRestartSnapshotDue = ({ replica, log, savedIndex, restedMs, isClosing }: RestartFacts): boolean => {
-  const { appliedIndex, stateBytes, codeIndex } = replica
+  const { appliedIndex, stateBytes, codeIndex, sweeps } = replica
   const after = Math.max(savedIndex, log.base.index)
-  // Only a replay finds the entries that need the application's code, so Raft's snapshot must replace those first.
-  if (!supports(replica, 'restarts') || codeIndex > log.base.index || appliedIndex <= after) return false
+  // A migration and a sweep each need a snapshot of Raft. After a restart, only a replay would bring that about.
+  if (!supports(replica, 'restarts') || Math.max(codeIndex, sweeps.last.index) > log.base.index || appliedIndex <= after) return false
   const bytes = log.bytesFrom(logIndex(after + 1)) - log.bytesFrom(logIndex(appliedIndex + 1))
   const replayMs = bytes / replayedBytesPerMs + (appliedIndex - after) / replayedEntriesPerMs
   const writeMs = minWriteMs + stateBytes / writtenBytesPerMs

@@ -137,13 +137,6 @@ export class RootReducer {
     return { sent, command: sent ?? { type } }
   }
 
-  /** The same at a page. Its server runs the schema itself, so `sent` has the payload as it was given. */
-  validateAtPage(given: StoreCommand, maxBytes = Infinity): ValidatedCommand {
-    const checked = this.validate(given, maxBytes)
-    const isAsChecked = checked.sent === null || this.reducerOf(given.type)!.schema === undefined
-    return isAsChecked ? checked : { ...checked, sent: copyCommand(given.type, given.payload, maxBytes) }
-  }
-
   /** Runs the reducer of a known command. An exception becomes a `problem`. */
   readonly reduce = (
     state: State,
@@ -178,6 +171,13 @@ export class RootReducer {
       return { state, problem, ...(problem === declinedProblem ? replied : { error }) }
     }
   }
+}
+
+/** `validate` at a page. Its server runs the schema itself, so `sent` has the payload as it was given. */
+export const validateAtPage = (rootReducer: RootReducer, given: StoreCommand, maxBytes = Infinity): ValidatedCommand => {
+  const checked = rootReducer.validate(given, maxBytes)
+  const isAsChecked = checked.sent === null || rootReducer.reducerOf(given.type)!.schema === undefined
+  return isAsChecked ? checked : { ...checked, sent: copyCommand(given.type, given.payload, maxBytes) }
 }
 
 /** Changes the draft of a slice, or returns a new slice. */

@@ -17,19 +17,19 @@ const blockLength = 1_024
 
 /** Lines in any order. They are joined to blocks as they come, so they are never all strings of their own. */
 export class LineSorter {
-  private readonly blocks: string[] = []
-  private readonly places: Place[] = []
-  private open: string[] = []
-  private openLength = 0
+  readonly #blocks: string[] = []
+  readonly #places: Place[] = []
+  #open: string[] = []
+  #openLength = 0
 
   /** Returns the length of these lines. */
   add(lines: ReadonlyArray<string>): number {
     let length = 0
     for (const line of lines) {
-      if (this.openLength >= blockLength) this.endBlock()
-      this.places.push(this.blocks.length * blockLength + this.openLength)
-      this.open.push(line)
-      this.openLength += line.length
+      if (this.#openLength >= blockLength) this.#endBlock()
+      this.#places.push(this.#blocks.length * blockLength + this.#openLength)
+      this.#open.push(line)
+      this.#openLength += line.length
       length += line.length
     }
     return length
@@ -37,14 +37,14 @@ export class LineSorter {
 
   /** The tree of these lines. It takes them out, so their memory is free when it ends. */
   sort(): TimeSliced<Lines> {
-    this.endBlock()
-    return buildTree(radixSort(this.blocks.splice(0), this.places.splice(0)))
+    this.#endBlock()
+    return buildTree(radixSort(this.#blocks.splice(0), this.#places.splice(0)))
   }
 
-  private endBlock(): void {
-    this.blocks.push(flat(this.open))
-    this.open = []
-    this.openLength = 0
+  #endBlock(): void {
+    this.#blocks.push(flat(this.#open))
+    this.#open = []
+    this.#openLength = 0
   }
 }
 

@@ -7,21 +7,21 @@ import { frozenRowOfLine } from './rowText.js'
 
 /** The changes from one table to another. Each form of them is made when it is first asked for. */
 export class TableChanges {
-  private rowChanges: ReadonlyArray<RowChange> | undefined
-  private readonly entries = new Map<string, ReadonlyArray<string>>()
+  #rowChanges: ReadonlyArray<RowChange> | undefined
+  readonly #entries = new Map<string, ReadonlyArray<string>>()
 
   constructor(private readonly lines: Difference) {}
 
   get rows(): ReadonlyArray<RowChange> {
-    return (this.rowChanges ??= rowChangesOf(this.lines))
+    return (this.#rowChanges ??= rowChangesOf(this.lines))
   }
 
   /** The lines that the changed rows had or have in an index. Null: in the table itself. */
   linesIn(index: IndexDefinition | null): ReadonlyArray<string> {
     const name = JSON.stringify([index?.fields, index?.withNull])
     const { removed, added } = this.lines
-    const lines = this.entries.get(name) ?? [...removed, ...added].flatMap((line) => (index === null ? line : entriesOfLine(index, line)))
-    this.entries.set(name, lines)
+    const lines = this.#entries.get(name) ?? [...removed, ...added].flatMap((line) => (index === null ? line : entriesOfLine(index, line)))
+    this.#entries.set(name, lines)
     return lines
   }
 }

@@ -34,14 +34,14 @@ interface Loose {
  * It keeps their indexed values as they were written, and a search compares these.
  */
 export class LooseRows {
-  private readonly rows = new Map<string, Loose>()
+  readonly #rows = new Map<string, Loose>()
   /** The same in the order in which they were last written, with former ones in between. */
-  private readonly newest: Loose[] = []
+  readonly #newest: Loose[] = []
   /** The heads by their serials. */
-  private readonly heads: string[] = []
+  readonly #heads: string[] = []
   /** The searches that have not looked at all rows. */
-  private partialSearches = 0
-  private looks = 0
+  #partialSearches = 0
+  #looks = 0
 
   constructor(
     private readonly fields: ReadonlyArray<string>,
@@ -51,63 +51,63 @@ export class LooseRows {
 
   /** Notes that a row was written. Null: it is not loose. */
   written(head: string, peek: Peek | null): void {
-    if (peek === null || this.fields.length === 0) return void this.rows.delete(head)
-    const serial = this.rows.get(head)?.serial ?? this.heads.push(head) - 1
-    const loose = { head, serial, peek, values: this.valuesOf(peek), searchesBefore: this.partialSearches }
-    this.rows.set(head, loose)
-    if (this.newest.push(loose) > newestRows) this.newest.shift()
+    if (peek === null || this.fields.length === 0) return void this.#rows.delete(head)
+    const serial = this.#rows.get(head)?.serial ?? this.#heads.push(head) - 1
+    const loose = { head, serial, peek, values: this.#valuesOf(peek), searchesBefore: this.#partialSearches }
+    this.#rows.set(head, loose)
+    if (this.#newest.push(loose) > newestRows) this.#newest.shift()
   }
 
   /** The heads of the rows that a search must write again. */
   changed(): ReadonlyArray<string> {
-    const isPartial = this.rows.size > maxRows
+    const isPartial = this.#rows.size > maxRows
     if (!isPartial) this.checkAll()
-    const rows = isPartial ? this.pickRows() : [...this.rows.values()]
-    for (const loose of rows) loose.searchesBefore = this.partialSearches
-    return rows.filter((loose) => this.hasChanged(loose)).map(({ head }) => head)
+    const rows = isPartial ? this.#pickRows() : [...this.#rows.values()]
+    for (const loose of rows) loose.searchesBefore = this.#partialSearches
+    return rows.filter((loose) => this.#hasChanged(loose)).map(({ head }) => head)
   }
 
   /** Asks for another run if a search may have missed a change of this row. */
   check(head: string): void {
-    const loose = this.rows.get(head)
-    if (loose === undefined || !this.wasMissed(loose)) return
+    const loose = this.#rows.get(head)
+    if (loose === undefined || !this.#wasMissed(loose)) return
     const { at, onMiss } = this.runs.suspectsIn(this.table)
-    at.set(this.partialSearches, (at.get(this.partialSearches) ?? new Set<number>()).add(loose.serial))
+    at.set(this.#partialSearches, (at.get(this.#partialSearches) ?? new Set<number>()).add(loose.serial))
     onMiss()
   }
 
   checkAll(): void {
-    if (this.partialSearches > 0) for (const head of this.rows.keys()) this.check(head)
+    if (this.#partialSearches > 0) for (const head of this.#rows.keys()) this.check(head)
   }
 
   /** Begins a search that cannot look at all rows. */
-  private pickRows(): ReadonlyArray<Loose> {
+  #pickRows(): ReadonlyArray<Loose> {
     const { at, always, onMiss } = this.runs.suspectsIn(this.table)
-    if ((this.looks += always.size) > maxLooks)
+    if ((this.#looks += always.size) > maxLooks)
       throw new Error(`A search may have missed a change in ${this.table}. In a large import, call \`get\` for each change.`)
-    const serials = [...this.newest.map(({ serial }) => serial), ...always, ...(at.get(this.partialSearches + 1) ?? [])]
-    const rows = serials.map((serial) => this.rows.get(this.heads[serial] ?? '')).filter((loose) => loose !== undefined)
-    for (const { serial } of rows.filter((loose) => this.wasMissed(loose))) {
+    const serials = [...this.#newest.map(({ serial }) => serial), ...always, ...(at.get(this.#partialSearches + 1) ?? [])]
+    const rows = serials.map((serial) => this.#rows.get(this.#heads[serial] ?? '')).filter((loose) => loose !== undefined)
+    for (const { serial } of rows.filter((loose) => this.#wasMissed(loose))) {
       always.add(serial)
       onMiss()
     }
-    this.partialSearches++
+    this.#partialSearches++
     return rows
   }
 
   /** Looks at a row that the last search has skipped. True if it has changed. */
-  private wasMissed(loose: Loose): boolean {
-    const wasSkipped = loose.searchesBefore < this.partialSearches
-    loose.searchesBefore = this.partialSearches
-    return wasSkipped && this.hasChanged(loose)
+  #wasMissed(loose: Loose): boolean {
+    const wasSkipped = loose.searchesBefore < this.#partialSearches
+    loose.searchesBefore = this.#partialSearches
+    return wasSkipped && this.#hasChanged(loose)
   }
 
-  private hasChanged({ peek, values }: Loose): boolean {
-    const now = this.valuesOf(peek)
+  #hasChanged({ peek, values }: Loose): boolean {
+    const now = this.#valuesOf(peek)
     return now.length !== values.length || now.some((value, i) => !Object.is(value, values[i]))
   }
 
-  private valuesOf(peek: Peek): ReadonlyArray<unknown> {
+  #valuesOf(peek: Peek): ReadonlyArray<unknown> {
     const values: unknown[] = []
     for (const field of this.fields) {
       const value = peek(field)

@@ -169,3 +169,12 @@ const decodeMarks = (value: object): object => {
 
 const renameKeys = (value: object, rename: (key: string) => string): object =>
   Object.fromEntries(Object.entries(value).map(([key, item]) => [rename(key), item as unknown]))
+
+/** Like `fromJson`, but returns null for a text that is not JSON. */
+export const tryParse = (text: string): unknown => {
+  try {
+    return fromJson(text)
+  } catch {
+    return null
+  }
+}

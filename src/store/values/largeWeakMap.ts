@@ -5,7 +5,7 @@
 export class LargeWeakMap<Value> {
   /** The map that takes new keys comes first. */
   private readonly maps = [new WeakMap<object, Value>()]
-  private added = 0
+  #added = 0
 
   constructor(
     private readonly keysPerBlock = 1 << 19,
@@ -24,6 +24,6 @@ export class LargeWeakMap<Value> {
     const { maps } = this
     for (const map of maps) if (map.has(key)) return void map.set(key, value)
     maps[0]!.set(key, value)
-    if (++this.added % this.keysPerBlock === 0) maps.unshift(maps.length < this.maxMaps ? new WeakMap() : maps.pop()!)
+    if (++this.#added % this.keysPerBlock === 0) maps.unshift(maps.length < this.maxMaps ? new WeakMap() : maps.pop()!)
   }
 }

@@ -81,31 +81,31 @@ class Walk {
 
   visit(before: unknown, given: unknown): unknown {
     const { path, options } = this
-    if (typeof given === 'object' && given !== null && (isKnown(given) || isTable(given))) return this.visitKnown(before, given)
+    if (typeof given === 'object' && given !== null && (isKnown(given) || isTable(given))) return this.#visitKnown(before, given)
     // The draft of a row belongs to no slice, so immer leaves it in.
     const next: unknown = isDraft(given) ? currentOf(given as object) : given
-    if (next === 0 && supports(options, 'jsonValues')) return this.countReplacement(before, 0)
+    if (next === 0 && supports(options, 'jsonValues')) return this.#countReplacement(before, 0)
     refuse(whatIsUnfit(next, path.length))
-    if (typeof next !== 'object' || next === null) return this.countReplacement(before, next)
-    if (isBytes(next)) return this.countReplacement(before, supports(options, 'exactValues') ? copyOfBytes(next) : next)
-    const restored = Array.isArray(next) ? this.visitArray(before, next) : this.visitRecord(before, next as AnyRecord)
+    if (typeof next !== 'object' || next === null) return this.#countReplacement(before, next)
+    if (isBytes(next)) return this.#countReplacement(before, supports(options, 'exactValues') ? copyOfBytes(next) : next)
+    const restored = Array.isArray(next) ? this.#visitArray(before, next) : this.#visitRecord(before, next as AnyRecord)
     // Format 1 kept all that a reducer had made.
     const value = Object.freeze(supports(options, 'exactValues') ? restored : next)
     addKnown(value)
     return value
   }
 
-  private visitKnown(before: unknown, next: object): unknown {
+  #visitKnown(before: unknown, next: object): unknown {
     const { path, options } = this
     const { height, hasTable } = measureOf(next)
     const isFieldOrSlice = path.length === 0 || (path.length === 1 && typeof path[0] === 'string')
     const isPlace = isTable(next) ? isTable(before) || (options.mayAddTables === true && isFieldOrSlice) : path.length === 0
     if (hasTable && !isPlace) refuse(misplacedTable)
     this.depth = Math.max(this.depth, path.length + height)
-    return this.countReplacement(before, next)
+    return this.#countReplacement(before, next)
   }
 
-  private countReplacement(before: unknown, next: unknown): unknown {
+  #countReplacement(before: unknown, next: unknown): unknown {
     const { bytes, hasBytes } = measureOf(next)
     this.growth += bytes - measureOf(before).bytes
     this.addsBytes ||= hasBytes
@@ -119,7 +119,7 @@ class Walk {
     return value
   }
 
-  private visitArray(before: unknown, next: ReadonlyArray<unknown>): object {
+  #visitArray(before: unknown, next: ReadonlyArray<unknown>): object {
     const former: ReadonlyArray<unknown> = Array.isArray(before) ? before : []
     if (former !== before) this.growth += containerBytes - measureOf(before).bytes
     let copy = Object.getPrototypeOf(next) === Array.prototype ? null : [...next]
@@ -134,7 +134,7 @@ class Walk {
     return copy ?? next
   }
 
-  private visitRecord(before: unknown, next: AnyRecord): object {
+  #visitRecord(before: unknown, next: AnyRecord): object {
     const former = isRecord(before) ? before : {}
     if (former !== before) this.growth += containerBytes - measureOf(before).bytes
     const formerKeys = Object.keys(former)

@@ -86,7 +86,10 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
     concat(
       wrongIndexesFile.write(`${appliedIndex}\n`),
       throwError(
-        () => new CannotApply(`The stored index ${wrong} differs from its rows. Start this server again: it then builds the index anew.`),
+        () =>
+          new CannotApply(
+            `The stored index ${wrong} differs from its rows. Start this server again: it then builds the index anew. If it has led since its start, check the commands of that time.`,
+          ),
       ),
     )
 

@@ -48,6 +48,9 @@ export interface QuickRestartsOptions extends IndexedSnapshotsOptions {
   readonly drainMs: number
 }
 
+/** A slow disk may keep the draft of an abandoned snapshot, which the next start then removes. */
+const cleanUpMs = 300
+
 /** Connects stored indexes and restart snapshots to the storage, the state machine and the `close()` of a store. */
 export class QuickRestarts {
   private readonly snapshots: IndexedSnapshots
@@ -154,7 +157,7 @@ export class QuickRestarts {
       this.closing$.next()
       return concat(
         this.upkeep$,
-        this.restarts.removeDraft(),
+        this.restarts.removeDraft().pipe(takeUntil(timer(cleanUpMs, this.options.scheduler))),
         defer(() => opened.close()),
       )
     }

@@ -1,4 +1,4 @@
-import { catchError, concat, EMPTY, ignoreElements, last, type Observable, of, type SchedulerLike, tap } from 'rxjs'
+import { catchError, concat, defer, EMPTY, ignoreElements, last, type Observable, of, type SchedulerLike, tap } from 'rxjs'
 import { crc32 } from '../../../src/crc32.js'
 import { encodeUtf8 } from '../../../src/platform.js'
 import { logIndex } from '../../../src/raft/ids.js'
@@ -54,6 +54,7 @@ const pauseAfterFailureMs = 600_000
 /** Reads, writes and removes the file. Subscribe to one of its streams at a time. None of them fails. */
 export class RestartSnapshots {
   private saved: Saved = { _tag: 'None' }
+  private mayHaveDraft = true
   private restsSince = 0
   private pausedUntil = -Infinity
 
@@ -77,6 +78,8 @@ export class RestartSnapshots {
       const header: unknown = JSON.parse(yield* readLines(reader))
       if (!Header.is(header)) throw new Error('Its first line is damaged.')
       if (header.entry !== nameOfEntry(server, header.index)) return null
+      // The archive then has a gap, which should end at Raft's snapshot and no later.
+      if (header.unarchived.some(([, index]) => index <= server.log.base.index)) return null
       const replica = yield* snapshots.restore(reader, header.index, config)
       if ((yield* readLineOrRest(reader)) !== '') throw new Error('It has lines after its end.')
       return { replica, unarchived: header.unarchived }
@@ -114,6 +117,7 @@ export class RestartSnapshots {
   write(server: Server, { replica, unarchived }: Restart): Observable<never> {
     const { file, snapshots, scheduler } = this.options
     const index = replica.appliedIndex
+    this.mayHaveDraft = true
     const header = { index, entry: nameOfEntry(server, index), unarchived }
     function* pieces(): Generator<Uint8Array, void> {
       yield encodeUtf8(`${JSON.stringify(header)}\n`)
@@ -121,13 +125,15 @@ export class RestartSnapshots {
     }
     const complete = (): void => {
       this.saved = { _tag: 'UpTo', index }
+      this.mayHaveDraft = false
       this.restsSince = scheduler.now()
     }
     return concat(this.attempt('written', file.write(nextPiece(pieces(), scheduler)).pipe(tap({ complete }))), this.removeDraft())
   }
 
   removeDraft(): Observable<never> {
-    return this.attempt('cleaned up', this.options.file.removeDraft())
+    const removed$ = this.options.file.removeDraft().pipe(tap({ complete: () => (this.mayHaveDraft = false) }))
+    return defer(() => (this.mayHaveDraft ? this.attempt('cleaned up', removed$) : EMPTY))
   }
 
   private get isPaused(): boolean {

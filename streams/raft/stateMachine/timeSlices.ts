@@ -24,26 +24,26 @@ export const byTime = <T>(scheduler: SchedulerLike, work: Iterator<unknown, T>):
  */
 export class TimeSlices {
   /** The wall clock, because the other time of a scheduler stands still during a time slice. */
-  private readonly now: () => number
-  private length = shortest
-  private begunAt = 0
+  readonly #now: () => number
+  #length = shortest
+  #begunAt = 0
 
   constructor(
     scheduler: SchedulerLike,
     private readonly longest: number,
   ) {
-    this.now = wallNowOf(scheduler)
+    this.#now = wallNowOf(scheduler)
   }
 
   /** Takes the next time slice out of `waiting`. */
   begin<T>(waiting: T[]): ReadonlyArray<T> {
-    this.begunAt = this.now()
-    this.length = Math.min(this.length, this.longest)
-    return waiting.splice(0, this.length)
+    this.#begunAt = this.#now()
+    this.#length = Math.min(this.#length, this.longest)
+    return waiting.splice(0, this.#length)
   }
 
   /** That time slice is applied. Its time decides the length of the next one. */
   end(): void {
-    this.length = this.now() - this.begunAt > tooSlowMs ? Math.max(shortest, this.length >> 1) : this.length + shortest
+    this.#length = this.#now() - this.#begunAt > tooSlowMs ? Math.max(shortest, this.#length >> 1) : this.#length + shortest
   }
 }

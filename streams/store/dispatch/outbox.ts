@@ -87,13 +87,13 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   /** Emits when commands came or went. */
   readonly changed$ = new Subject<void>()
   readonly event$ = new Subject<OutboxEvent<PendingCommand>>()
-  private readonly request$ = new ReplaySubject<OutboxRequest<PendingCommand>>(1)
-  private state: OutboxState<PendingCommand> = emptyOutbox
+  readonly #request$ = new ReplaySubject<OutboxRequest<PendingCommand>>(1)
+  #state: OutboxState<PendingCommand> = emptyOutbox
   /** The program's callbacks wait until the effects are performed. So what they dispatch is pending at once. */
-  private readonly callbacks: Array<() => void> = []
+  readonly #callbacks: Array<() => void> = []
 
   /** Sends what is dispatched. Emits nothing. */
-  readonly run$: Observable<never> = this.request$.pipe(
+  readonly run$: Observable<never> = this.#request$.pipe(
     switchMap((request) => this.#performRequest(request)),
     tap((event) => this.event$.next(event)),
     ignoreElements(),
@@ -101,21 +101,21 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
 
   constructor(protected readonly options: OutboxOptions<R>) {
     const callBack = (): void => {
-      if (this.callbacks.length > 0) for (const call of this.callbacks.splice(0)) call()
+      if (this.#callbacks.length > 0) for (const call of this.#callbacks.splice(0)) call()
     }
-    this.event$.pipe(transitions(stepOutbox<PendingCommand>, this.state, callBack)).subscribe(([state, effects]) => {
-      this.state = state
+    this.event$.pipe(transitions(stepOutbox<PendingCommand>, this.#state, callBack)).subscribe(([state, effects]) => {
+      this.#state = state
       for (const effect of effects) this.perform(effect)
     })
   }
 
   /** The number of pending commands. */
   get size(): number {
-    return countPending(this.state)
+    return countPending(this.#state)
   }
 
   add({ sent: given, command }: ValidatedCommand, signal?: Signal, user?: string, version?: number): Dispatched {
-    if (signal?.aborted === true && this.state.phase._tag !== 'Stopped') return abortedWith(signal)
+    if (signal?.aborted === true && this.#state.phase._tag !== 'Stopped') return abortedWith(signal)
     const sent = normalizeCommand({ user, version, ...(given ?? command) })
     const pending: PendingCommand = {
       command: user === undefined ? command : { ...command, user },
@@ -139,7 +139,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     const { hasAppliedBatch, journal } = this.options
     const has = ({ id, isRestored }: Batch<PendingCommand>): boolean =>
       isRestored ? journal!.mayBeReduced(id) : hasAppliedBatch(replica, sessionId(id.session), id.first)
-    return listUnapplied(this.state, has, skipped)
+    return listUnapplied(this.#state, has, skipped)
   }
 
   /** The server has stopped: nothing more will be known. `message` says why. */
@@ -163,16 +163,16 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
       case 'Reject':
         return this.#notifyCallers(effect.outcomes)
       default:
-        return this.request$.next(effect)
+        return this.#request$.next(effect)
     }
   }
 
   #announceChange(): void {
-    if (this.changed$.observed) this.callbacks.push(() => this.changed$.next())
+    if (this.changed$.observed) this.#callbacks.push(() => this.changed$.next())
   }
 
   #notifyCallers(outcomes: Outcomes<PendingCommand>): void {
-    this.callbacks.push(() => outcomes.forEach(([{ dispatched }, outcome]) => dispatched.end(outcome)))
+    this.#callbacks.push(() => outcomes.forEach(([{ dispatched }, outcome]) => dispatched.end(outcome)))
   }
 
   #performRequest(request: OutboxRequest<PendingCommand>): Observable<OutboxEvent<PendingCommand>> {

@@ -19,13 +19,13 @@ const roomIn = (heap: Heap | undefined, limit: number): number => heap?.maxState
 
 /** An outbox that also counts bytes. Without that, `maxPending` commands of `maxCommandBytes` would take gigabytes. */
 export class ServerOutbox extends Outbox<ReplicaState> {
-  private bytes = 0
-  private footprint = 0
+  #bytes = 0
+  #footprint = 0
 
   /** True if it must not get another command now. `ownLimit` counts until the log has a limit of size. */
   isFull(ownLimit: number, heap: Heap | undefined): boolean {
     const limit = this.options.replica$.value.maxStateBytes ?? ownLimit
-    return this.size > 0 && this.bytes >= Math.max(minPendingLimit, limit / 4) && this.footprint >= roomIn(heap, limit)
+    return this.size > 0 && this.#bytes >= Math.max(minPendingLimit, limit / 4) && this.#footprint >= roomIn(heap, limit)
   }
 
   /** A batch takes several times its length in memory. With this limit, those of an import seldom need a split. */
@@ -37,14 +37,14 @@ export class ServerOutbox extends Outbox<ReplicaState> {
   }
 
   protected override perform(effect: OutboxEffect<PendingCommand>): void {
-    if (effect._tag === 'Keep') this.count(effect.command, 1)
-    if (effect._tag === 'End') for (const [command] of effect.outcomes) this.count(command, -1)
+    if (effect._tag === 'Keep') this.#count(effect.command, 1)
+    if (effect._tag === 'End') for (const [command] of effect.outcomes) this.#count(command, -1)
     super.perform(effect)
   }
 
-  private count({ bytes, sent }: PendingCommand, sign: 1 | -1): void {
-    this.bytes += sign * bytes
-    this.footprint += sign * footprintOfValue(sent.payload)
+  #count({ bytes, sent }: PendingCommand, sign: 1 | -1): void {
+    this.#bytes += sign * bytes
+    this.#footprint += sign * footprintOfValue(sent.payload)
   }
 }
 

@@ -27,7 +27,7 @@ const row = 'marker'
  * leader, or if the job's last run here has blocked the event loop. Other runs cost no write, and delay no election.
  */
 export class RunMarkers {
-  private stall = noStall
+  #stall = noStall
 
   constructor(
     private readonly scheduler: SchedulerLike,
@@ -49,7 +49,7 @@ export class RunMarkers {
       const count = Math.max(lostLeaders, lostTerms + 1)
       running++
       // Concurrent runs may block one after another, with no message in between.
-      const ms = Math.min(graceAfter(count) + this.stall.afterMs + running * this.stall.forMs, maxGraceMs)
+      const ms = Math.min(graceAfter(count) + this.#stall.afterMs + running * this.#stall.forMs, maxGraceMs)
       return log.write({ row, count, pausedUntil: null, grace: { term, ms } }).pipe(
         delay(commitNoticeMs, this.scheduler),
         concatMap((isNoted) => (isNoted ? run$ : NEVER)),
@@ -60,13 +60,13 @@ export class RunMarkers {
       log.isOpen$.pipe(
         take(1),
         concatMap((isOpen) =>
-          isOpen && (lostLeaders > 0 || this.stall !== noStall) ? mark(this.watch(run$), lostLeaders) : this.watch(run$),
+          isOpen && (lostLeaders > 0 || this.#stall !== noStall) ? mark(this.#watch(run$), lostLeaders) : this.#watch(run$),
         ),
       )
   }
 
   /** Work may block after any `await`, so only a timer can notice it. */
-  private watch<T>(run$: Observable<T>): Observable<T> {
+  #watch<T>(run$: Observable<T>): Observable<T> {
     const now = (): number => preciseNow(this.scheduler)
     return defer(() => {
       const begunAt = now()
@@ -74,7 +74,7 @@ export class RunMarkers {
       let stall = noStall
       const look = (): void => {
         const forMs = now() - lookedAt
-        if (forMs >= probeMs + blockingMs) this.stall = stall = { forMs: Math.max(forMs, stall.forMs), afterMs: lookedAt - begunAt }
+        if (forMs >= probeMs + blockingMs) this.#stall = stall = { forMs: Math.max(forMs, stall.forMs), afterMs: lookedAt - begunAt }
         lookedAt += forMs
       }
       const probing = interval(probeMs, this.scheduler)
@@ -85,7 +85,7 @@ export class RunMarkers {
         finalize(() => {
           if (!probing.closed) look()
           probing.unsubscribe()
-          this.stall = stall
+          this.#stall = stall
         }),
       )
     })

@@ -25,11 +25,11 @@ import { kindOf } from '../../../src/options/kind.js'
  *   hand-over  --------^--     or after `drainMs`
  */
 export class Runs {
-  private readonly count$ = new BehaviorSubject(0)
-  private readonly drains$ = new BehaviorSubject(0)
+  readonly #count$ = new BehaviorSubject(0)
+  readonly #drains$ = new BehaviorSubject(0)
 
   /** True while no run may start; replays. */
-  readonly isDraining$: Observable<boolean> = this.drains$.pipe(
+  readonly isDraining$: Observable<boolean> = this.#drains$.pipe(
     map(() => this.isDraining),
     distinctUntilChanged(),
   )
@@ -40,11 +40,11 @@ export class Runs {
   ) {}
 
   get isDraining(): boolean {
-    return this.drains$.value > 0
+    return this.#drains$.value > 0
   }
 
   get isIdle(): boolean {
-    return this.count$.value === 0
+    return this.#count$.value === 0
   }
 
   /** Counts a run, which emits only its end. Calls `onCutOff` if it is unsubscribed before that. */
@@ -52,18 +52,18 @@ export class Runs {
     return (run$) =>
       defer(() => {
         let hasEnded = false
-        return run$.pipe(tap({ next: () => (hasEnded = true), unsubscribe: () => hasEnded || onCutOff() }), countedIn(this.count$))
+        return run$.pipe(tap({ next: () => (hasEnded = true), unsubscribe: () => hasEnded || onCutOff() }), countedIn(this.#count$))
       })
   }
 
   /** Calls `start` as soon as runs may start. */
   whenAllowed<T>(start: () => Observable<T>): Observable<T> {
-    return whenZero(this.drains$).pipe(concatMap(start))
+    return whenZero(this.#drains$).pipe(concatMap(start))
   }
 
   /** Calls `handOver` when all runs have ended, or the time is up. No run starts until its stream has ended. */
   drain<T>(handOver: () => Observable<T>): Observable<T> {
-    return race(whenZero(this.count$), timer(this.drainMs, this.scheduler)).pipe(concatMap(handOver), countedIn(this.drains$))
+    return race(whenZero(this.#count$), timer(this.drainMs, this.scheduler)).pipe(concatMap(handOver), countedIn(this.#drains$))
   }
 }
 

@@ -118,10 +118,10 @@ interface ScheduleContext {
 /** One holder's run of a schedule. A tick runs only after the log has granted its claim, and one after the other. */
 export class ScheduleRunner {
   /** The ticks up to this time are claimed or missed. */
-  private cursor = 0
+  #cursor = 0
   /** The cursor that was last reported as `Ahead`. */
-  private reported: number | null = null
-  private readonly now: () => number
+  #reported: number | null = null
+  readonly #now: () => number
 
   constructor(
     private readonly name: string,
@@ -129,11 +129,11 @@ export class ScheduleRunner {
     private readonly work: (tick: Required<Tick>) => Work<unknown>,
     private readonly context: ScheduleContext,
   ) {
-    this.now = wallNowOf(context.scheduler)
+    this.#now = wallNowOf(context.scheduler)
   }
 
   readonly event$: Observable<ScheduleEvent> = concat(
-    defer(() => this.whenAllowed(() => this.begin())),
+    defer(() => this.whenAllowed(() => this.#begin())),
     defer(() => this.whenAllowed(() => this.next())).pipe(repeat({ delay: () => timer(0, this.context.scheduler) })),
   )
 
@@ -144,50 +144,50 @@ export class ScheduleRunner {
   }
 
   /** A new schedule records its beginning, so that the next holder knows which ticks it has missed. */
-  private begin(): Observable<ScheduleEvent> {
+  #begin(): Observable<ScheduleEvent> {
     const { last } = this.context.holding
-    this.cursor = last?.at ?? Math.floor(this.now())
-    if (last === null) return this.claim(this.cursor, true).pipe(ignoreElements())
-    const repeated$: Observable<ScheduleEvent> = last.hasEnded ? EMPTY : this.run(last.at, true)
+    this.#cursor = last?.at ?? Math.floor(this.#now())
+    if (last === null) return this.#claim(this.#cursor, true).pipe(ignoreElements())
+    const repeated$: Observable<ScheduleEvent> = last.hasEnded ? EMPTY : this.#run(last.at, true)
     return repeated$.pipe(this.context.runs.counted(() => this.context.onCutOff(last.at)))
   }
 
   private next(): Observable<ScheduleEvent> {
     const { missed, runs } = this.options
-    const now = this.now()
-    if (this.reported !== this.cursor && isAhead({ name: this.name, at: this.cursor }, now)) {
-      this.reported = this.cursor
-      return of({ _tag: 'Ahead', at: this.cursor })
+    const now = this.#now()
+    if (this.#reported !== this.#cursor && isAhead({ name: this.name, at: this.#cursor }, now)) {
+      this.#reported = this.#cursor
+      return of({ _tag: 'Ahead', at: this.#cursor })
     }
-    let at = this.after(this.cursor)
+    let at = this.#after(this.#cursor)
     if (at > now) return timer(Math.min(Math.ceil(at - now), maxWaitMs), this.context.scheduler).pipe(ignoreElements())
     let count = 0
-    for (let later = this.after(at); missed !== 'all' && later <= now && count < maxSteps; later = this.after(at)) {
-      this.cursor = at
+    for (let later = this.#after(at); missed !== 'all' && later <= now && count < maxSteps; later = this.#after(at)) {
+      this.#cursor = at
       at = later
       count++
     }
     const isMissed = count === maxSteps || (missed === 'skip' && now - at > graceMs)
-    const lastMissedAt = isMissed ? at : this.cursor
+    const lastMissedAt = isMissed ? at : this.#cursor
     const missed$ = isMissed || count > 0 ? of<ScheduleEvent>({ _tag: 'Missed', at: lastMissedAt, count: count + Number(isMissed) }) : EMPTY
-    this.cursor = at
+    this.#cursor = at
     if (isMissed) return missed$
-    const claimed$ = this.claim(at, runs === 'atMostOnce')
+    const claimed$ = this.#claim(at, runs === 'atMostOnce')
     return concat(
       missed$,
       claimed$.pipe(
-        concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.run(at, false) : this.goOnAfter(last))),
+        concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.#run(at, false) : this.#goOnAfter(last))),
         this.context.runs.counted(() => this.context.onCutOff(at)),
       ),
     )
   }
 
-  private goOnAfter(last: TickClaim | null): Observable<never> {
-    this.cursor = Math.max(this.cursor, last?.at ?? 0)
+  #goOnAfter(last: TickClaim | null): Observable<never> {
+    this.#cursor = Math.max(this.#cursor, last?.at ?? 0)
     return EMPTY
   }
 
-  private after(ms: number): number {
+  #after(ms: number): number {
     const next: unknown = this.options.next(ms)
     if (next === null) return Infinity
     if (typeof next === 'number' && Number.isFinite(next) && next > ms) return next
@@ -197,12 +197,12 @@ export class ScheduleRunner {
     )
   }
 
-  private claim(at: number, hasEnded: boolean): ReturnType<ProposeJob> {
+  #claim(at: number, hasEnded: boolean): ReturnType<ProposeJob> {
     const { term, token } = this.context.holding
     return this.context.propose({ _tag: 'ClaimTick', term, tick: { name: this.name, at, by: String(token), hasEnded } })
   }
 
-  private run(at: number, isRepeat: boolean): Observable<ScheduleEvent> {
+  #run(at: number, isRepeat: boolean): Observable<ScheduleEvent> {
     const { name } = this
     const { holding, mark } = this.context
     const recorded$: Observable<unknown> =

@@ -66,8 +66,8 @@ const termOf = ({ role, currentTerm }: Server): number | null => (role._tag === 
 /** Runs jobs while this server leads. It is made before any other subscriber of the server, so the jobs stop first. */
 export class Singletons {
   private readonly term$ = new BehaviorSubject<number | null>(null)
-  private readonly running = new Set<string>()
-  private hasResigned = false
+  readonly #running = new Set<string>()
+  #hasResigned = false
 
   constructor(
     private readonly raft: Pick<Raft<never>, 'state$' | 'stopped$'>,
@@ -81,7 +81,7 @@ export class Singletons {
   ) {
     const { term$ } = this
     const follow = (server: Server | null): void => {
-      const term = server === null || this.hasResigned || isStopped$.value ? null : termOf(server)
+      const term = server === null || this.#hasResigned || isStopped$.value ? null : termOf(server)
       if (term !== term$.value) term$.next(term)
     }
     milestonesOf(raft.state$).subscribe({ next: follow, complete: () => this.resign() })
@@ -90,7 +90,7 @@ export class Singletons {
 
   /** Stops all jobs for good. */
   resign(): void {
-    this.hasResigned = true
+    this.#hasResigned = true
     this.term$.next(null)
   }
 
@@ -103,10 +103,10 @@ export class Singletons {
    */
   run<T>(name: string, work: (holding: HeldJob) => Work<T>, turn$: Observable<unknown>): Observable<T> {
     return defer(() => {
-      if (this.running.has(name))
+      if (this.#running.has(name))
         throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
-      this.running.add(name)
-      const free = once(() => this.running.delete(name))
+      this.#running.add(name)
+      const free = once(() => this.#running.delete(name))
       const warning = turn$
         .pipe(
           filter((turn) => turn !== null),
@@ -115,7 +115,7 @@ export class Singletons {
         )
         .subscribe()
       return combineLatest([this.term$, turn$.pipe(distinctUntilChanged())]).pipe(
-        switchMap(([term, turn]) => (term === null || turn === null ? EMPTY : this.hold(name, term, work))),
+        switchMap(([term, turn]) => (term === null || turn === null ? EMPTY : this.#hold(name, term, work))),
         // The name is free before the end is passed on: after `share()`, a `retry()` subscribes again within that call.
         tap({ error: free }),
         takeUntil(this.raft.stopped$),
@@ -125,7 +125,7 @@ export class Singletons {
     })
   }
 
-  private hold<T>(name: string, term: number, work: (holding: HeldJob) => Work<T>): Observable<T> {
+  #hold<T>(name: string, term: number, work: (holding: HeldJob) => Work<T>): Observable<T> {
     const controller = new AbortController()
     const { signal } = controller
     return this.time$.pipe(

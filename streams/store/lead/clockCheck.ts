@@ -37,26 +37,26 @@ interface Sample {
  */
 export class ClockCheck implements Beside {
   readonly message$ = new Subject<Message>()
-  private readonly answered$ = new Subject<void>()
+  readonly #answered$ = new Subject<void>()
   /** Emits after each answer. */
-  readonly verdict$: Observable<ClockVerdict> = this.answered$.pipe(map(() => this.verdict()))
+  readonly verdict$: Observable<ClockVerdict> = this.#answered$.pipe(map(() => this.verdict()))
   /** Emits once, as soon as reducers and jobs may act on the clock. That is usually at once. */
   readonly usable$: Observable<unknown> = defer(() => (isUsable(this.verdict()) ? of(null) : this.until(isUsable)))
-  private readonly samples = new Map<NodeId, Sample>()
+  readonly #samples = new Map<NodeId, Sample>()
   /** The senders whose last question had a time far from this clock. */
-  private readonly farAskers = new Set<NodeId>()
-  private readonly wallNow: () => number
-  private hasHadFarAnswer = false
+  readonly #farAskers = new Set<NodeId>()
+  readonly #wallNow: () => number
+  #hasHadFarAnswer = false
   private round = 0
-  private firstRoundAt = Infinity
-  private lastRoundAt = -Infinity
-  private lookedAt = -Infinity
+  #firstRoundAt = Infinity
+  #lastRoundAt = -Infinity
+  #lookedAt = -Infinity
 
   constructor(
     private readonly server: () => Server | null,
     private readonly scheduler: SchedulerLike,
   ) {
-    this.wallNow = wallNowOf(scheduler)
+    this.#wallNow = wallNowOf(scheduler)
   }
 
   /** The verdict at this moment. It shows a jump of this server's clock before any voter has answered. */
@@ -64,23 +64,23 @@ export class ClockCheck implements Beside {
     const server = this.server()
     if (server === null) return { _tag: 'Unknown' }
     const offsets = new Map<string, ClockOffset>([[server.id, { measuredMs: 0, estimatedMs: 0 }]])
-    const origin = this.originMs()
-    for (const [id, { aheadMs, originMs }] of this.samples)
+    const origin = this.#originMs()
+    for (const [id, { aheadMs, originMs }] of this.#samples)
       offsets.set(id, { measuredMs: aheadMs, estimatedMs: aheadMs + origin - originMs })
-    return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.firstRoundAt + startMs)
+    return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.#firstRoundAt + startMs)
   }
 
   /** The wall time of the majority while that contradicts this clock, and otherwise null. */
   correctedNow(): number | null {
     // Each run of a query asks, and only a far answer can make the verdict `Wrong`.
-    if (!this.hasHadFarAnswer) return null
+    if (!this.#hasHadFarAnswer) return null
     const verdict = this.verdict()
-    return verdict._tag === 'Wrong' ? Math.round(this.wallNow() - verdict.aheadMs) : null
+    return verdict._tag === 'Wrong' ? Math.round(this.#wallNow() - verdict.aheadMs) : null
   }
 
   /** The voters that may hand the lead back. Each asks before it judges itself, so this list is up to date. */
   wrongClocks(): ReadonlyArray<NodeId> {
-    return this.farAskers.size > 0 && this.verdict()._tag === 'Confirmed' ? [...this.farAskers] : []
+    return this.#farAskers.size > 0 && this.verdict()._tag === 'Confirmed' ? [...this.#farAskers] : []
   }
 
   /** Emits the first verdict that passes the test. */
@@ -92,58 +92,58 @@ export class ClockCheck implements Beside {
     if (event._tag !== 'Received') return false
     const { message, incarnation = null } = event
     if (message._tag !== 'Propose' || message.term !== noTerm) {
-      this.askIfDue()
+      this.#askIfDue()
       return false
     }
     const [, askedAt, answeredAt] = message.commands.map((bytes) => Number(decodeUtf8(bytes)))
     if (askedAt === undefined || !isMember(this.server(), message.from, incarnation)) return true
-    if (answeredAt === undefined) this.answer(message.from, askedAt)
-    else this.record(message.from, askedAt, answeredAt)
+    if (answeredAt === undefined) this.#answer(message.from, askedAt)
+    else this.#record(message.from, askedAt, answeredAt)
     return true
   }
 
   /** The wall time at which the monotonic clock showed 0. It changes when the wall clock jumps. */
-  private originMs(): number {
-    return this.wallNow() - this.scheduler.now()
+  #originMs(): number {
+    return this.#wallNow() - this.scheduler.now()
   }
 
   /** A scheduler without a wall clock, such as a virtual one, has nothing to compare. */
-  private askIfDue(): void {
+  #askIfDue(): void {
     const now = this.scheduler.now()
-    if (now < this.lookedAt + retryMs || !('wallNow' in this.scheduler)) return
-    this.lookedAt = now
+    if (now < this.#lookedAt + retryMs || !('wallNow' in this.scheduler)) return
+    this.#lookedAt = now
     const server = this.server()
     const { _tag } = this.verdict()
     const isSettled = _tag === 'Confirmed' || _tag === 'Wrong'
-    if (server === null || (isSettled && now < this.lastRoundAt + roundMs)) return
+    if (server === null || (isSettled && now < this.#lastRoundAt + roundMs)) return
     this.round++
-    this.firstRoundAt = Math.min(this.firstRoundAt, now)
-    this.lastRoundAt = now
+    this.#firstRoundAt = Math.min(this.#firstRoundAt, now)
+    this.#lastRoundAt = now
     const voters = new Set(voterSets(server.log.configuration).flat())
-    for (const [id, { round }] of this.samples) if (!voters.has(id) || this.round > round + maxSilentRounds) this.samples.delete(id)
-    for (const id of this.farAskers) if (!voters.has(id)) this.farAskers.delete(id)
-    for (const id of voters) if (id !== server.id) this.send(id, [this.wallNow()])
+    for (const [id, { round }] of this.#samples) if (!voters.has(id) || this.round > round + maxSilentRounds) this.#samples.delete(id)
+    for (const id of this.#farAskers) if (!voters.has(id)) this.#farAskers.delete(id)
+    for (const id of voters) if (id !== server.id) this.#send(id, [this.#wallNow()])
   }
 
-  private answer(to: NodeId, askedAt: number): void {
-    const now = this.wallNow()
+  #answer(to: NodeId, askedAt: number): void {
+    const now = this.#wallNow()
     // The margin covers the delay of the question, and the error of its sender's own measurement.
-    if (Math.abs(now - askedAt) > maxClockSkewMs - maxRoundTripMs) this.farAskers.add(to)
-    else this.farAskers.delete(to)
-    this.send(to, [askedAt, now])
+    if (Math.abs(now - askedAt) > maxClockSkewMs - maxRoundTripMs) this.#farAskers.add(to)
+    else this.#farAskers.delete(to)
+    this.#send(to, [askedAt, now])
   }
 
-  private record(voter: NodeId, askedAt: number, answeredAt: number): void {
-    const roundTripMs = this.wallNow() - askedAt
+  #record(voter: NodeId, askedAt: number, answeredAt: number): void {
+    const roundTripMs = this.#wallNow() - askedAt
     const aheadMs = askedAt + roundTripMs / 2 - answeredAt
     if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return
-    this.samples.set(voter, { round: this.round, aheadMs, originMs: this.originMs() })
-    this.hasHadFarAnswer ||= Math.abs(aheadMs) > maxClockSkewMs
-    this.answered$.next()
+    this.#samples.set(voter, { round: this.round, aheadMs, originMs: this.#originMs() })
+    this.#hasHadFarAnswer ||= Math.abs(aheadMs) > maxClockSkewMs
+    this.#answered$.next()
   }
 
   /** The empty first command keeps the message from the Raft of a 0.4.0 store, as in channel.ts. */
-  private send(to: NodeId, times: ReadonlyArray<number>): void {
+  #send(to: NodeId, times: ReadonlyArray<number>): void {
     const commands = ['', ...times].map((time) => encodeUtf8(String(time)))
     this.message$.next({ _tag: 'Propose', from: this.server()!.id, to, seq: messageSeq(1), term: noTerm, heard: messageSeq(0), commands })
   }

@@ -72,6 +72,12 @@ const replayPerReducerMs = 0.5
 /** Between two tries of a snapshot that must be taken. */
 const snapshotRetryMs = 1_000
 
+/** A time slice ends with a sweep, because `compactAfterSweeps` needs the state at that entry. */
+const budgetAfter =
+  ({ sweeps }: ReplicaState) =>
+  (replica: ReplicaState): number =>
+    replica.sweeps.last === sweeps.last ? budgetOf(replica) : 0
+
 /** The state machine of a store. */
 export const createStoreMachine = (
   config: MachineConfig,
@@ -92,7 +98,7 @@ export const createStoreMachine = (
   const countSteps = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: countTime(() => work.next()) })
   const machine = timeSlicedMachine({
     initial: emptyReplica(config.rootReducer),
-    applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetOf))),
+    applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetAfter(replica)))),
     write: (replica) => {
       appliedMs = 0
       return write(replica, scheduler)

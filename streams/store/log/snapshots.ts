@@ -24,7 +24,7 @@ import { digestOf } from '../../../src/store/values/digest.js'
 import { type BatchAnswer, emptyClients, type MachineConfig, type ReplicaState, wholeStateChange } from '../../../src/store/log/replica.js'
 import { parseState, serializeState } from '../../../src/store/log/stateLines.js'
 import { indexesOf } from '../../../src/store/table/counted.js'
-import { fromJson, joinIntoChunks, jsonPieces, withoutBareMarks } from '../../../src/store/values/json.js'
+import { joinIntoChunks, jsonPieces, tryParse, withoutBareMarks } from '../../../src/store/values/json.js'
 import { firstLogFormat, supports } from '../../../src/store/format/formats.js'
 import { CodeInLogs } from '../../../src/store/versions/formerCode.js'
 import { AttemptMarker } from '../../../src/store/log/attempts.js'
@@ -283,12 +283,4 @@ const clientsOf = ({ sessions }: Header): ReplicaState['clients'] => {
   }
   sealClients(clients)
   return clients
-}
-
-const tryParse = (text: string): unknown => {
-  try {
-    return fromJson(text)
-  } catch {
-    return null
-  }
 }

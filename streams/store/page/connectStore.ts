@@ -9,7 +9,7 @@ import type { Batch } from '../../../src/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
 import { createStateReader, type ExternalStore, externalStore, type StateReader, untilStopped } from '../read/stateReader.js'
-import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer, validateAtPage } from '../../../src/store/reduce/rootReducer.js'
 import type { Command, CommandTypeOf, StateOf } from '../define/slice.js'
 import { hasBatch, loadingState, type PageState } from './pageState.js'
 import { type Connection, ServerConnection } from './connection.js'
@@ -145,7 +145,7 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     renewToken: () => firstValueFrom(connection.renewToken().pipe(takeUntil(stopped$)), { defaultValue: closed }),
     dispatch: (command: Command, how?: WaitOptions) => {
       connection.onCommand()
-      const valid = rootReducer.validateAtPage(command, maxCommandBytes())
+      const valid = validateAtPage(rootReducer, command, maxCommandBytes())
       return outbox.add(valid, signalAtPage(how), undefined, builtFor) as Dispatched<never, never>
     },
     close: () => void close(),

@@ -1,6 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { crc32 } from 'node:zlib'
 import { firstValueFrom } from 'rxjs'
+import { memorySink } from '../../../streams/open/archive/memorySink.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { table } from '../../../streams/store.js'
 import { erasureAfterRestart, restartInOutage } from '../../mutations/scenarios/restarts.js'
@@ -71,6 +73,45 @@ describe('a restart snapshot', () => {
   })
 
   it('keeps no erased value', async () => expect(await erasureAfterRestart.run(0)).toEqual([]))
+
+  it('does not widen a gap of the archive beyond the snapshot of Raft', async () => {
+    const machine = new Machine()
+    const sink = memorySink()
+    const options = { forgetAfterMs: 21 * 20_000, archive: { sink, everyMs: 1_000 } }
+    const first = await machine.open(options)
+    await machine.run(5_000)
+    sink.put = () => Promise.reject(new Error('down'))
+    await first.write()
+    await machine.runUntil(() => first.baseIndex() > 0)
+    await first.write()
+    await first.close()
+    const { read, replayed } = await machine.open(options)
+    await read()
+    expect(replayed).toHaveLength(10)
+  })
+
+  it('leaves the entries after a sweep in the log, also if the replica restarts during its grace', async () => {
+    const machine = new Machine()
+    const options = { forgetAfterMs: 21 * 20_000 }
+    const first = await machine.open(options)
+    const sweep = () => internalsOfStore(first.store).replica$.value.sweeps.last
+    while (sweep().graceMs === 0) await first.write(1).then(() => machine.run(500))
+    await first.write()
+    await first.close()
+    const { baseIndex } = await machine.open(options)
+    await machine.run(5_000)
+    expect(baseIndex()).toBe(sweep().index)
+  })
+
+  it('does not hold up close() if its file hangs', async () => {
+    const machine = new Machine()
+    const { write, close } = await machine.open()
+    await write()
+    machine.hangsAt = restartFile
+    const begunAt = machine.scheduler.now()
+    expect(await close()).toEqual({ _tag: 'Closed' })
+    expect(machine.scheduler.now() - begunAt).toBeLessThan(6_000)
+  })
 
   it('gives way to the log on a full disk', async () => {
     const machine = await closedMachine()

@@ -38,6 +38,8 @@ export class Machine {
   /** Null leaves the call unanswered. */
   fateOf = (_call: DiskCall): Fate | null => 'done'
 
+  /** No file with this in its name can be opened or removed. */
+  hangsAt = '?'
   private isHalted = false
 
   constructor(public directory = new SimulatedDirectory()) {}
@@ -73,10 +75,15 @@ export class Machine {
   /** Opens a replica. `replayed` gets each command that it applies. */
   async open(options: object = {}, onCreated?: (store: ReturnType<typeof createStore<{ notes: typeof notes }>>) => void) {
     const { scheduler } = this
-    const { fileSystem } = new SimulatedFiles(this.directory, true, (call) => {
+    const { fileSystem: files } = new SimulatedFiles(this.directory, true, (call) => {
       const fate = this.fateOf(call)
       if (fate !== null) scheduler.schedule(call.perform(fate).answer, 1)
     })
+    const fileSystem: typeof files = {
+      ...files,
+      open: (path, ...rest) => (path.includes(this.hangsAt) ? undefined : files.open(path, ...rest)),
+      unlink: (path, done) => (path.includes(this.hangsAt) ? undefined : files.unlink(path, done)),
+    }
     const replayed: unknown[] = []
     const watchedStore: typeof createStore<{ notes: typeof notes }> = (given) => {
       const made = createStore(given)

@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { answer, createStore, decline, reducer, slice, type Store } from '../../../streams/store.js'
-import { RootReducer, validatePageCommand } from '../../../src/store/reduce/rootReducer.js'
+import { RootReducer, validatePageCommand, validateAtPage } from '../../../src/store/reduce/rootReducer.js'
 import { record } from '../../kvService/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
 
@@ -56,7 +56,7 @@ describe('a payload with a Standard Schema', () => {
   })
 
   it('is sent by a page as it was given, and its server runs the schema', () => {
-    const { sent, command } = rootReducer.validateAtPage(names.zod({ name: ' a ' }))
+    const { sent, command } = validateAtPage(rootReducer, names.zod({ name: ' a ' }))
     expect([sent, command.payload]).toEqual([{ type: 'names/zod', payload: { name: ' a ' } }, { name: 'a' }])
     expect(validatePageCommand(rootReducer, { type: 'names/zod', payload: { name: ' a ', more: 1 } }, 1)).toMatchObject({ right: command })
     expect(validatePageCommand(rootReducer, { type: 'names/zod', payload: 7 }, 1)).toMatchObject({

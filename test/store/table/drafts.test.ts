@@ -2,7 +2,7 @@ import { inspect } from 'node:util'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { current } from 'immer'
 import { z } from 'zod'
-import { type LogRules, newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
+import { type LogRules, newestRules, RootReducer, validateAtPage } from '../../../src/store/reduce/rootReducer.js'
 import { measureOf } from '../../../src/store/values/measure.js'
 import { stateIsFull } from '../../../src/store/format/size.js'
 import { toJson } from '../../../src/store/values/json.js'
@@ -393,7 +393,7 @@ describe('`undefined` and -0', () => {
     const Payload = z.object({ n: z.number(), note: z.string().optional(), list: z.array(z.unknown()).optional() })
     const one = slice({ name: 'one', initial: 0, reducers: (reducer) => ({ taken: reducer(Payload, () => undefined) }) })
     const rootReducer = new RootReducer({ one })
-    expect(Object.entries(rootReducer.validateAtPage(one.taken({ n: -0, note: undefined })).sent!.payload!)).toEqual([['n', 0]])
+    expect(Object.entries(validateAtPage(rootReducer, one.taken({ n: -0, note: undefined })).sent!.payload!)).toEqual([['n', 0]])
     expect(() => rootReducer.validate(one.taken({ n: 0, list: [undefined] }))).toThrow('payload.list[0] is undefined')
   })
 })

@@ -6,9 +6,10 @@ import type { Outbox } from './outbox.js'
 
 /**
  * After this silence a frame overtakes the scheduler's other work. A heartbeat has already waited behind the time
- * slices of snapshots, reducers and pages, and a second wait behind them can cause an election.
+ * slices of snapshots, reducers and pages, and a second wait behind them can cause an election. It is half of the
+ * default `heartbeatMs`, so that a heartbeat which comes a little early overtakes too.
  */
-const quietMs = 50
+const quietMs = 25
 
 /**
  * Sends the frames in `outbox` as fast as `socket` takes them, until it is unsubscribed from. The frames of one turn of

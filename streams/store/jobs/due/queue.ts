@@ -28,77 +28,77 @@ const maxChanges = 10_000
  * walks over those that have failed.
  */
 export class DueQueue<Note> {
-  private index = noLines
+  #index = noLines
   /** The index without the entries that run, pause or have stayed due. */
-  private waiting = noLines
+  #waiting = noLines
   /** The entries that pause, each after the steady time at which its pause ends. */
-  private pausing = noLines
+  #pausing = noLines
   /** By entry: what its next run must know, and its line in `pausing`. */
-  private readonly failed = new Map<string, { readonly note: Note; readonly line: string }>()
+  readonly #failed = new Map<string, { readonly note: Note; readonly line: string }>()
   /** By the head of its row. */
-  private readonly running = new Map<string, Run>()
+  readonly #running = new Map<string, Run>()
 
   get runs(): number {
-    return this.running.size
+    return this.#running.size
   }
 
   has(entry: string): boolean {
-    return lineAt(this.index, entry.slice(0, -1)) !== undefined
+    return lineAt(this.#index, entry.slice(0, -1)) !== undefined
   }
 
   /** True for an entry that runs, pauses or has stayed due. */
   isTaken(entry: string): boolean {
-    return this.has(entry) && lineAt(this.waiting, entry.slice(0, -1)) === undefined
+    return this.has(entry) && lineAt(this.#waiting, entry.slice(0, -1)) === undefined
   }
 
   /** True if an entry that runs has left the index, and has come again. */
   isRemade(entry: string): boolean {
-    return this.runOf(entry)?.hasLeft === true && this.has(entry)
+    return this.#runOf(entry)?.hasLeft === true && this.has(entry)
   }
 
   noteOf(entry: string): Note | undefined {
-    return this.failed.get(entry)?.note
+    return this.#failed.get(entry)?.note
   }
 
   /** Takes in a newer index. Returns false if it is the same. */
   follow(index: Lines): boolean {
-    if (index === this.index) return false
-    const isUntouched = this.waiting.size === this.index.size && this.failed.size === 0
-    const changes = isUntouched ? null : difference(this.index, index, maxLeaves)
-    this.index = index
+    if (index === this.#index) return false
+    const isUntouched = this.#waiting.size === this.#index.size && this.#failed.size === 0
+    const changes = isUntouched ? null : difference(this.#index, index, maxLeaves)
+    this.#index = index
     if (changes === null || changes.removed.length + changes.added.length > maxChanges) {
-      for (const run of this.running.values()) run.hasLeft ||= !this.has(run.entry)
-      this.waiting = index
-      this.pausing = noLines
-      this.failed.clear()
+      for (const run of this.#running.values()) run.hasLeft ||= !this.has(run.entry)
+      this.#waiting = index
+      this.#pausing = noLines
+      this.#failed.clear()
       return true
     }
-    for (const entry of changes.removed) this.remove(entry)
+    for (const entry of changes.removed) this.#remove(entry)
     for (const entry of changes.added) this.putBack(entry)
     return true
   }
 
   /** Takes in that an entry has left the index and has come again, both since the last index. */
   renew(entry: string): void {
-    this.remove(entry)
+    this.#remove(entry)
     this.putBack(entry)
   }
 
   /** The time until `take` may give an entry. */
   waitMs(now: Now): number {
-    return Math.min(msUntil(firstOf(this.waiting), now.wall), msUntil(firstOf(this.pausing), now.steady))
+    return Math.min(msUntil(firstOf(this.#waiting), now.wall), msUntil(firstOf(this.#pausing), now.steady))
   }
 
   /** The entry that is due for the longest time, which then runs until `end`. Null if none may run. */
   take(now: Now): string | null {
     while (this.waitMs(now) <= 0) {
-      const entry = this.shift(now)
-      const behind = this.running.get(headOfEntry(entry))?.behind
+      const entry = this.#shift(now)
+      const behind = this.#running.get(headOfEntry(entry))?.behind
       if (timeOf(entry) > now.wall)
         this.putBack(entry) // The clock was set back during its pause.
       else if (behind !== undefined) behind.push(entry)
       else {
-        this.running.set(headOfEntry(entry), { entry, behind: [], hasLeft: false })
+        this.#running.set(headOfEntry(entry), { entry, behind: [], hasLeft: false })
         return entry
       }
     }
@@ -107,51 +107,51 @@ export class DueQueue<Note> {
 
   /** Ends a run. Its entry comes again only after `retry` or `putBack`, or if it was made anew. */
   end(entry: string): void {
-    const { behind, hasLeft } = this.runOf(entry)!
+    const { behind, hasLeft } = this.#runOf(entry)!
     for (const other of behind) this.putBack(other)
-    this.running.delete(headOfEntry(entry))
-    this.forget(entry)
+    this.#running.delete(headOfEntry(entry))
+    this.#forget(entry)
     if (hasLeft) this.putBack(entry)
   }
 
   retry(entry: string, steadyAt: number, note: Note): void {
     if (!this.has(entry)) return
     const line = headOfValue(steadyAt) + entry
-    this.pausing = plus(this.pausing, line)
-    this.failed.set(entryIn(line), { note, line }) // `entry` would keep a former leaf in the memory.
+    this.#pausing = plus(this.#pausing, line)
+    this.#failed.set(entryIn(line), { note, line }) // `entry` would keep a former leaf in the memory.
   }
 
   putBack(entry: string): void {
-    if (this.has(entry)) this.waiting = plus(this.waiting, entry)
+    if (this.has(entry)) this.#waiting = plus(this.#waiting, entry)
   }
 
-  private shift(now: Now): string {
-    const entry = firstOf(this.waiting)
-    const line = firstOf(this.pausing)
+  #shift(now: Now): string {
+    const entry = firstOf(this.#waiting)
+    const line = firstOf(this.#pausing)
     if (msUntil(entry, now.wall) <= msUntil(line, now.steady)) {
-      this.waiting = minus(this.waiting, entry!)
+      this.#waiting = minus(this.#waiting, entry!)
       return entry!
     }
-    this.pausing = minus(this.pausing, line!)
+    this.#pausing = minus(this.#pausing, line!)
     return entryIn(line!)
   }
 
-  private runOf(entry: string): Run | undefined {
-    const run = this.running.get(headOfEntry(entry))
+  #runOf(entry: string): Run | undefined {
+    const run = this.#running.get(headOfEntry(entry))
     return run?.entry === entry ? run : undefined
   }
 
-  private remove(entry: string): void {
-    const run = this.runOf(entry)
+  #remove(entry: string): void {
+    const run = this.#runOf(entry)
     if (run !== undefined) run.hasLeft = true
-    this.forget(entry)
+    this.#forget(entry)
   }
 
-  private forget(entry: string): void {
-    const failed = this.failed.get(entry)
-    if (failed !== undefined) this.pausing = minus(this.pausing, failed.line)
-    this.failed.delete(entry)
-    this.waiting = minus(this.waiting, entry)
+  #forget(entry: string): void {
+    const failed = this.#failed.get(entry)
+    if (failed !== undefined) this.#pausing = minus(this.#pausing, failed.line)
+    this.#failed.delete(entry)
+    this.#waiting = minus(this.#waiting, entry)
   }
 }
 

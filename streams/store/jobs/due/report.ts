@@ -9,8 +9,8 @@ const quietMs = 10_000
 /** Counts the ends of a job's runs for the metrics, and logs its troubles. */
 export class DueReport {
   readonly ends: Record<DueEvent['_tag'], number> = { Done: 0, Failed: 0, StillDue: 0, CutOff: 0, Paused: 0, Remade: 0 }
-  private readonly loggedAt = new Map<DueEvent['_tag'], number>()
-  private hasOddTime = false
+  readonly #loggedAt = new Map<DueEvent['_tag'], number>()
+  #hasOddTime = false
 
   constructor(
     readonly name: string,
@@ -22,18 +22,18 @@ export class DueReport {
   add(event: DueEvent): void {
     const count = ++this.ends[event._tag]
     const now = this.scheduler.now()
-    const isQuiet = event._tag !== 'Paused' && now < (this.loggedAt.get(event._tag) ?? -Infinity) + quietMs
+    const isQuiet = event._tag !== 'Paused' && now < (this.#loggedAt.get(event._tag) ?? -Infinity) + quietMs
     if (event._tag === 'Done' || isQuiet) return
-    this.loggedAt.set(event._tag, now)
+    this.#loggedAt.set(event._tag, now)
     const total = count > 1 ? ` (${count} such runs so far)` : ''
     this.onTrouble(`The run of ${JSON.stringify(this.name)} for the row ${JSON.stringify(event.id)} ${troubleOf(event)}${total}`)
   }
 
   /** Logs the first time that cannot be meant. `find` looks for one until then. */
   readonly oddTime = (find: () => string | null): void => {
-    const found = this.hasOddTime ? null : find()
+    const found = this.#hasOddTime ? null : find()
     if (found === null) return
-    this.hasOddTime = true
+    this.#hasOddTime = true
     this.onTrouble(`${found} The job ${JSON.stringify(this.name)} takes milliseconds since 1970, such as \`now + 60_000\`.`)
   }
 }

@@ -44,10 +44,10 @@ const holder = ''
 export class Suspects {
   private readonly notes: Map<string, RunNote>
   /** The rows whose runs are noted now. */
-  private readonly running = new Set<string>()
-  private readonly heldAt: number
+  readonly #running = new Set<string>()
+  readonly #heldAt: number
   /** The lost holder has run the first rows. So suspicion ends when as many are done as can run at a time. */
-  private suspected: number
+  #suspected: number
 
   constructor(
     private readonly log: RunLog,
@@ -56,8 +56,8 @@ export class Suspects {
     private readonly wallNow: () => number,
   ) {
     this.notes = new Map(log.notes.map((note) => [note.row, note]))
-    this.suspected = this.notes.delete(holder) ? options.concurrency : 0
-    this.heldAt = wallNow()
+    this.#suspected = this.notes.delete(holder) ? options.concurrency : 0
+    this.#heldAt = wallNow()
   }
 
   /** Notes the holder, and then runs `work$`. A holder that begins to hand over is alive, so its runs do not count. */
@@ -65,7 +65,7 @@ export class Suspects {
     const noted$ = combineLatest([this.log.isOpen$.pipe(distinctUntilChanged()), isDraining$]).pipe(
       mergeMap(([isOpen, isDraining]) => {
         if (!isOpen) return of(true)
-        const withdrawn = isDraining ? [...this.running].map((row) => this.log.write(this.noteOf(row)).pipe(ignoreElements())) : []
+        const withdrawn = isDraining ? [...this.#running].map((row) => this.log.write(this.#noteOf(row)).pipe(ignoreElements())) : []
         return merge(...withdrawn, this.log.write({ row: holder, count: isDraining ? 0 : 1, pausedUntil: null }))
       }),
     )
@@ -78,38 +78,38 @@ export class Suspects {
 
   /** The noted runs of an entry that were lost. */
   lostRuns(entry: string): number {
-    return this.notes.size === 0 ? 0 : this.noteOf(rowOf(entry)).count
+    return this.notes.size === 0 ? 0 : this.#noteOf(rowOf(entry)).count
   }
 
   /** True while another row with a lost run is running. Side by side, both would be blamed again. */
   mustWait(entry: string): boolean {
-    return this.lostRuns(entry) > 0 && [...this.running].some((row) => this.notes.has(row))
+    return this.lostRuns(entry) > 0 && [...this.#running].some((row) => this.notes.has(row))
   }
 
   /** Emits how long the entry pauses from now on. Null if it may run. The pause begins when a holder finds the loss. */
   pause(entry: string): Observable<number> | null {
     if (this.lostRuns(entry) < pausedAt) return null
-    const note = this.noteOf(rowOf(entry))
+    const note = this.#noteOf(rowOf(entry))
     const now = Math.floor(this.wallNow())
     const { min, max } = this.options.pauseMs
     const ms = Math.min(min * 2 ** (note.count - pausedAt), max)
-    if (note.pausedUntil === null) return this.keep({ ...note, pausedUntil: now + ms }).pipe(map(() => ms))
+    if (note.pausedUntil === null) return this.#keep({ ...note, pausedUntil: now + ms }).pipe(map(() => ms))
     return note.pausedUntil > now ? of(Math.min(note.pausedUntil - now, ms)) : null
   }
 
   /** The run of an entry, between two notes if it is suspected. */
   watching(entry: string, attempt: number, run$: Observable<Failure | null>): Observable<Failure | null> {
-    const isSuspected = this.suspected > 0 && timeOf(entry) <= this.heldAt && attempt <= maxNotedAttempts
+    const isSuspected = this.#suspected > 0 && timeOf(entry) <= this.#heldAt && attempt <= maxNotedAttempts
     if (!isSuspected && this.lostRuns(entry) === 0) return this.mark(run$, 0)
-    const note = this.noteOf(rowOf(entry))
+    const note = this.#noteOf(rowOf(entry))
     const ended = (failure: Failure | null): Observable<Failure | null> => {
       const isDone = failure === null || failure.unsent !== undefined
-      if (isDone) this.suspected--
-      this.running.delete(note.row)
-      return this.keep(isDone ? { ...note, count: 0 } : note).pipe(map(() => failure))
+      if (isDone) this.#suspected--
+      this.#running.delete(note.row)
+      return this.#keep(isDone ? { ...note, count: 0 } : note).pipe(map(() => failure))
     }
     return defer(() => {
-      this.running.add(note.row)
+      this.#running.add(note.row)
       return this.log.write({ ...note, count: note.count + 1, pausedUntil: null })
     }).pipe(
       concatMap((isNoted) => (isNoted ? this.mark(run$, note.count + 1) : NEVER)),
@@ -117,11 +117,11 @@ export class Suspects {
     )
   }
 
-  private noteOf(row: string): RunNote {
+  #noteOf(row: string): RunNote {
     return this.notes.get(row) ?? { row, count: 0, pausedUntil: null }
   }
 
-  private keep(note: RunNote): Observable<unknown> {
+  #keep(note: RunNote): Observable<unknown> {
     if (note.count === 0) this.notes.delete(note.row)
     else this.notes.set(note.row, note)
     return this.log.write(note)

@@ -8,6 +8,7 @@ import { eventLoop } from '../../server/eventLoop.js'
 
 it.each([
   [100, ['write', 'work', 'work']],
+  [49, ['write', 'work', 'work']],
   [10, ['work', 'work', 'write']],
 ])('frames after a silence of %d ms leave in one write, in the order %j', async (silentMs, order) => {
   const { clock, pass, turn } = eventLoop()
