@@ -13,7 +13,7 @@ const numberOf = (message: Message): number => ('seq' in message ? message.seq :
 export const nameOf = (message: Message): string =>
   `${message._tag} ${message.from} ${message.to} ${numberOf(message)} ${'leaderCommit' in message ? message.leaderCommit : ''}`
 
-/** One message in so many is enough to compare clocks. The answers to commit notices have no names of their own. */
+/** Clocks are compared by one message in this number. The answers to commit notices have no names of their own. */
 const oneIn = 8
 const isSample = (message: Message): boolean => numberOf(message) > 0 && numberOf(message) % oneIn === 0
 

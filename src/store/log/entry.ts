@@ -61,7 +61,7 @@ export const rolloutEntry = (rollout: RolloutCommand): StoreEntry => ({ _tag: 'E
 
 /**
  * The entry that follows the log in a recovery. That log may have lost sessions, whose names will be given again. So
- * all sessions end, and the pages' sessions get another key. It cannot wait for a format, because it is written into the log
+ * all sessions end, and pages get another signing key. It cannot wait for a format, because it is written into the log
  * of any release. Older releases end the sessions, and keep the key.
  */
 export const encodeRecoveryEntry = (pagesKey: string): Uint8Array =>
