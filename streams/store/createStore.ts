@@ -33,7 +33,7 @@ import { createStoreReader, type StoreReader } from './read/storeReader.js'
 import { codeSkewWarnings, defaultStateLimit, sizeWarnings } from './log/warnings.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { outdatedProblem } from '../../src/store/format/problems.js'
-import { createReplicatedStore } from './replicated.js'
+import { createReplicatedStore, type ReplicatedStore } from './replicated.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
@@ -119,6 +119,33 @@ const checkDispatchOptions = (options: DispatchOptions | undefined): DispatchOpt
 
 const checkMadeFor = whole()
 
+interface DispatchContext
+  extends
+    Pick<ReplicatedStore, 'code' | 'checks'>,
+    Pick<StoreInternals, 'stopped$' | 'isClosing$' | 'maxCommandBytes'>,
+    Pick<StoreOptions<never>, 'heap' | 'maxStateBytes'> {
+  readonly store$: StoreInternals['replica$']
+  readonly outbox: ServerOutbox
+  readonly onDispatch: () => void
+}
+
+/** Checks each command, and adds it to the outbox unless this server must refuse it. */
+const createDispatch = (context: DispatchContext): StoreInternals['dispatchFrom'] => {
+  const { code, checks, store$, stopped$, isClosing$, outbox, maxCommandBytes, maxStateBytes, heap, onDispatch } = context
+  return (origin) =>
+    <V, E>(command: Command, callOptions?: DispatchOptions) => {
+      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
+      onDispatch()
+      if (checks.isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
+      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
+      const valid = code.rootReducer.validate(command, maxCommandBytes)
+      if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
+      if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
+      const marked = origin ? { ...valid, sent: valid.sent && { ...valid.sent, origin } } : valid
+      return outbox.add(marked, signal, user, madeFor) as Dispatched<V, E>
+    }
+}
+
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   makeRaft: typeof createRaft<Uint8Array, StoreResult>,
@@ -150,21 +177,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const reader = createStoreReader({ ...served, outbox, rootReducer, version, maxHistory }) as StoreReader<StateOf<Slices>>
   let background: Subscription | undefined
   let warning: Subscription | undefined
-  const dispatchFrom: StoreInternals['dispatchFrom'] =
-    (origin) =>
-    <V, E>(command: Command, callOptions?: DispatchOptions) => {
-      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
-      if (background === undefined) warning ??= warnOfStart(raft, scheduler)
-      if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
-      const valid = rootReducer.validate(command, maxCommandBytes)
-      if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
-      if (outbox.isFull(tuned.maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
-      return outbox.add(origin ? { ...valid, sent: valid.sent && { ...valid.sent, origin } } : valid, signal, user, madeFor) as Dispatched<
-        V,
-        E
-      >
-    }
+  const onDispatch = (): unknown => background ?? (warning ??= warnOfStart(raft, scheduler))
+  const dispatchFrom = createDispatch({ ...tuned, code, checks, store$, stopped$, isClosing$, outbox, maxCommandBytes, onDispatch })
   const store: Store<StateOf<Slices>> = {
     id: raft.id,
     raft: jobRunner.raft,

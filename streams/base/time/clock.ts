@@ -226,5 +226,8 @@ export const wallNowOf = (scheduler: SchedulerLike & { readonly wallNow?: () => 
  */
 export const endTimeSlice = (scheduler: SchedulerLike & { readonly endTimeSlice?: () => void }): void => scheduler.endTimeSlice?.()
 
+/** The monotonic time of this machine, with the fractions of a millisecond. */
+export const fractionalNow = (): number => performance.now()
+
 /** When this process started, in milliseconds since 1970. */
 export const processStartedAtMs = (): number => performance.timeOrigin

@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import { realClock } from './clock.js'
+import { fractionalNow, realClock } from './clock.js'
 import { preciseNow } from './defaultClock.js'
 
 /** True if the option `scheduler` leaves a server with the time of this machine. */
@@ -7,4 +7,4 @@ export const isRealTime = (scheduler: SchedulerLike = realClock): boolean => sch
 
 /** A monotonic time for measuring work. It has fractions in real time, because most work takes under a millisecond. */
 export const stopwatchOf = (scheduler: SchedulerLike = realClock): (() => number) =>
-  isRealTime(scheduler) ? () => performance.now() : () => preciseNow(scheduler)
+  isRealTime(scheduler) ? fractionalNow : () => preciseNow(scheduler)

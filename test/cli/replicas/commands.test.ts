@@ -272,7 +272,7 @@ it('commands pass a stopped replica, and without a majority only --stale reads',
   expect(await rxraft('dispatch box/noted 8')).toMatchObject({ code: 0 })
   expect(await following.ended).toMatchObject({
     code: 0,
-    out: expect.stringMatching(/^\d+\tSkipped\t.*\n\d+\tReduced\tbox\/noted\t–\t8\n$/),
+    out: expect.stringMatching(/^\d+\tSkipped\t.*\n\d+\tReduced\tbox\/noted\t–\t8\t–\torigin=operator\n$/),
   })
   await stores[2]!.read()
   stores[1]!.kill()
