@@ -140,6 +140,7 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   recorded(raft, recordingIn(data, recorderBytes)).subscribe(events.notice)
   const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
   const backups = countedBackups((how) => backupStream(withOrigin(contents, tuned, autopilot), signalIn(how)))
+  const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
   const admitAdmin: AdmitAdmin = serveAdmin({
     welcome: { id, cluster: tuned.cluster },
     access: () => accessOf(tuned, health()),
@@ -147,6 +148,7 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
       raft,
       readIndex,
       health,
+      metrics: () => probes.metrics(),
       backup: backups.uncounted,
       countBackup: backups.count,
       options: shownOptions(tuned),
@@ -174,7 +176,6 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   stall$.pipe(takeUntil(raft.stopped$)).subscribe()
   if (tuned.listen === null && platform.port === undefined)
     await untilServing(servingLocally({ ...tuned, scheduler, admitAdmin }).pipe(takeUntil(raft.stopped$)), events)
-  const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup: backups.counted, ...probes })
 }
 

@@ -45,6 +45,8 @@ export type Range = t.TypeOf<typeof Range>
 export const Request = t.union(
   [
     t.type({ _tag: t.literal('Status') }),
+    /** The output is Prometheus' text. Replicas of 0.5.0 do not understand this request. */
+    t.type({ _tag: t.literal('Metrics') }),
     t.type({ _tag: t.literal('Members') }),
     t.type({ _tag: t.literal('ChangeMembers'), change: t.UnknownRecord }),
     t.type({ _tag: t.literal('Transfer'), to: orNull(t.string) }),
@@ -52,7 +54,11 @@ export const Request = t.union(
     /** The command has checked a backup and written it. Only then the backup counts in the metrics. */
     t.type({ _tag: t.literal('BackupSaved') }),
     t.type({ _tag: t.literal('Activate'), version: t.number }),
-    t.type({ _tag: t.literal('State'), path: t.readonlyArray(t.string), range: Range, isStale: t.boolean }),
+    t.intersection([
+      t.type({ _tag: t.literal('State'), path: t.readonlyArray(t.string), range: Range, isStale: t.boolean }),
+      /** Asks for marks in the place of large parts. Replicas of 0.5.0 send the whole value. */
+      t.partial({ isBrief: t.boolean }),
+    ]),
     t.type({ _tag: t.literal('Follow'), prefix: t.string, withPatches: t.boolean }),
     t.type({ _tag: t.literal('Dispatch'), type: t.string, payload: orNull(t.string), user: orNull(t.string) }),
   ],
@@ -107,8 +113,9 @@ export const Status = t.intersection([
   // Older releases may lack these.
   t.partial({
     formerCode: orNull(t.type({ message: t.string })),
-    archive: orNull(t.intersection([t.type({ problem: orNull(t.string) }), t.partial({ history: t.string })])),
+    archive: orNull(t.intersection([t.type({ problem: orNull(t.string) }), t.partial({ history: t.string, lagMs: t.number })])),
     voters: t.readonlyArray(NodeId),
+    failureTolerance: t.number,
     /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
     options: orNull(
       t.intersection([

@@ -5,18 +5,22 @@ import { iterate } from '../../base/rx/iterable.js'
 import { present } from '../../base/rx/present.js'
 import { isFailure, lineOfStage } from '../../kv/json/members.js'
 import { jsonOfMembers, reportedStage } from '../../kv/reportedStage.js'
+import type { ScanMembers } from '../../raft/scan/scanServer.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { transferSentence } from '../../raft/sinks/leadershipTransfer.js'
 import { membershipFailure } from '../../raft/sinks/membershipProgress.js'
 import type { ReplicaHealth } from '../health.js'
 import type { Answer, Answers, Caller } from './answers.js'
+import { scanNotation } from './notations.js'
 import { done, elsewhere, type Ending, refused, type Status, unknown } from './protocol.js'
+import { showState } from './showState.js'
 
 /** A replica, as the command line needs it. */
 export interface Administered {
-  readonly raft: Pick<Raft, 'id' | 'state$' | 'changeMembership' | 'transferLeadership'>
+  readonly raft: Pick<Raft, 'id' | 'state$' | 'changeMembership' | 'transferLeadership'> & Partial<Scanned>
   readonly readIndex: () => Observable<{ readonly _tag: string }>
   readonly health: () => ReplicaHealth
+  readonly metrics: () => Promise<string>
   readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
   readonly countBackup: () => void
   readonly options: Exclude<Status['options'], undefined>
@@ -31,6 +35,10 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
     const progress = { term, commitIndex, lastApplied, version, activation, formerCode, options: replica.options }
     return done({ id: replica.raft.id, ...health, ...progress, addresses: addressesOf(replica), store: store() } satisfies Status)
   },
+  Metrics: async (_, { write }) => {
+    await write(await replica.metrics())
+    return done()
+  },
   Members: async () =>
     (await behind(replica)) ?? done({ leader: replica.health().leader, ...jsonOfMembers(serverOf(replica).log.configuration) }),
   ChangeMembers: changingMembers(replica),
@@ -40,7 +48,22 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
     replica.countBackup()
     return done()
   },
+  ...scanAnswers(replica),
 })
+
+type Scanned = Pick<ScanMembers<unknown, never, never>, 'value$' | 'whyUnreadable'>
+
+/** Only a `scanMachine` has a state that its server knows. That state has no versions. */
+const scanAnswers = (replica: Administered): Answers => {
+  const { value$, whyUnreadable } = replica.raft
+  if (value$ === undefined) return {}
+  const show: Answer<'State'> = (request, { write }) => {
+    const reason = whyUnreadable?.() ?? null
+    if (reason !== null) return elsewhere('Unavailable', reason)
+    return showState({ state: present(value$), appliedIndex: serverOf(replica).lastApplied, version: 0 }, request, write, scanNotation)
+  }
+  return { State: async (request, caller) => (request.isStale ? null : await behind(replica)) ?? show(request, caller) }
+}
 
 const readMs = 2_000
 

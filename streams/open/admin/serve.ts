@@ -104,7 +104,10 @@ const answered = async (request: Request | null, caller: Caller, answers: Answer
   if (request === null) return refused('NotUnderstood', 'The replica does not know this request: use the command of its release.')
   const answer = answers[request._tag] as Answer<Request['_tag']> | undefined
   if (answer === undefined)
-    return refused('NoStore', 'This is a replica of `openRaft`, which has no store. It answers status, member, transfer and backup.')
+    return refused(
+      'NoStore',
+      'This is a replica of `openRaft`, which has no store. It answers status, member, transfer and backup, and state for a `scanMachine`.',
+    )
   try {
     return await answer(request, caller)
   } catch (error) {

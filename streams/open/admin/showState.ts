@@ -1,15 +1,15 @@
-import { measureOf } from '../../../src/store/values/measure.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { internals, isTable } from '../../../src/store/values/tableInternals.js'
 import { childOf } from '../../../src/store/values/childOf.js'
 import { isRecord } from '../../../src/store/values/state.js'
-import { escapeKey, joinIntoChunks, jsonPieces, toJson } from '../../../src/store/values/json.js'
+import { joinIntoChunks } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
+import { briefOf, type Notation, storeNotation } from './notations.js'
 import { done, type Ending, refused, type RequestOf, type Shown } from './protocol.js'
-import { indexesOf, showRows } from './showRows.js'
+import { showRows } from './showRows.js'
 
 /** The state of a replica, or of a backup. */
-export type StateAt = Pick<ReplicaState, 'state' | 'appliedIndex' | 'version'>
+export type StateAt = Pick<ReplicaState, 'appliedIndex' | 'version'> & { readonly state: unknown }
 
 /**
  * Writes a part of a state in short pieces: the rows of a table as lines, and any other value as JSON without a line
@@ -17,18 +17,19 @@ export type StateAt = Pick<ReplicaState, 'state' | 'appliedIndex' | 'version'>
  */
 export const showState = async (
   { state, appliedIndex: index, version }: StateAt,
-  { path, range }: RequestOf<'State'>,
+  { path, range, isBrief = false }: RequestOf<'State'>,
   write: Caller['write'],
+  notation: Notation = storeNotation,
 ): Promise<Ending> => {
-  let part: unknown = state
+  let part = notation.toPlain(state)
   for (const key of path) {
     const child = childOf(part, key)
     if (child === undefined) return refused('NotFound', `There is no ${JSON.stringify(key)} ${placeOf(part, key)}`)
-    part = child
+    part = notation.toPlain(child)
   }
   if (isTable(part)) return done({ index, version, page: await showRows(part[internals].contents, range, write) } satisfies Shown)
   if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is not a table: leave out the options for rows.')
-  for (const piece of joinIntoChunks(outlineOf(part))) await write(piece)
+  for (const piece of joinIntoChunks(isBrief ? briefOf(part, notation) : notation.piecesOf(part))) await write(piece)
   return done({ index, version, page: null } satisfies Shown)
 }
 
@@ -43,18 +44,4 @@ const placeOf = (parent: unknown, key: string): string => {
   const named = keys.slice(0, maxNamedKeys).map((one) => JSON.stringify(one.slice(0, 64)))
   const hint = keys.includes(key.split(/[./]/, 1)[0]!) ? ' Write spaces between the keys of a path.' : ''
   return `among the keys [${named.join(', ')}${keys.length > maxNamedKeys ? ', …' : ''}].${hint}`
-}
-
-/** The JSON of a value, with a summary in the place of each table. */
-function* outlineOf(value: unknown): Generator<string, void> {
-  if (isTable(value))
-    yield JSON.stringify({ $table: { rows: value.size, indexes: indexesOf(value[internals].contents).map(({ fields }) => fields.join()) } })
-  else if (!isRecord(value) || !measureOf(value).hasTable) yield* jsonPieces(value, Infinity, toJson)
-  else {
-    for (const [i, [key, part]] of Object.entries(value).entries()) {
-      yield `${i === 0 ? '{' : ','}${JSON.stringify(escapeKey(key))}:`
-      yield* outlineOf(part)
-    }
-    yield '}'
-  }
 }

@@ -1,0 +1,84 @@
+import { escapeKey, jsonPieces, toJson } from '../../../src/store/values/json.js'
+import { measureOf } from '../../../src/store/values/measure.js'
+import { isRecord, tablesOfSlice } from '../../../src/store/values/state.js'
+import { internals, isTable } from '../../../src/store/values/tableInternals.js'
+import { indexesOf } from './showRows.js'
+
+/** How a kind of state is written as JSON for an operator. */
+export interface Notation {
+  /** Converts the top level of a value into a form that JSON has, so that a path can lead through it. */
+  readonly toPlain: (value: unknown) => unknown
+  readonly piecesOf: (value: unknown) => Iterable<string>
+}
+
+const hasParts = (value: unknown): value is object => Array.isArray(value) || isRecord(value)
+
+/** Writes a list or a record. The mark `$more` counts the parts beyond `maxParts`. */
+function* eachPart(value: object, piecesOf: Notation['piecesOf'], maxParts = Infinity): Generator<string, void> {
+  const keys = Array.isArray(value) ? null : Object.keys(value)
+  const { length } = keys ?? (value as ReadonlyArray<unknown>)
+  yield keys === null ? '[' : '{'
+  for (let at = 0; at < Math.min(length, maxParts); at++) {
+    const key = keys?.[at]
+    yield (at === 0 ? '' : ',') + (key === undefined ? '' : `${JSON.stringify(escapeKey(key))}:`)
+    yield* piecesOf(Reflect.get(value, key ?? at))
+  }
+  const more = `"$more":${length - maxParts}`
+  if (length > maxParts) yield keys === null ? `,{${more}}` : `,${more}`
+  yield keys === null ? ']' : '}'
+}
+
+/** The JSON of a value, with a summary in the place of each table. */
+const outlineOf = (value: unknown): Iterable<string> => {
+  if (isTable(value))
+    return [
+      JSON.stringify({ $table: { rows: value.size, indexes: indexesOf(value[internals].contents).map(({ fields }) => fields.join()) } }),
+    ]
+  return isRecord(value) && measureOf(value).hasTable ? eachPart(value, outlineOf) : jsonPieces(value, Infinity, toJson)
+}
+
+export const storeNotation: Notation = { toPlain: (value) => value, piecesOf: outlineOf }
+
+const kindOf = (value: unknown): string => Object.prototype.toString.call(value).slice('[object '.length, -1)
+
+/** A `Map` becomes a record if that keeps its keys apart, and otherwise a list of pairs. */
+const plainMap = (map: ReadonlyMap<unknown, unknown>): unknown => {
+  const types = new Set(Array.from(map.keys(), (key) => typeof key))
+  return types.size > 1 || types.has('object') ? [...map] : Object.fromEntries(map)
+}
+
+const toPlain = (value: unknown): unknown => {
+  if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) return String(value)
+  if (value === undefined || typeof value === 'function' || typeof value === 'symbol') return null
+  if (typeof value !== 'object' || value === null || Array.isArray(value) || kindOf(value) === 'Uint8Array') return value
+  if (kindOf(value) === 'Map') return plainMap(value as ReadonlyMap<unknown, unknown>)
+  if ('toJSON' in value && typeof value.toJSON === 'function') return Reflect.apply(value.toJSON, value, []) ?? null
+  return Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value
+}
+
+const anyPieces = (value: unknown, ancestors: ReadonlyArray<unknown> = []): Iterable<string> => {
+  if (ancestors.includes(value)) return ['{"$circular":true}']
+  const plain = toPlain(value)
+  if (!hasParts(plain)) return [toJson(plain)]
+  const above = [...ancestors, value]
+  return eachPart(plain, (part) => anyPieces(part, above))
+}
+
+/** With a codec of its own, the state of a `scanMachine` may hold any value. */
+export const scanNotation: Notation = { toPlain, piecesOf: anyPieces }
+
+const maxBriefParts = 500
+const maxBriefPartLength = 2_000
+
+/** The first parts of a value, with the mark `$large` for each long one. A slice always keeps its tables. */
+export const briefOf = (value: unknown, notation: Notation): Iterable<string> => {
+  const shortPart = (part: unknown): Iterable<string> => {
+    let json = ''
+    for (const piece of notation.piecesOf(part)) {
+      if ((json += piece).length <= maxBriefPartLength) continue
+      return tablesOfSlice('', part).length > 0 ? briefOf(part, notation) : ['{"$large":true}']
+    }
+    return [json]
+  }
+  return hasParts(value) ? eachPart(value, shortPart, maxBriefParts) : notation.piecesOf(value)
+}
