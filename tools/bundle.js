@@ -6,12 +6,17 @@ import { build } from 'esbuild'
 import { writeLicences } from './licences.js'
 
 /**
- * Writes `main.js`, `worker.js` and `labWorker.js` into `folder`. Files beside them hold the shared code and the code of each command.
+ * Writes `main.js` and the workers into `folder`. Files beside them hold the shared code and the code of each command.
  * Names stay unchanged, and comments name the source files, so that a stack trace is readable without a map.
  */
 export const bundle = async (folder) => {
   const { metafile } = await build({
-    entryPoints: { main: 'cli/main.ts', worker: 'cli/sim/worker.ts', labWorker: 'cli/lab/worker.ts' },
+    entryPoints: {
+      main: 'cli/main.ts',
+      worker: 'cli/sim/worker.ts',
+      labWorker: 'cli/lab/worker.ts',
+      historyWorker: 'cli/dashboard/historyWorker.ts',
+    },
     outdir: folder,
     bundle: true,
     splitting: true,

@@ -22,9 +22,9 @@ import { parseTypedTime } from './time.js'
 
 /* What the actions of `rxraft archive` share: the sink of their place, their times, and their refusals. */
 
-const isBucket = (place: string): boolean => place.includes('://')
+export const isBucket = (place: string): boolean => place.includes('://')
 
-const sinkOf = ({ args: [, typed = ''], io: { env } }: CommandCall): ArchiveSink => {
+export const sinkAt = (typed: string, env: CommandCall['io']['env']): ArchiveSink => {
   // A shell leaves the CR of a file with CRLF in its variables. A replica may have made that very directory.
   const place = existsSync(typed) ? typed : typed.replace(/\r$/, '')
   if (!isBucket(place)) return blockingDirectorySink(place)
@@ -44,7 +44,7 @@ export const accessOf = (call: CommandCall): SinkAccess => {
   const reportListing = longWork(call.io, 'Listing the archive')
   const reportRetry = longWork(call.io, 'Waiting for the sink')
   return {
-    sink: sinkOf(call),
+    sink: sinkAt(call.args[1] ?? '', call.io.env),
     scheduler: realClock,
     onListed: (objects) => reportListing(objects === 0 ? 'searching its folders' : counted(objects, 'object')),
     onRetry: (error) => reportRetry(printable(messageOf(error))),

@@ -14,7 +14,7 @@ export const adviceOn = (answers: Answers): ReadonlyArray<string> => [
 ]
 
 /** A former leader of the same cluster steps down within an election timeout. */
-const twoClusters = (answers: Answers): ReadonlyArray<string> => {
+export const twoClusters = (answers: Answers): ReadonlyArray<string> => {
   const leaders = [...new Set(answers.flatMap(({ id, leader }) => (leader === id ? [id] : [])))]
   if (leaders.length < 2) return []
   return [

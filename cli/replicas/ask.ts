@@ -4,7 +4,7 @@ import { addAbortSignal } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
 import { addressText, isSameAddress } from '../../src/raft/state/address.js'
 import { decodedFrame } from '../../streams/open/admin/frames.js'
-import { adminFrame, Ending, isChange, maxRequestBytes, type Request } from '../../streams/open/admin/protocol.js'
+import { adminFrame, Ending, isChange, maxRequestBytes, type Request, type Welcome } from '../../streams/open/admin/protocol.js'
 import { frameType } from '../../streams/raft/network/tcp/frame.js'
 import type { ReplicaAddress } from '../config/peer.js'
 import { type Details, type Failure, type Outcome, refused, unknown, usage } from '../outcome.js'
@@ -24,6 +24,7 @@ export interface Question<A> {
   readonly request: Request
   /** The time limit for the answer, unless the settings have one. Null: it may take any time. */
   readonly timeoutMs: number | null
+  readonly onWelcome?: (welcome: Welcome) => void
   /** Takes each piece of output. The replica waits meanwhile. An outcome ends the request. */
   readonly onOutput?: (piece: Buffer) => Promise<Outcome | null>
   readonly result: t.Type<A, unknown>
@@ -75,7 +76,8 @@ export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, quest
   const open = question.kept?.take(replica) ?? null
   const connection = open === null ? await connect(cluster, replica) : either.right(open)
   if (either.isLeft(connection)) return { ...connection.left, _tag: 'Elsewhere', leader: null }
-  const { socket } = connection.right
+  const { socket, welcome } = connection.right
+  question.onWelcome?.(welcome)
   const timeoutMs = cluster.timeoutMs ?? question.timeoutMs
   const deadline = timeoutMs === null ? undefined : setTimeout(() => socket.destroy(new Timeout(`it took over ${timeoutMs} ms`)), timeoutMs)
   if (question.signal !== undefined) addAbortSignal(question.signal, socket)

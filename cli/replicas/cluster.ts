@@ -24,16 +24,21 @@ export interface Cluster {
 
 /** Does `work` with the cluster that the settings name. */
 export const withCluster = async (call: CommandCall, work: (cluster: Cluster) => Promise<Outcome>): Promise<Outcome> => {
+  const cluster = await clusterIn(call)
+  return either.isLeft(cluster) ? cluster.left : work(cluster.right)
+}
+
+export const clusterIn = async (call: CommandCall): Promise<either.Either<Outcome, Cluster>> => {
   const { replicas, data, cluster: name, timeoutMs } = call.settings
   const isDataFlag = call.options['data'] !== undefined
-  if (isDataFlag && call.options['replicas'] !== undefined) return usage('Usage', 'give only one of --replicas and --data')
+  if (isDataFlag && call.options['replicas'] !== undefined) return either.left(usage('Usage', 'give only one of --replicas and --data'))
   if (data !== undefined && (isDataFlag || replicas === undefined)) {
     const local = await localReplicaIn(data)
-    return either.isLeft(local) ? local.left : work({ ...local.right, name, timeoutMs })
+    return either.isLeft(local) ? local : either.right({ ...local.right, name, timeoutMs })
   }
-  if (replicas === undefined) return usage('Usage', unnamed)
+  if (replicas === undefined) return either.left(usage('Usage', unnamed))
   const sockets = await socketsFor(call)
-  return either.isLeft(sockets) ? sockets.left : work({ replicas, sockets: sockets.right, name, timeoutMs })
+  return either.isLeft(sockets) ? sockets : either.right({ replicas, sockets: sockets.right, name, timeoutMs })
 }
 
 const unnamed =

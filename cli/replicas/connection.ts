@@ -18,8 +18,7 @@ const welcomeMs = 3_000
 export interface Connection {
   readonly socket: Socket
   readonly frames: AsyncGenerator<Frame, void>
-  /** True if it waits for another request after a `Dispatch`. Former releases hang up. */
-  readonly takesMore: boolean
+  readonly welcome: Welcome
 }
 
 /** A replica hangs up after a minute without a request. One that crossed that would have an unknown outcome. */
@@ -44,7 +43,7 @@ export class KeptConnection {
   keep(replica: ReplicaAddress, connection: Connection): void {
     this.replica = replica
     this.idle = { connection, since: performance.now() }
-    if (!connection.takesMore) this.close()
+    if (connection.welcome.takesMore !== true) this.close()
   }
 
   has(connection: Connection): boolean {
@@ -72,7 +71,7 @@ export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promis
     return isConnected && error !== late ? hungUp(cluster) : refused('Unavailable', `It is not reached (${code ?? message}).`)
   })
   clearTimeout(deadline)
-  if ('id' in welcome) return either.right({ ...connection, takesMore: welcome.takesMore === true })
+  if ('id' in welcome) return either.right({ ...connection, welcome })
   socket.destroy()
   return either.left(welcome)
 }
@@ -80,7 +79,7 @@ export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promis
 const greet = async (
   cluster: Cluster,
   { id }: ReplicaAddress,
-  { socket, frames }: Omit<Connection, 'takesMore'>,
+  { socket, frames }: Omit<Connection, 'welcome'>,
 ): Promise<Welcome | Failure<'Refused'>> => {
   const { sockets, name } = cluster
   const unproven = (peer: typeof id): Failure<'Refused'> | null => {

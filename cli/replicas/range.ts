@@ -50,7 +50,7 @@ export const rangeIn = (call: CommandCall): either.Either<Outcome, Range> => {
  * `7` is a number, `ann` and `"7"` are texts, and `["ann",7]` has a value for each of two fields. Digits that a number
  * would round are a text.
  */
-const valuesIn = (flag: string, text: string): ReadonlyArray<IndexValue> => {
+export const valuesIn = (flag: string, text: string): ReadonlyArray<IndexValue> => {
   if (isRounded(text.trim())) return [text.trim()]
   const json = jsonIn(flag, text)
   if (either.isLeft(json) && !/^["[]/.test(text)) return [text]

@@ -11,7 +11,8 @@ import { adviceOn, whyNoLeader } from './advice.js'
 import { askOne, reasonOf } from './ask.js'
 import { type Cluster, withCluster } from './cluster.js'
 
-type Asked = ReplicaAddress & ({ readonly status: Status } | { readonly status: null; readonly reason: string; readonly message: string })
+export type Asked = ReplicaAddress &
+  ({ readonly status: Status } | { readonly status: null; readonly reason: string; readonly message: string })
 
 /** `rxraft status --replicas`. */
 export const status: Command = (call) =>
@@ -34,14 +35,18 @@ export const status: Command = (call) =>
   })
 
 /** The cluster with its ready followers first. Heavy work at the leader could delay its heartbeats. */
-export const followersFirst = async (cluster: Cluster): Promise<Cluster> => {
+export const followersFirst = async (cluster: Cluster): Promise<Cluster> => ({
+  ...cluster,
+  replicas: preferFollowers(await askMembers(cluster)),
+})
+
+export const preferFollowers = (asked: ReadonlyArray<Asked>): ReadonlyArray<Asked> => {
   const isFollowing = (one: Asked): boolean => one.status?.role === 'Follower' && one.status.reason === null
-  const asked = await askMembers(cluster)
-  return { ...cluster, replicas: [...asked.filter(isFollowing), ...asked.filter((one) => !isFollowing(one))] }
+  return [...asked.filter(isFollowing), ...asked.filter((one) => !isFollowing(one))]
 }
 
 /** Asks the named replicas, and then the other members that they know. */
-const askMembers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
+export const askMembers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
   const named = await askAll(cluster, cluster.replicas)
   return [...named, ...(await askAll(cluster, othersOf(named)))]
 }
@@ -56,7 +61,7 @@ const askAll = (cluster: Cluster, replicas: ReadonlyArray<ReplicaAddress>): Prom
     }),
   )
 
-const newestFirst = (asked: ReadonlyArray<Asked>): ReadonlyArray<Status> =>
+export const newestFirst = (asked: ReadonlyArray<Asked>): ReadonlyArray<Status> =>
   asked.flatMap((one) => one.status ?? []).sort((a, b) => b.term - a.term || b.commitIndex - a.commitIndex)
 
 const othersOf = (asked: ReadonlyArray<Asked>): ReadonlyArray<ReplicaAddress> =>
@@ -88,7 +93,7 @@ const cellsOf = (one: Asked): ReadonlyArray<string> =>
     (text) => text ?? '–',
   )
 
-const notesOf = (one: Asked): ReadonlyArray<string> => {
+export const notesOf = (one: Asked): ReadonlyArray<string> => {
   if (one.status === null) return [`${addressText(one.address)}: ${one.message}`]
   const { id, reason, activation, formerCode, store, archive } = one.status
   return [

@@ -7,7 +7,7 @@ const settings = [...ofReplicas, 'ca', 'cert', 'key', 'timeoutMs'] as const
 export const store: ReadonlyArray<CommandSpec> = [
   {
     usage: 'state [key...]',
-    summary: 'print a part of the state of `openStore`, or rows of a table',
+    summary: 'print a part of the state of `openStore` or a `scanMachine`, or rows of a table',
     notes: [
       'The keys are a path: a slice, a field, a row, and so on. Exits with 4 if there is no such part.',
       'A table is printed as lines of key, tab and row. Any other value is JSON, with a summary in the place of each table.',
@@ -49,6 +49,32 @@ export const store: ReadonlyArray<CommandSpec> = [
     ],
     endsWithout: ['stdout'],
     load: async () => (await import('../replicas/follow.js')).follow,
+  },
+  {
+    usage: 'dashboard',
+    summary: 'show the replicas of `openStore` or `openRaft` in a browser',
+    notes: [
+      'It serves the page itself until it is interrupted, and it only reads (docs/dashboard.md).',
+      'Every holder of its token sees all data. Each read of data is a line on stderr.',
+    ],
+    examples: [
+      'rxraft dashboard --data ./data',
+      'rxraft dashboard --replicas 10.0.0.1:7501 --archive /var/archive',
+      'rxraft dashboard --token-file token.txt --host-names ops.example.org',
+    ],
+    settings: settings.filter((name) => name !== 'timeoutMs'),
+    options: [
+      ['--port <PORT>', 'the port of the page. 0 takes a free one (default: 7300)'],
+      ['--listen <HOST>', 'the address of the page (default: 127.0.0.1)'],
+      ['--insecure', 'allow an address beyond loopback, although the page has no TLS'],
+      ['--host-names <LIST>', 'the host names under which a proxy serves the page'],
+      ['--token-file <FILE>', 'the token that the page asks for (default: a random one, in the printed link)'],
+      ['--payloads', 'also show the payloads of commands'],
+      ['--archive <PLACE>', 'the directory or bucket of the archive, for the history of rows'],
+      ['--history <NAME>', 'the history in that archive (default: the one that the replicas write)'],
+    ],
+    endsWithout: [],
+    load: async () => (await import('../dashboard/dashboard.js')).dashboard,
   },
   {
     usage: 'dispatch <type> [payload]',

@@ -6,8 +6,14 @@ interface BarChartProps {
   readonly label: string
   /** Follows each number of the vertical scale. */
   readonly unit: string
-  /** `from` and `to` are parts of the width, from 0 to 1. */
-  readonly bars: ReadonlyArray<{ readonly from: number; readonly to: number; readonly value: number; readonly title: string }>
+  /** `from` and `to` are parts of the width, from 0 to 1. `kind` is a class. */
+  readonly bars: ReadonlyArray<{
+    readonly from: number
+    readonly to: number
+    readonly value: number
+    readonly title: string
+    readonly kind?: string
+  }>
   readonly ticks: ReadonlyArray<{ readonly at: number; readonly text: string }>
 }
 
@@ -28,10 +34,10 @@ export const BarChart = ({ label, unit, bars, ticks }: BarChartProps) => {
             </text>
           </g>
         ))}
-        {bars.map(({ from, to, value, title }) => {
+        {bars.map(({ from, to, value, title, kind }) => {
           const height = value === 0 ? 0 : Math.max(0.015, value / top)
           return (
-            <rect x={percent(from)} width={percent((to - from) * 0.85)} y={percent(1 - height)} height={percent(height)}>
+            <rect class={kind} x={percent(from)} width={percent((to - from) * 0.85)} y={percent(1 - height)} height={percent(height)}>
               <title>{title}</title>
             </rect>
           )

@@ -6,35 +6,46 @@ import { BarChart } from './barChart.js'
 import { groupOfPage } from './links.js'
 import { barsOf, boundText, leaderIn, type Moment, rememberedMs, together, within } from './metrics.js'
 
-/** The commits of the last minute, and how long commits and writes take. */
+/** The commits of the last minute, and how long commits and writes have taken since the servers started. */
 export const Charts = ({ dashboard, moments }: { readonly dashboard: Dashboard; readonly moments: ReadonlyArray<Moment> }) => {
   const ofGroup = dashboard.shards === null ? '' : `, group ${groupOfPage ?? 0}`
   return (
     <>
-      <Commits moments={moments} />
+      <Rate title="Commits" moments={moments} />
       <Histogram title={`Commit time${ofGroup}`} durations={leaderIn(dashboard)?.figures?.commit ?? null} />
       <Histogram title={`Disk sync${ofGroup}`} durations={together(dashboard.members.flatMap(({ figures }) => figures?.write ?? []))} />
     </>
   )
 }
 
-const Commits = ({ moments }: { readonly moments: ReadonlyArray<Moment> }) => {
+interface RateProps {
+  readonly title: string
+  /** `failing` is the part of `rate` that has failed. */
+  readonly moments: ReadonlyArray<Pick<Moment, 'at' | 'ms' | 'rate'> & { readonly failing?: number }>
+}
+
+/** How often something has happened in each second of the last minute. */
+export const Rate = ({ title, moments }: RateProps) => {
   const { at: now = 0, rate = 0 } = moments.at(-1) ?? {}
   const partOf = (at: number): number => Math.max(0, 1 - (now - at) / rememberedMs)
+  const bars = moments.flatMap(({ at, ms, rate, failing = 0 }) => {
+    const bar = { from: partOf(at - ms), to: partOf(at), value: rate, title: `${count(rate)} a second` }
+    return failing === 0 ? [bar] : [bar, { ...bar, value: failing, title: `${count(failing)} of ${bar.title} failed`, kind: 'failing' }]
+  })
   return (
-    <Panel title="Commits" note={<span class="faint">{count(rate)} a second</span>}>
+    <Panel title={title} note={<span class="faint">{count(rate)} a second</span>}>
       <BarChart
-        label="Commits per second in the last minute"
+        label={`${title} per second in the last minute`}
         unit="/s"
-        bars={moments.map(({ at, ms, rate }) => ({ from: partOf(at - ms), to: partOf(at), value: rate, title: `${count(rate)} a second` }))}
+        bars={bars}
         ticks={[60, 45, 30, 15, 0].map((ago) => ({ at: partOf(now - ago * 1_000), text: ago === 0 ? 'now' : `−${ago} s` }))}
       />
     </Panel>
   )
 }
 
-/** How long something took since the servers started. `durations` is null if no server tells them now. */
-const Histogram = ({ title, durations }: { readonly title: string; readonly durations: Durations | null }) => {
+/** How long something took. `durations` is null if no server tells them now. */
+export const Histogram = ({ title, durations }: { readonly title: string; readonly durations: Durations | null }) => {
   const bars = durations === null ? [] : barsOf(durations)
   const all = Math.max(1, durations?.count ?? 0)
   return (

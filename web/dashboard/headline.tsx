@@ -3,6 +3,7 @@ import { count, size } from '../../streams/api/eventLog/format.js'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { groupOfPage, pageOfStore } from './links.js'
 import { groupsIn, highest, leaderIn, sum } from './metrics.js'
+import { Summary, type Totals } from './summary.js'
 import { healthOf, verdictOf } from './verdict.js'
 
 interface HeadlineProps {
@@ -15,10 +16,10 @@ interface HeadlineProps {
 export const Headline = ({ dashboard, lost }: HeadlineProps) => {
   const { cluster, server, at } = dashboard
   const time = new Date(at).toLocaleTimeString('en-GB')
-  const { health, summary, findings } =
+  const verdict =
     lost === null ? verdictOf(dashboard) : { health: 'Unknown', summary: lost, findings: [`This is what ${server} saw at ${time}.`] }
   const name = cluster ?? 'rxraft'
-  useEffect(() => void (document.title = `${health} · ${name}`), [health, name])
+  useEffect(() => void (document.title = `${verdict.health} · ${name}`), [verdict.health, name])
   return (
     <header>
       <div class="bar">
@@ -35,26 +36,12 @@ export const Headline = ({ dashboard, lost }: HeadlineProps) => {
           seen from {server} at {time}
         </p>
       </div>
-      <div class={`summary ${health}`}>
-        <div class="verdict" role="status">
-          <strong>{health}</strong>
-          <p>{summary}</p>
-          <p class="findings">{findings.length === 0 ? 'Nothing needs attention.' : findings.join(' ')}</p>
-        </div>
-        <dl class="totals">
-          {totalsOf(dashboard).map(([name, value]) => (
-            <div key={name}>
-              <dt>{name}</dt>
-              <dd>{value}</dd>
-            </div>
-          ))}
-        </dl>
-      </div>
+      <Summary verdict={verdict} totals={totalsOf(dashboard)} />
     </header>
   )
 }
 
-const totalsOf = (dashboard: Dashboard): ReadonlyArray<readonly [name: string, value: string]> => {
+const totalsOf = (dashboard: Dashboard): Totals => {
   const { shards, machines, members } = dashboard
   const groups = groupsIn(dashboard)
   const some = <A,>(all: ReadonlyArray<A>, is: (one: A) => boolean): string => `${all.filter(is).length} of ${all.length}`

@@ -10,7 +10,7 @@ interface TokenFormProps {
 }
 
 /** `fetch` throws if a header has other characters. */
-const fitsHeader = (token: string): boolean => /^[ -\xff]+$/.test(token)
+export const fitsHeader = (token: string): boolean => /^[ -\xff]+$/.test(token)
 
 /** Asks for the token of a user, or for the name and the password that give one. */
 export const TokenForm = ({ message, isFirst, onToken }: TokenFormProps) => {
@@ -61,7 +61,7 @@ interface FieldProps {
   readonly onText: (text: string) => void
 }
 
-const Field = ({ label, onText, ...input }: FieldProps) => (
+export const Field = ({ label, onText, ...input }: FieldProps) => (
   <>
     <label for={input.id}>{label}</label>
     <input {...input} autocapitalize="off" required onInput={({ currentTarget }) => onText(currentTarget.value)} />

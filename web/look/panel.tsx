@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { useId } from 'preact/hooks'
 
 interface PanelProps {
-  readonly title: string
+  readonly title: ComponentChildren
   /** Over all columns. */
   readonly wide?: boolean
   /** One more class, by which a page places it. */

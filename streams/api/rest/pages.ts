@@ -67,13 +67,13 @@ const noPages = problem(
 )
 
 /**
- * The folder of the package with the built dashboard: `dist/web/dashboard`, above this module. Null if a bundler has
+ * The folder of the package with a built page, such as `dist/web/dashboard`, above this module. Null if a bundler has
  * put this module elsewhere.
  */
-export const folderAbove = (folder: string): string | null => {
-  const wanted = join(folder, 'web', 'dashboard')
+export const folderAbove = (folder: string, page = 'dashboard'): string | null => {
+  const wanted = join(folder, 'web', page)
   if (existsSync(join(wanted, 'main.js'))) return wanted
-  return dirname(folder) === folder ? null : folderAbove(dirname(folder))
+  return dirname(folder) === folder ? null : folderAbove(dirname(folder), page)
 }
 
 let pages: ReturnType<typeof pagesOf> | undefined

@@ -1,0 +1,102 @@
+import type { Activity, Interval } from '../../streams/open/admin/dashboard.js'
+import type { Durations } from '../../streams/raft/server/durations.js'
+import { growthOf, type Sample, totalOf } from './samples.js'
+import type { Survey } from './survey.js'
+
+/* Turns the replicas' counters, which only grow, into the last minute of each reducer, query and job. */
+
+const windowMs = 60_000
+
+export const commandsCounter = 'store_commands_total'
+
+const kinds = [
+  { kind: 'reducer', label: 'type', counter: commandsCounter, histogram: 'store_reducer_seconds' },
+  { kind: 'query', label: 'query', counter: 'store_queries_total', histogram: 'store_query_seconds' },
+  { kind: 'job', label: 'name', counter: 'store_jobs_total', histogram: 'store_job_seconds' },
+] as const
+
+type Samples = ReadonlyArray<Sample>
+
+export interface Minute {
+  readonly at: number | null
+  readonly commitIndex: number
+  /** The last counters of each member. They stay while it is silent, since a slow reducer may be the cause. */
+  readonly counters: ReadonlyMap<string, Samples>
+  /** The commands that the dashboard has counted itself. */
+  readonly followed: Samples
+  /** The counters of the whole cluster. */
+  readonly totals: Samples
+  readonly intervals: ReadonlyArray<Interval & { readonly growth: Samples }>
+}
+
+export const emptyMinute: Minute = { at: null, commitIndex: 0, counters: new Map(), followed: [], totals: [], intervals: [] }
+
+const isOfActivity = ({ name }: Sample): boolean => kinds.some(({ counter, histogram }) => name === counter || name.startsWith(histogram))
+
+/** While a member lacks metrics, the counters of the others miss commands. Then the followed commands count instead. */
+export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 'members'>, followed: Samples): Minute => {
+  const counters = new Map(
+    members.flatMap(({ name, samples }) => {
+      const own = samples?.filter(isOfActivity) ?? minute.counters.get(name)
+      return own === undefined ? [] : [[name, own] as const]
+    }),
+  )
+  const choose = (reported: Samples, counted: Samples): Samples =>
+    members.some(({ isFormer }) => isFormer) ? [...reported.filter(({ name }) => name !== commandsCounter), ...counted] : reported
+  const growth = choose(
+    [...counters].flatMap(([name, own]) => growthOf(minute.counters.get(name) ?? own, own)),
+    growthOf(minute.followed, followed),
+  )
+  const commitIndex = Math.max(0, ...members.map(({ status }) => status?.commitIndex ?? 0))
+  const commits = minute.commitIndex === 0 ? 0 : Math.max(0, commitIndex - minute.commitIndex)
+  const added = minute.at === null || at <= minute.at ? [] : [{ at, ms: at - minute.at, commits, growth }]
+  const intervals = [...minute.intervals.filter((one) => at - windowMs < one.at && one.at < at), ...added]
+  return { at, commitIndex, counters, followed, totals: choose([...counters.values()].flat(), followed), intervals }
+}
+
+const groupBy = (samples: Samples, label: string): ReadonlyMap<string, Samples> => {
+  const groups = new Map<string, Sample[]>()
+  for (const sample of samples) {
+    const key = sample.labels[label]
+    if (key === undefined) continue
+    if (!groups.has(key)) groups.set(key, [])
+    groups.get(key)?.push(sample)
+  }
+  return groups
+}
+
+const countOutcomes = (samples: Samples, ...outcomes: ReadonlyArray<string>): number =>
+  totalOf(samples.filter(({ labels }) => outcomes.includes(labels['outcome'] ?? '')))
+
+const countFailures = (samples: Samples): number => countOutcomes(samples, 'threw', 'failed')
+
+const countNamed = (samples: Samples, wanted: string): number => totalOf(samples.filter(({ name }) => name === wanted))
+
+export const activitiesOf = ({ totals, intervals }: Minute): ReadonlyArray<Activity> =>
+  kinds.flatMap(({ kind, label, counter, histogram }) => {
+    const growths = intervals.map(({ growth }) => groupBy(growth, label))
+    return Array.from(groupBy(totals, label), ([name, total]): Activity => {
+      const own = growths.map((growth) => growth.get(name) ?? [])
+      return {
+        kind,
+        name,
+        runs: own.map((samples) => countNamed(samples, counter)),
+        failures: own.map(countFailures),
+        declined: countOutcomes(own.flat(), 'declined'),
+        failuresSinceStart: countFailures(total),
+        durations: durationsOf(histogram, total, own.flat()),
+      }
+    })
+  })
+
+/** The growth lacks empty buckets, so the bounds come from the totals. */
+const durationsOf = (histogram: string, total: Samples, growth: Samples): Durations | null => {
+  const bounds = [...groupBy(total, 'le').keys()].filter((bound) => bound !== '+Inf')
+  if (bounds.length === 0) return null
+  const buckets = groupBy(growth, 'le')
+  return {
+    count: countNamed(growth, `${histogram}_count`),
+    sumMs: countNamed(growth, `${histogram}_sum`) * 1_000,
+    atMost: bounds.map((bound) => ({ ms: Math.round(Number(bound) * 1e6) / 1_000, count: totalOf(buckets.get(bound) ?? []) })),
+  }
+}

@@ -1,0 +1,117 @@
+import * as t from 'io-ts'
+import { type FeedItem, type FeedPage, type LiveCommand, maxShownCommands, type Remark } from '../../streams/open/admin/dashboard.js'
+import { shorten } from '../archive/values.js'
+import { count, counted } from '../view/format.js'
+import { commandsCounter } from './activity.js'
+import type { Sample } from './samples.js'
+import type { Line } from '../replicas/follow.js'
+
+/** The feed keeps at most this many characters, which is some ten thousand small commands. */
+const maxKeptLength = 16 << 20
+const maxChanges = 20
+
+const Patch = t.intersection([t.type({ op: t.string, path: t.array(t.union([t.string, t.number])) }), t.partial({ value: t.unknown })])
+
+/** An item is kept as its JSON, because a shortened text would keep its whole original in memory. */
+interface Kept {
+  readonly serial: number
+  readonly json: string
+  /** The text that a filter searches. Null for a remark, which passes each filter. */
+  readonly words: string | null
+}
+
+const textOf = (value: unknown): string => (value === undefined ? '' : shorten(JSON.stringify(value)))
+
+const wordsOf = ({ type, user, isOperator, outcome, changes }: LiveCommand): string =>
+  [type, user, isOperator ? 'operator' : '', outcome, ...changes.map(({ path }) => path.join('/'))].join(' ').toLowerCase()
+
+/** The recent commands, which all tabs read. A hidden payload is dropped on arrival. */
+export class Feed {
+  /** Why no commands arrive now. */
+  problem: string | null = null
+  private kept: Kept[] = []
+  private length = 0
+  /** Serials begin at the time, so that they still grow for a page that outlives this process. */
+  private serial = Date.now() * 1_000
+  private droppedSerial = 0
+  private lastIndex = Infinity
+  private readonly counts = new Map<string, Sample>()
+
+  constructor(private readonly showsPayloads: boolean) {}
+
+  /** The number of commands by type and outcome, in the form of a replica's metrics. */
+  get samples(): ReadonlyArray<Sample> {
+    return [...this.counts.values()]
+  }
+
+  take(line: Line, at: number): void {
+    if ('after' in line) return this.begin(line.after, at)
+    const { index, type, user = null, origin, payload, problem, patches = [] } = line
+    this.lastIndex = index
+    if (type === undefined)
+      return this.add({ _tag: 'Remark', at, text: 'A migration or a snapshot has replaced the state. A snapshot skips commands.' })
+    const outcome = line.outcome === 'Reduced' ? 'applied' : line.outcome.toLowerCase()
+    const key = `${outcome} ${type}`
+    this.counts.set(key, { name: commandsCounter, labels: { type, outcome }, value: (this.counts.get(key)?.value ?? 0) + 1 })
+    this.add({
+      _tag: 'Command',
+      at,
+      index,
+      type,
+      user,
+      isOperator: origin === 'operator',
+      payload: this.showsPayloads ? textOf(payload) : null,
+      outcome,
+      problem: problem === undefined ? null : shorten(problem),
+      changes: patches
+        .slice(0, maxChanges)
+        .filter(Patch.is)
+        .map(({ op, path, value }) => ({ op, path: path.map(String), value: textOf(value) })),
+      changeCount: patches.length,
+    })
+  }
+
+  /** The newest items after a serial that have all words of the filter. A first request has `after` 0. */
+  read(filter: string, after: number): FeedPage {
+    const wanted = filter.toLowerCase().split(/\s+/)
+    const items = this.kept
+      .filter(({ serial, words }) => serial > after && (words === null || wanted.every((word) => words.includes(word))))
+      .slice(-maxShownCommands)
+      .map(({ json }) => JSON.parse(json) as FeedItem)
+      .reverse()
+    if (after > 0 && after < this.droppedSerial)
+      items.push({ _tag: 'Remark', serial: this.droppedSerial, at: Date.now(), text: 'This tab has missed commands here.' })
+    return { items, last: this.serial, problem: this.problem }
+  }
+
+  /** Forgets the oldest items, until at most `length` characters remain. */
+  shrink(length: number): void {
+    let dropped = 0
+    for (const { serial, json } of this.kept) {
+      if (this.length <= length) break
+      this.length -= json.length
+      this.droppedSerial = serial
+      dropped++
+    }
+    this.kept = this.kept.slice(dropped)
+  }
+
+  private begin(after: number, at: number): void {
+    const missed = after - this.lastIndex
+    if (missed > 0)
+      this.add({
+        _tag: 'Remark',
+        at,
+        text: `Commands may be missing here: the dashboard has not followed ${counted(missed, 'entry', 'entries')} up to ${count(after)}.`,
+      })
+    this.lastIndex = after
+    this.problem = null
+  }
+
+  private add(item: LiveCommand | Remark): void {
+    const serial = ++this.serial
+    const json = JSON.stringify({ ...item, serial })
+    this.kept.push({ serial, json, words: item._tag === 'Command' ? wordsOf(item) : null })
+    if ((this.length += json.length) > maxKeptLength) this.shrink(0.75 * maxKeptLength)
+  }
+}

@@ -1,0 +1,13 @@
+import { parentPort, workerData } from 'node:worker_threads'
+import { realClock } from '../../streams/base/time/clock.js'
+import type { SearchEvent } from '../../streams/open/admin/dashboard.js'
+import { chooseInventory } from '../../streams/open/archive/openArchive.js'
+import { sinkAt } from '../archive/place.js'
+import { searchHistory } from './history.js'
+import type { Order } from './searches.js'
+
+/* The thread of one search. An error ends it, and reaches the thread that has started it. */
+
+const { place, history, ...search } = workerData as Order
+const access = { sink: sinkAt(place, process.env), scheduler: realClock }
+await searchHistory(access, await chooseInventory(access, history), search, (event: SearchEvent) => parentPort?.postMessage(event))

@@ -1,0 +1,84 @@
+import { addressText } from '../../src/raft/state/address.js'
+import type { Figures, Overview } from '../../streams/open/admin/dashboard.js'
+import { adviceOn } from '../replicas/advice.js'
+import { newestFirst } from '../replicas/status.js'
+import { activitiesOf, emptyMinute, type Minute, stepMinute } from './activity.js'
+import { type Sample, totalOf } from './samples.js'
+import type { Survey, Surveyed } from './survey.js'
+import { verdictOf } from './verdict.js'
+
+/** What the dashboard knows after a poll. */
+export interface Knowledge {
+  readonly latest: Survey
+  /** The last survey that a replica has answered. Its figures stay on the page while none answers. */
+  readonly answered: Survey | null
+  readonly minute: Minute
+}
+
+export const learn = (before: Knowledge | null, latest: Survey, followed: ReadonlyArray<Sample>): Knowledge => {
+  const { answered = null, minute = emptyMinute } = before ?? {}
+  return latest.members.some(({ status }) => status !== null)
+    ? { latest, answered: latest, minute: stepMinute(minute, latest, followed) }
+    : { latest, answered, minute }
+}
+
+export const overviewOf = ({ latest, answered, minute }: Knowledge, hasArchive: boolean): Overview => {
+  const { members } = answered ?? latest
+  const figures = figuresOf(members, minute)
+  return {
+    ...figures,
+    cluster: members.flatMap(({ clusterName }) => clusterName ?? [])[0] ?? null,
+    at: answered?.at ?? null,
+    verdict: verdictOf(latest.members, figures),
+    notes: notesOn(members),
+    hasArchive,
+  }
+}
+
+const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures => {
+  const answers = newestFirst(members)
+  const newest = answers.find(({ role }) => role === 'Leader') ?? answers[0]
+  const pages = members.flatMap(({ samples }) => samples ?? []).filter(({ name }) => name === 'pages')
+  return {
+    members: members.map(({ name, address, status }) => ({
+      id: name,
+      address: addressText(address),
+      votes: newest?.voters?.some((id) => id === name) ?? true,
+      figures: status && {
+        role: status.role,
+        isReady: status.reason === null,
+        behind: Math.max(0, minute.commitIndex - status.lastApplied),
+        applied: status.lastApplied,
+        version: status.version,
+      },
+    })),
+    store: newest?.store ?? null,
+    archiveLagMs: newest?.archive?.lagMs ?? null,
+    pages: pages.length === 0 ? null : totalOf(pages),
+    due: dueIn(members.find(({ status }) => status === newest)?.samples ?? []),
+    intervals: minute.intervals.map(({ at, ms, commits }) => ({ at, ms, commits })),
+    activities: activitiesOf(minute),
+  }
+}
+
+const dueIn = (samples: ReadonlyArray<Sample>): Figures['due'] =>
+  samples
+    .filter(({ name }) => name === 'due_rows')
+    .map(({ labels: { name = '' }, value: rows }) => ({
+      name,
+      rows,
+      lagMs: 1_000 * totalOf(samples.filter((one) => one.name === 'due_lag_seconds' && one.labels['name'] === name)),
+    }))
+
+const notesOn = (members: ReadonlyArray<Surveyed>): ReadonlyArray<string> => {
+  const answers = newestFirst(members)
+  const former = members.filter(({ isFormer, status }) => isFormer && status?.store !== null).map(({ name }) => name)
+  const lack =
+    `The release of rxraft at ${former.join(', ')} sends no metrics: upgrade it to see its latencies, queries, pages and due work. ` +
+    'Until then the dashboard counts the commands that it follows while a tab is open.'
+  return [
+    ...(former.length > 0 ? [lack] : []),
+    ...new Set(answers.flatMap(({ activation, formerCode }) => [activation, formerCode].flatMap((note) => note?.message ?? []))),
+    ...adviceOn(answers),
+  ]
+}

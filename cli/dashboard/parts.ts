@@ -1,0 +1,63 @@
+import * as t from 'io-ts'
+import { formerKey, withPlainKeys } from '../../src/store/values/escapedKeys.js'
+import type { Branch, Fields, Leaf, Path, Rows, TableSummary } from '../../streams/open/admin/dashboard.js'
+import { shorten } from '../archive/values.js'
+import { counted } from '../view/format.js'
+
+/* Turns a replica's JSON, with its marks, into short texts for the page. */
+
+const maxFields = 500
+const maxColumns = 8
+
+const TableMark = t.type({ $table: t.type({ rows: t.number, indexes: t.array(t.string) }) })
+const MoreMark = t.type({ $more: t.number })
+const LargeMark = t.type({ $large: t.boolean })
+
+const parse = (json: string): unknown => JSON.parse(withPlainKeys(json))
+
+const jsonOf = (value: unknown): string =>
+  JSON.stringify(value).replace(/(?<=[{,])"(\$#[\d,]+)":/g, (_, key: string) => `${JSON.stringify(formerKey(key))}:`)
+
+/** The fields or items of a value under the keys of a path. A single `$` begins a mark, and a user's `$` is doubled. */
+const childrenOf = (value: unknown): ReadonlyArray<readonly [key: string, child: unknown]> =>
+  Object.entries(typeof value === 'object' && value !== null ? value : {})
+    .map(([key, child]: [string, unknown]) => [formerKey(key), child] as const)
+    .filter(([key, child]) => (Array.isArray(value) ? !MoreMark.is(child) : !/^\$(?!\$)/.test(key)))
+    .map(([key, child]) => [key.replace(/^\$/, ''), child])
+
+const tablesIn = (value: unknown, path: Path, depth: number): ReadonlyArray<TableSummary> => {
+  if (TableMark.is(value)) return [{ path, ...value.$table }]
+  return depth === 0 ? [] : childrenOf(value).flatMap(([key, child]) => tablesIn(child, [...path, key], depth - 1))
+}
+
+const previewOf = (value: unknown): string => {
+  if (TableMark.is(value)) return `a table of ${counted(value.$table.rows, 'row')}`
+  if (LargeMark.is(value)) return 'a large value'
+  if (tablesIn(value, [], 1).length === 0) return shorten(jsonOf(value))
+  return shorten(
+    fieldsOf(value, maxFields)
+      .map((field) => field.join(': '))
+      .join(' · '),
+  )
+}
+
+const fieldsOf = (value: unknown, max: number): Fields =>
+  childrenOf(value)
+    .slice(0, max)
+    .map(([key, child]) => [key, previewOf(child)])
+
+/** Reads a line of a table. A row that is not a record has the one field `value`. */
+export const rowIn = (line: string): Rows['rows'][number] => {
+  const [key = '', json = ''] = line.split('\t')
+  const fields = json.startsWith('{') ? fieldsOf(parse(json), maxColumns) : []
+  return { key: JSON.parse(key) as string, fields: fields.length > 0 ? fields : [['value', shorten(json)]] }
+}
+
+export const valueIn = (json: string, path: Path): Branch | Leaf => {
+  const value = parse(json)
+  const fields = fieldsOf(value, maxFields)
+  if (fields.length === 0) return { _tag: 'Leaf', text: json }
+  const end: unknown = Array.isArray(value) ? value.at(-1) : value
+  const more = MoreMark.is(end) ? end.$more : childrenOf(value).length - fields.length
+  return { _tag: 'Branch', fields, more, tables: tablesIn(value, path, 2) }
+}

@@ -1,0 +1,54 @@
+import type { Activity, Figures, Verdict } from '../../streams/open/admin/dashboard.js'
+import { twoClusters, whyNoLeader } from '../replicas/advice.js'
+import { newestFirst } from '../replicas/status.js'
+import { count, counted, duration, size } from '../view/format.js'
+import { sum } from './samples.js'
+import type { Surveyed } from './survey.js'
+
+const nearlyFull = 0.8
+const overdueMs = 60_000
+const maxNamedActivities = 3
+
+/** Judges the application together with its cluster, because a cluster can be well while every command fails. */
+export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): Verdict => {
+  const answers = newestFirst(members)
+  const ofMembers = [...twoClusters(answers), ...new Set(members.flatMap(troublesOf))]
+  if (answers.length === 0) return { health: 'Unknown', summary: 'No replica answers the dashboard.', findings: ofMembers }
+  const findings = [...failuresOf(figures.activities), ...ofMembers, ...backlogsOf(figures)]
+  const witness = answers.find(({ role }) => role === 'Leader') ?? answers.find(({ leader, reason }) => leader !== null && reason === null)
+  if (witness === undefined)
+    return { health: 'Unavailable', summary: 'The cluster takes no commands.', findings: [whyNoLeader(answers), ...findings] }
+  const voters = figures.members.filter(({ votes }) => votes)
+  const spare = voters.filter((one) => one.figures !== null).length - Math.floor(voters.length / 2) - 1
+  const tolerance = Math.min(spare, witness.failureTolerance ?? spare)
+  const summary = `The cluster takes commands. ${tolerance > 0 ? counted(tolerance, 'replica') : 'No replica'} may fail.`
+  return { health: findings.length === 0 ? 'Healthy' : 'Degraded', summary, findings }
+}
+
+const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
+  const { name } = member
+  if (member.status === null) return [`${name} does not answer. ${member.message}`]
+  const { reason, store, archive } = member.status
+  return [store?.hashAlarm, reason && `${name} is not ready. ${reason}`, archive?.problem].flatMap((trouble) => trouble ?? [])
+}
+
+const failuresOf = (activities: ReadonlyArray<Activity>): ReadonlyArray<string> => {
+  const sentences = activities
+    .filter(({ failures }) => sum(failures) > 0)
+    .sort((a, b) => sum(b.failures) - sum(a.failures))
+    .map(
+      ({ kind, name, runs, failures }) =>
+        `The ${kind} ${name} has failed in ${count(sum(failures))} of ${counted(sum(runs), 'recent run')}.`,
+    )
+  const more = sentences.length - maxNamedActivities
+  return more > 1 ? [...sentences.slice(0, maxNamedActivities), `${count(more)} more have failed too.`] : sentences
+}
+
+const backlogsOf = ({ store, due }: Figures): ReadonlyArray<string> => {
+  const { bytes = 0, maxBytes = null } = store ?? {}
+  const isFull = maxBytes !== null && bytes >= nearlyFull * maxBytes
+  return [
+    ...(isFull ? [`The state has ${size(bytes)} of ${size(maxBytes)}: delete rows, or raise maxStateBytes.`] : []),
+    ...due.filter(({ lagMs }) => lagMs > overdueMs).map(({ name, lagMs }) => `The due work ${name} is ${duration(lagMs)} late.`),
+  ]
+}

@@ -1,0 +1,27 @@
+import type { ComponentChildren } from 'preact'
+
+export type Totals = ReadonlyArray<readonly [name: string, value: ComponentChildren]>
+
+interface SummaryProps {
+  readonly verdict: { readonly health: string; readonly summary: string; readonly findings: ReadonlyArray<string> }
+  readonly totals: Totals
+}
+
+/** A verdict in its colour, beside the main figures. */
+export const Summary = ({ verdict: { health, summary, findings }, totals }: SummaryProps) => (
+  <div class={`summary ${health}`}>
+    <div class="verdict" role="status">
+      <strong>{health}</strong>
+      <p>{summary}</p>
+      <p class="findings">{findings.length === 0 ? 'Nothing needs attention.' : findings.join(' ')}</p>
+    </div>
+    <dl class="totals">
+      {totals.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  </div>
+)

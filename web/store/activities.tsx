@@ -1,0 +1,165 @@
+import { useState } from 'preact/hooks'
+import { count } from '../../streams/api/eventLog/format.js'
+import type { Activity, Overview } from '../../streams/open/admin/dashboard.js'
+import { Histogram, Rate } from '../dashboard/charts.js'
+import { boundText, sum, within } from '../dashboard/metrics.js'
+import { Panel } from '../look/panel.js'
+import { commandsWith, useLatest } from './api.js'
+import { linkTo } from './place.js'
+import { timeOf } from './texts.js'
+
+interface Column {
+  readonly title: string
+  /** `more` is left out where the page is narrow, and `bad` is red unless it is zero. */
+  readonly kind: string
+  readonly figure: (activity: Activity, seconds: number) => number | null
+  readonly text: (figure: number) => string
+}
+
+const latency = (part: number): Pick<Column, 'figure' | 'text'> => ({
+  figure: ({ durations }) => (durations === null || durations.count === 0 ? null : (within(durations, part) ?? Number.MAX_VALUE)),
+  text: (ms) => boundText(ms === Number.MAX_VALUE ? null : ms),
+})
+
+const rateText = (rate: number): string => `${rate < 10 ? Number(rate.toPrecision(rate < 1 ? 1 : 2)) : count(rate)}/s`
+
+const columns: ReadonlyArray<Column> = [
+  { title: 'Rate', kind: '', figure: ({ runs }, seconds) => (seconds === 0 ? null : sum(runs) / seconds), text: rateText },
+  { title: 'Failed', kind: 'bad', figure: ({ failures }) => sum(failures), text: count },
+  { title: 'Ever failed', kind: 'more', figure: ({ failuresSinceStart }) => failuresSinceStart, text: count },
+  { title: 'Declined', kind: 'more', figure: ({ kind, declined }) => (kind === 'reducer' ? declined : null), text: count },
+  { title: 'p50', kind: 'more', ...latency(0.5) },
+  { title: 'p99', kind: '', ...latency(0.99) },
+]
+
+const keyOf = ({ kind, name }: Activity): string => `${kind} ${name}`
+
+const isIdle = ({ runs }: Activity): number => Number(sum(runs) === 0)
+
+/** A sortable table of the application's code, and the charts of the chosen row. At first, failures come first. */
+export const Activities = ({ activities, intervals }: Pick<Overview, 'activities' | 'intervals'>) => {
+  const [order, setOrder] = useState({ title: 'Failed', isAscending: false })
+  const [chosenKey, choose] = useState<string | null>(null)
+  const seconds = sum(intervals.map(({ ms }) => ms)) / 1_000
+  const column = columns.find(({ title }) => title === order.title)
+  const compare = (a: Activity, b: Activity): number =>
+    column === undefined ? a.name.localeCompare(b.name) : (column.figure(a, seconds) ?? -1) - (column.figure(b, seconds) ?? -1)
+  const sorted = activities.toSorted(
+    (a, b) => (order.isAscending ? compare(a, b) : compare(b, a)) || b.failuresSinceStart - a.failuresSinceStart || isIdle(a) - isIdle(b),
+  )
+  const chosen = sorted.find((one) => keyOf(one) === chosenKey) ?? sorted[0]
+  const direction = order.isAscending ? 'ascending' : 'descending'
+  const heading = (title: string, kind: string) => (
+    <th scope="col" class={kind} aria-sort={title === order.title ? direction : undefined}>
+      <button type="button" onClick={() => setOrder({ title, isAscending: title === order.title ? !order.isAscending : title === 'Name' })}>
+        {title}
+      </button>
+    </th>
+  )
+  return (
+    <>
+      <Panel
+        title="Reducers, queries and jobs"
+        kind="major tall"
+        wide={chosen === undefined}
+        note={<span class="faint">in the last {count(Math.min(60, seconds))} s</span>}
+      >
+        <div class="scrolled">
+          <table class="fixed activities">
+            <thead>
+              <tr>
+                {heading('Name', '')}
+                <th scope="col" class="more">
+                  Runs
+                </th>
+                {columns.map(({ title, kind }) => heading(title, `number ${kind}`))}
+              </tr>
+            </thead>
+            <tbody>
+              {sorted.map((one) => (
+                <Row key={keyOf(one)} activity={one} seconds={seconds} isChosen={one === chosen} onChoose={() => choose(keyOf(one))} />
+              ))}
+            </tbody>
+          </table>
+        </div>
+        {chosen === undefined && <p class="faint">Nothing has run yet.</p>}
+        {chosen?.kind === 'reducer' && chosen.failuresSinceStart > 0 && <LastError key={chosen.name} type={chosen.name} />}
+      </Panel>
+      {chosen !== undefined && <Charts activity={chosen} intervals={intervals} />}
+    </>
+  )
+}
+
+interface RowProps {
+  readonly activity: Activity
+  readonly seconds: number
+  readonly isChosen: boolean
+  readonly onChoose: () => void
+}
+
+const Row = ({ activity, seconds, isChosen, onChoose }: RowProps) => (
+  <tr>
+    <th scope="row">
+      <button type="button" aria-pressed={isChosen} onClick={onChoose}>
+        {activity.name}
+      </button>{' '}
+      {activity.kind !== 'reducer' && <small class="faint">{activity.kind}</small>}
+    </th>
+    <td class="more">
+      <Sparkline {...activity} />
+    </td>
+    {columns.map(({ kind, figure, text }) => {
+      const value = figure(activity, seconds)
+      return <td class={`number ${kind} ${value ? '' : 'faint'}`}>{value === null ? '–' : text(value)}</td>
+    })}
+  </tr>
+)
+
+const Sparkline = ({ runs, failures }: Activity) => {
+  const top = Math.max(1, ...runs)
+  const outline = (counts: ReadonlyArray<number>): string =>
+    `M${60 - counts.length} 1${counts.map((one) => `V${1 - one / top}h1`).join('')}V1z`
+  return (
+    <svg class="sparkline" viewBox="0 0 60 1" preserveAspectRatio="none" role="img" aria-label={count(sum(runs))}>
+      <path d={outline(runs)} />
+      <path d={outline(failures)} class="failing" />
+    </svg>
+  )
+}
+
+const Charts = ({
+  activity: { name, runs, failures, durations },
+  intervals,
+}: { readonly activity: Activity } & Pick<Overview, 'intervals'>) => (
+  <>
+    <Rate
+      title={`Runs of ${name}`}
+      moments={intervals.map(({ at, ms }, i) => ({
+        at,
+        ms,
+        rate: (1_000 * (runs[i] ?? 0)) / ms,
+        failing: (1_000 * (failures[i] ?? 0)) / ms,
+      }))}
+    />
+    <Histogram title="Its latency" durations={durations} />
+  </>
+)
+
+const LastError = ({ type }: { readonly type: string }) => {
+  const filter = `${type} threw`
+  const last = useLatest(() => commandsWith(filter), [filter])
+    ?.items.filter((item) => item._tag === 'Command')
+    .find((command) => command.type === type && command.problem !== null)
+  return (
+    <p class="lastError">
+      <a href={linkTo('commands', { filter })}>Errors of {type}</a>
+      {last === undefined ? (
+        <span class="faint">Earlier errors are in the replicas' logs.</span>
+      ) : (
+        <code class="bad">
+          {timeOf(last.at)} {last.problem}
+        </code>
+      )}
+    </p>
+  )
+}

@@ -1,0 +1,99 @@
+import { count, duration } from '../../streams/api/eventLog/format.js'
+import type { Member, Overview } from '../../streams/open/admin/dashboard.js'
+import { Rate } from '../dashboard/charts.js'
+import { Panel } from '../look/panel.js'
+import { Role } from '../look/role.js'
+import { Activities } from './activities.js'
+
+/** The first view: the replicas, and what the application does on them. */
+export const Cluster = ({ overview }: { readonly overview: Overview }) => {
+  const { members, intervals, store, due, notes } = overview
+  return (
+    <>
+      <Members members={members} />
+      <Rate title="Commits" moments={intervals.map((one) => ({ ...one, rate: (1_000 * one.commits) / one.ms }))} />
+      {store !== null && <Activities {...overview} />}
+      {due.length > 0 && <DueWork due={due} />}
+      {notes.length > 0 && (
+        <Panel title="Notes" kind="major" wide={due.length === 0}>
+          {notes.map((note) => (
+            <p key={note}>{note}</p>
+          ))}
+        </Panel>
+      )}
+    </>
+  )
+}
+
+const roles = ['Leader', 'Follower', 'Candidate', 'PreCandidate'] as const
+
+const MemberRow = ({ id, address, votes, figures }: Member) => (
+  <tr>
+    <th scope="row" title={address}>
+      {id}
+    </th>
+    <td>
+      <Role of={roles.find((role) => role === figures?.role) ?? 'Down'} />
+      {!votes && <span class="faint aside">no vote</span>}
+    </td>
+    <td>{figures?.isReady === true ? <span class="state Healthy">yes</span> : <span class="state Unavailable">no</span>}</td>
+    <td class="number">{figures === null ? '–' : count(figures.behind)}</td>
+    <td class="number more">{figures === null ? '–' : count(figures.applied)}</td>
+    <td class="number">{figures?.version ?? '–'}</td>
+  </tr>
+)
+
+const Members = ({ members }: Pick<Overview, 'members'>) => (
+  <Panel title="Replicas" kind="major">
+    <table class="servers">
+      <thead>
+        <tr>
+          <th scope="col">Name</th>
+          <th scope="col">Role</th>
+          <th scope="col">Ready</th>
+          <th scope="col" class="number">
+            Behind
+          </th>
+          <th scope="col" class="number more">
+            Applied
+          </th>
+          <th scope="col" class="number">
+            Version
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {members.map((member) => (
+          <MemberRow key={member.id} {...member} />
+        ))}
+      </tbody>
+    </table>
+  </Panel>
+)
+
+const DueWork = ({ due }: Pick<Overview, 'due'>) => (
+  <Panel title="Due work">
+    <table class="fixed">
+      <thead>
+        <tr>
+          <th scope="col">Name</th>
+          <th scope="col" class="number">
+            Rows due
+          </th>
+          <th scope="col" class="number">
+            Late by
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {due.map(({ name, rows, lagMs }) => (
+          <tr key={name}>
+            <th scope="row">{name}</th>
+            <td class="number">{count(rows)}</td>
+            <td class="number">{duration(lagMs)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  </Panel>
+)
