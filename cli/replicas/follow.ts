@@ -14,7 +14,8 @@ const Change = t.intersection([
   t.type({ index: t.number, outcome: t.string }),
   t.partial({ type: t.string, user: t.string, origin: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
 ])
-const Line = t.union([Change, t.type({ after: t.number })])
+export const Line = t.union([Change, t.type({ after: t.number })])
+export type Line = t.TypeOf<typeof Line>
 
 /** `rxraft follow [TYPE]`: the commands of a store as they are reduced. */
 export const follow: Command = async (call) => {
