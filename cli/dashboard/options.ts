@@ -24,7 +24,7 @@ const mistake = (message: string): either.Either<Outcome, never> => either.left(
 /** Only flags open the dashboard to a network, because `RXRAFT_LISTEN` may be meant for a key/value server. */
 export const optionsIn = async (call: CommandCall): Promise<either.Either<Outcome, DashboardOptions>> => {
   const { options, settings, io } = call
-  const port = wholeOption(call, 'port', 7300, { max: 65_535 })
+  const port = wholeOption(call, 'port', 7300, { min: 0, max: 65_535 })
   if (either.isLeft(port)) return port
   const host = textOption(call, 'listen')?.replace(/^\[|\]$/g, '') ?? '127.0.0.1'
   if (!isLoopback(host) && options['insecure'] !== true)

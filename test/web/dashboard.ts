@@ -2,7 +2,6 @@ import { strict as assert } from 'node:assert'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import type { Page } from 'playwright-core'
 import { exhaustMap, filter, firstValueFrom, timer } from 'rxjs'
 import { Servers } from '../cluster/servers.js'
@@ -204,8 +203,6 @@ const checks: Readonly<Record<string, Check['check']>> = {
 export const dashboard: Site = {
   name: 'dashboard',
   open: async () => {
-    const { default: build } = (await import(pathToFileURL('tools/buildOnce.js').href)) as { default: () => void }
-    build()
     const cluster = await serving(ids)
     servers = cluster.servers
     return { url: servers.urlOf('n1'), close: cluster.close }

@@ -20,8 +20,8 @@ interface Finding {
   readonly nodes: ReadonlyArray<{ readonly html: string }>
 }
 
-const isUsable = async (page: Page): Promise<void> => {
-  await page.addScriptTag({ path: axe })
+export const isUsable = async (page: Page): Promise<void> => {
+  await page.evaluate(readFileSync(axe, 'utf8'))
   const findings = (await page.evaluate('axe.run().then(({ violations }) => violations)')) as ReadonlyArray<Finding>
   const serious = findings.filter(({ impact }) => impact === 'serious' || impact === 'critical')
   assert.deepEqual(
@@ -62,8 +62,7 @@ const screens = [360, 1_440].flatMap((width) => (['light', 'dark'] as const).map
 export const looks = (name: string, folder: string, shots: string | null): ReadonlyArray<Check> => [
   ...screens.map(({ width, colorScheme }) => ({
     name: `${name} fits a screen of ${width} pixels, ${colorScheme}, and can be read by a screen reader`,
-    // The policy of a page forbids scripts of others, such as axe-core.
-    options: { viewport: { width, height: 800 }, colorScheme, bypassCSP: true },
+    options: { viewport: { width, height: 800 }, colorScheme },
     check: async (page: Page, url: string): Promise<void> => {
       await page.goto(url)
       await page.getByRole('heading', { level: 1 }).waitFor()

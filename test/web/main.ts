@@ -8,20 +8,21 @@ import { tool } from '../../bench/tool.js'
 import { chat } from './chat.js'
 import { dashboard } from './dashboard.js'
 import { looks } from './looks.js'
-import { pictures } from './pictures.js'
+import { pictureOfStore, pictures } from './pictures.js'
 import { playground } from './playground.js'
 import type { Check, Site } from './site.js'
 import { speedOf } from './speed.js'
+import { store } from './store/checks.js'
 import { todos } from './todos.js'
 
 /* `npm run harness -- web` builds the pages, opens them in Chromium, and does what a reader does. */
 
-const sites: ReadonlyArray<Site> = [playground, dashboard, chat, todos]
+const sites: ReadonlyArray<Site> = [playground, dashboard, store, chat, todos]
 
 const program = tool('web', 'Opens the pages in Chromium and does what a reader does. Exits with 1 if something is wrong.')
   .argument('[part...]', 'only checks whose names have one of these parts')
   .option('--shots <FOLDER>', 'put a picture of each page on each screen there')
-  .option('--pictures', 'only make the pictures of the dashboard and the playground in docs/ anew')
+  .option('--pictures', 'only make the pictures of the store, the dashboard and the playground in docs/ anew')
   .option('--speed', 'only tell how fast the playground is')
   .option('--json', 'the result as one line of JSON, last, on stdout')
   .parse()
@@ -31,8 +32,8 @@ const {
   pictures: draws = false,
   shots = null,
 } = program.opts<{ json?: true; speed?: true; pictures?: true; shots?: string }>()
-const isChosen = ({ name }: Check): boolean =>
-  !speed && !draws && (program.args.length === 0 || program.args.some((part) => name.includes(part)))
+const isNamed = (name: string): boolean => program.args.length === 0 || program.args.some((part) => name.includes(part))
+const isChosen = ({ name }: Check): boolean => !speed && !draws && isNamed(name)
 
 /** Runs a check on a page of its own. An error in a page is a failure too. Null if nothing is wrong. */
 const wrongIn = async (browser: Browser, url: string, { options, check }: Check): Promise<string | null> => {
@@ -49,6 +50,8 @@ const wrongIn = async (browser: Browser, url: string, { options, check }: Check)
   return errors.length === 0 ? null : errors.join('\n')
 }
 
+const { default: build } = (await import(pathToFileURL('tools/buildOnce.js').href)) as { default: () => void }
+build()
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-web-'))
 const { bundlePages } = (await import(pathToFileURL('tools/web.js').href)) as { bundlePages: (folder: string) => Promise<unknown> }
 await bundlePages(folder)
@@ -57,17 +60,21 @@ let count = 0
 let failed = 0
 for (const { name, open, checks } of sites) {
   const built = join(folder, name)
-  const { url, close } = await open(built)
-  for (const check of [...looks(name, built, shots), ...checks].filter(isChosen)) {
+  const chosen = [...looks(name, built, shots), ...checks].filter(isChosen)
+  const isTimed = speed && name === 'playground'
+  if (chosen.length === 0 && !isTimed) continue
+  const { url, close } = await open(built, shots)
+  for (const check of chosen) {
     const wrong = await wrongIn(browser, url, check)
     count++
     if (wrong !== null) failed++
     console.error(wrong === null ? `✓ ${check.name}` : `✗ ${check.name}\n${wrong}`)
   }
-  if (speed && name === 'playground') console.log(await speedOf(browser, url))
+  if (isTimed) console.log(await speedOf(browser, url))
   await close()
 }
-if (draws) await pictures(browser, pathToFileURL(join(folder, 'playground', 'index.html')).href)
+if (draws && isNamed('store')) await pictureOfStore(browser)
+if (draws && isNamed('dashboard playground')) await pictures(browser, pathToFileURL(join(folder, 'playground', 'index.html')).href)
 await browser.close()
 rmSync(folder, { recursive: true })
 console.error(`${count} checks, ${failed} failed`)

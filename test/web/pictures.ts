@@ -5,6 +5,7 @@ import { concatMap, exhaustMap, from, lastValueFrom, takeUntil, timer } from 'rx
 import { run } from '../e2e/processes.js'
 import { leaderOn, serving, shardsSettled, verdictOn } from './dashboard.js'
 import { laptop } from './looks.js'
+import { openShop } from './store/shop.js'
 
 /*
  * `npm run harness -- web --pictures` makes the pictures of the pages in docs/, from real servers.
@@ -71,6 +72,24 @@ const ofShards = async (page: Page): Promise<void> => {
     await shoot(page, 'shards')
   } finally {
     await close()
+  }
+}
+
+/** The dashboard of a store, in which a reducer begins to throw. */
+export const pictureOfStore = async (browser: Browser): Promise<void> => {
+  const page = await browser.newPage({ viewport: { ...laptop, height: 810 } })
+  const { url, perform, close } = await openShop()
+  try {
+    await page.goto(url)
+    await perform(['trade', 100])
+    await lastValueFrom(timer(40_000))
+    await perform(['refund'])
+    await lastValueFrom(timer(25_000))
+    await verdictOn(page, /^Degraded/)
+    await shoot(page, 'store-dashboard')
+  } finally {
+    await close()
+    await page.close()
   }
 }
 

@@ -11,7 +11,10 @@ export interface Check {
 export interface Site {
   /** Its folder in `web/` or in `examples/`. */
   readonly name: string
-  /** Serves the page. That of `web/` was built into `folder`; that of an example is put there. */
-  readonly open: (folder: string) => Promise<{ readonly url: string; readonly close: () => Promise<void> }>
+  /**
+   * Serves the page. That of `web/` was built into `folder`; that of an example is put there. Its checks may
+   * put pictures into `shots`.
+   */
+  readonly open: (folder: string, shots: string | null) => Promise<{ readonly url: string; readonly close: () => Promise<void> }>
   readonly checks: ReadonlyArray<Check>
 }
