@@ -36,13 +36,17 @@ interface Followed {
 }
 
 /** Writes a line of JSON for each command from now on. The first line has the index after which they begin. */
-export const follow = (followed: Followed, { prefix, withPatches }: RequestOf<'Follow'>, { signal, write }: Caller): Promise<Ending> => {
+export const follow = (
+  followed: Followed,
+  { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>,
+  { signal, write }: Caller,
+): Promise<Ending> => {
   const { replica$, scheduler } = followed
   let waiting = `${toJson({ after: replica$.value.appliedIndex })}\n`
   const tooSlow$ = replica$.pipe(
     skip(1),
     mergeMap(({ changes }) => changes.filter(({ command }) => command?.type.startsWith(prefix) ?? true)),
-    map((change) => (waiting += lineOf(change, withPatches)).length),
+    map((change) => (waiting += lineOf(change, withPatches && change.patches.footprint <= maxPatchBytes)).length),
     filter((length) => length > maxWaiting),
     map(() => refused('TooSlow', 'Commands come faster than they are read: name a type, or write the output to a file.')),
   )

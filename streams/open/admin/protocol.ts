@@ -59,7 +59,11 @@ export const Request = t.union(
       /** Asks for marks in the place of large parts. Replicas of 0.5.0 send the whole value. */
       t.partial({ isBrief: t.boolean }),
     ]),
-    t.type({ _tag: t.literal('Follow'), prefix: t.string, withPatches: t.boolean }),
+    t.intersection([
+      t.type({ _tag: t.literal('Follow'), prefix: t.string, withPatches: t.boolean }),
+      /** A larger change comes without patches, because writing them would block the replica. 0.5.0 ignores it. */
+      t.partial({ maxPatchBytes: t.number }),
+    ]),
     t.type({ _tag: t.literal('Dispatch'), type: t.string, payload: orNull(t.string), user: orNull(t.string) }),
   ],
   'a request',
