@@ -83,6 +83,7 @@ export const activitiesOf = ({ totals, intervals }: Minute): ReadonlyArray<Activ
         runs: own.map((samples) => countNamed(samples, counter)),
         failures: own.map(countFailures),
         declined: countOutcomes(own.flat(), 'declined'),
+        runsSinceStart: countNamed(total, counter),
         failuresSinceStart: countFailures(total),
         durations: durationsOf(histogram, total, own.flat()),
       }

@@ -1,10 +1,10 @@
 import * as t from 'io-ts'
 import { type FeedItem, type FeedPage, type LiveCommand, maxShownCommands, type Remark } from '../../streams/open/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
+import type { Line } from '../replicas/follow.js'
 import { count, counted } from '../view/format.js'
 import { commandsCounter } from './activity.js'
 import type { Sample } from './samples.js'
-import type { Line } from '../replicas/follow.js'
 
 /** The feed keeps at most this many characters, which is some ten thousand small commands. */
 const maxKeptLength = 16 << 20
@@ -21,6 +21,23 @@ interface Kept {
 }
 
 const textOf = (value: unknown): string => (value === undefined ? '' : shorten(JSON.stringify(value)))
+
+/** A shorter value would match ordinary words of a message. */
+const minHiddenLength = 4
+
+/** The message of an error may quote the payload. */
+const withoutQuotes = (message: string, payload: unknown): string => {
+  const values: string[] = []
+  for (const open = [payload]; open.length > 0;) {
+    const part = open.pop()
+    if (typeof part === 'string' || typeof part === 'number') values.push(String(part), JSON.stringify(String(part)).slice(1, -1))
+    else for (const child of Object.values<unknown>(part ?? {})) open.push(child)
+  }
+  return values
+    .filter(({ length }) => length >= minHiddenLength)
+    .sort((a, b) => b.length - a.length)
+    .reduce((rest, value) => rest.replaceAll(value, '•••'), message)
+}
 
 const wordsOf = ({ type, user, isOperator, outcome, changes }: LiveCommand): string =>
   [type, user, isOperator ? 'operator' : '', outcome, ...changes.map(({ path }) => path.join('/'))].join(' ').toLowerCase()
@@ -62,12 +79,12 @@ export class Feed {
       isOperator: origin === 'operator',
       payload: this.showsPayloads ? textOf(payload) : null,
       outcome,
-      problem: problem === undefined ? null : shorten(problem),
+      problem: problem === undefined ? null : shorten(this.showsPayloads ? problem : withoutQuotes(problem, payload)),
       changes: patches
         .slice(0, maxChanges)
         .filter(Patch.is)
         .map(({ op, path, value }) => ({ op, path: path.map(String), value: textOf(value) })),
-      changeCount: patches.length,
+      changeCount: line.patches?.length ?? null,
     })
   }
 

@@ -11,6 +11,7 @@ import type { Feed } from './feed.js'
 import { readersOf, type Survey } from './survey.js'
 
 const againMs = 500
+const maxPatchBytes = 256_000
 
 /** Fills the feed from one replica at a time, and empties it at the end. `survey$` replays its last survey. */
 export const following = (feed: Feed, survey$: Observable<Survey>): Observable<unknown> =>
@@ -47,7 +48,7 @@ const followOne = (feed: Feed, cluster: Cluster, replica: Asked): Observable<str
       }
       return Promise.resolve(null)
     }
-    const request = { _tag: 'Follow', prefix: '', withPatches: true } as const
+    const request = { _tag: 'Follow', prefix: '', withPatches: true, maxPatchBytes } as const
     const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult: () => done(), signal: leaving.signal }
     return from(askOne(cluster, replica, question)).pipe(
       map((ending) => (ending._tag === 'Done' ? 'The replica has stopped.' : ending.message)),

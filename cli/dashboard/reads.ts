@@ -48,17 +48,17 @@ const readAnywhere = async (survey: Survey, path: Path, range: Range, signal: Ab
     ...readersOf(survey).map((replica) => ({ replica, isStale: false })),
     ...answering.map((replica) => ({ replica, isStale: true })),
   ]
-  let answer: HttpAnswer = problem(503, 'Unavailable', 'No replica answers: read again when one is back.')
+  let answer: HttpAnswer = problem(503, 'Unavailable', 'No replica answers: the page reads again when one is back.')
   for (const { replica, isStale } of attempts) {
-    if (answer.status !== 503 || signal.aborted) break
+    if (answer.status < 500 || signal.aborted) break
     answer = await readAt(survey.cluster, replica, { _tag: 'State', path, range, isStale, isBrief: true }, signal)
   }
   return answer
 }
 
-const tooLarge = refused('TooLarge', `This value has more than ${size(maxValueBytes)}: open a part of it, or use \`rxraft state\`.`)
+const tooLarge = refused('TooLarge', `This value has more than ${size(maxValueBytes)}: open a part of it, or use “rxraft state”.`)
 
-const noState = 'These replicas show no state. That needs a store, or a `scanMachine` with a release of rxraft after 0.5.0.'
+const noState = 'These replicas show no state. That needs a store, or a scanMachine with a release of rxraft after 0.5.0.'
 
 const readAt = async (cluster: Cluster, replica: Asked, request: RequestOf<'State'>, signal: AbortSignal): Promise<HttpAnswer> => {
   const rows: Rows['rows'][number][] = []
@@ -76,7 +76,7 @@ const readAt = async (cluster: Cluster, replica: Asked, request: RequestOf<'Stat
     return json(200, { ...part, index, isStale: request.isStale } satisfies Part)
   }
   const { _tag, reason, message } = outcome
-  if (reason === 'NoStore') return problem(503, reason, noState)
+  if (reason === 'NoStore') return problem(501, reason, noState)
   if (_tag === 'Elsewhere' || reason === 'Timeout' || reason === 'Disconnected') return problem(503, reason, message)
   return problem(reason === 'NotFound' ? 404 : 400, reason, message)
 }

@@ -79,7 +79,7 @@ const refusalOf = (req: IncomingMessage, door: Door): HttpAnswer | null => {
 const wrongToken = problem(
   401,
   'Unauthenticated',
-  'This is not the token of the dashboard. Open the link that `rxraft dashboard` has printed, or copy the text of its --token-file.',
+  'This is not the token of the dashboard. Open the link that the command has printed, or copy the text of its --token-file.',
   { 'www-authenticate': 'Bearer' },
 )
 

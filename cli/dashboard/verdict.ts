@@ -14,7 +14,7 @@ export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): V
   const answers = newestFirst(members)
   const ofMembers = [...twoClusters(answers), ...new Set(members.flatMap(troublesOf))]
   if (answers.length === 0) return { health: 'Unknown', summary: 'No replica answers the dashboard.', findings: ofMembers }
-  const findings = [...failuresOf(figures.activities), ...ofMembers, ...backlogsOf(figures)]
+  const findings = [...ofMembers, ...failuresOf(figures.activities), ...backlogsOf(figures)]
   const witness = answers.find(({ role }) => role === 'Leader') ?? answers.find(({ leader, reason }) => leader !== null && reason === null)
   if (witness === undefined)
     return { health: 'Unavailable', summary: 'The cluster takes no commands.', findings: [whyNoLeader(answers), ...findings] }
@@ -32,14 +32,16 @@ const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
   return [store?.hashAlarm, reason && `${name} is not ready. ${reason}`, archive?.problem].flatMap((trouble) => trouble ?? [])
 }
 
+/** A dashboard is often started after the failures, so code that mostly fails counts even without a recent run. */
+const failureOf = ({ kind, name, runs, failures, runsSinceStart, failuresSinceStart }: Activity): ReadonlyArray<string> => {
+  const subject = `The ${kind} ${name} has failed`
+  if (sum(failures) > 0) return [`${subject} in ${count(sum(failures))} of ${counted(sum(runs), 'recent run')}.`]
+  const isBroken = sum(runs) === 0 && failuresSinceStart > runsSinceStart / 2
+  return isBroken ? [`${subject} in ${count(failuresSinceStart)} of ${counted(runsSinceStart, 'earlier run')}.`] : []
+}
+
 const failuresOf = (activities: ReadonlyArray<Activity>): ReadonlyArray<string> => {
-  const sentences = activities
-    .filter(({ failures }) => sum(failures) > 0)
-    .sort((a, b) => sum(b.failures) - sum(a.failures))
-    .map(
-      ({ kind, name, runs, failures }) =>
-        `The ${kind} ${name} has failed in ${count(sum(failures))} of ${counted(sum(runs), 'recent run')}.`,
-    )
+  const sentences = [...activities].sort((a, b) => sum(b.failures) - sum(a.failures)).flatMap(failureOf)
   const more = sentences.length - maxNamedActivities
   return more > 1 ? [...sentences.slice(0, maxNamedActivities), `${count(more)} more have failed too.`] : sentences
 }

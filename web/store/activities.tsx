@@ -100,8 +100,8 @@ interface RowProps {
 const Row = ({ activity, seconds, isChosen, onChoose }: RowProps) => (
   <tr>
     <th scope="row">
-      <button type="button" aria-pressed={isChosen} onClick={onChoose}>
-        {activity.name}
+      <button type="button" aria-label={activity.name} aria-pressed={isChosen} onClick={onChoose}>
+        {activity.name.split(/(?<=\/)/).flatMap((part) => [part, <wbr />])}
       </button>{' '}
       {activity.kind !== 'reducer' && <small class="faint">{activity.kind}</small>}
     </th>
@@ -141,7 +141,13 @@ const Charts = ({
         failing: (1_000 * (failures[i] ?? 0)) / ms,
       }))}
     />
-    <Histogram title="Its latency" durations={durations} />
+    {durations === null || durations.count === 0 ? (
+      <Panel title="Its latency">
+        <p class="faint">No replica has timed a run in the last minute.</p>
+      </Panel>
+    ) : (
+      <Histogram title="Its latency" durations={durations} />
+    )}
   </>
 )
 

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { catchError, defer, map, Observable, of, repeat, scan, timeout } from 'rxjs'
+import { catchError, defer, map, Observable, of, repeat, scan, takeWhile, timeout } from 'rxjs'
 import { sseReader } from '../../streams/base/http/sse.js'
 import {
   type FeedPage,
@@ -31,7 +31,7 @@ export class Refusal extends Error {
 }
 
 const refusalOf = (error: unknown): Refusal =>
-  error instanceof Refusal ? error : new Refusal(0, 'The command `rxraft dashboard` does not answer.')
+  error instanceof Refusal ? error : new Refusal(0, 'The command “rxraft dashboard” does not answer.')
 
 /** Unsubscribing hangs up. */
 const request = <A>(route: string, query: Query, read: (response: Response, emit: (value: A) => void) => Promise<void>): Observable<A> =>
@@ -84,9 +84,12 @@ export const commandsWith = (filter: string): Observable<FeedPage> =>
     )
   })
 
-/** A read may try several replicas in turn. */
+/** A read may try several replicas in turn, and is repeated while none answers. */
 export const partAt = (path: Path, range: Query = {}): Observable<Part | Refusal> =>
-  get('state', { path: JSON.stringify(path), ...range }, 6 * patienceMs)
+  get<Part>('state', { path: JSON.stringify(path), ...range }, 6 * patienceMs).pipe(
+    repeat({ delay: 2 * pollMs }),
+    takeWhile((answer) => answer instanceof Refusal && [0, 429, 503].includes(answer.status), true),
+  )
 
 export const historyOf = (path: Path, before: string | null): Observable<SearchEvent> =>
   request<SearchEvent>('history', { path: JSON.stringify(path), ...(before !== null && { before }) }, async ({ body }, emit) => {

@@ -4,6 +4,7 @@ import { Rate } from '../dashboard/charts.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'
 import { Activities } from './activities.js'
+import { Prose } from './texts.js'
 
 /** The first view: the replicas, and what the application does on them. */
 export const Cluster = ({ overview }: { readonly overview: Overview }) => {
@@ -17,7 +18,9 @@ export const Cluster = ({ overview }: { readonly overview: Overview }) => {
       {notes.length > 0 && (
         <Panel title="Notes" kind="major" wide={due.length === 0}>
           {notes.map((note) => (
-            <p key={note}>{note}</p>
+            <p key={note}>
+              <Prose text={note} />
+            </p>
           ))}
         </Panel>
       )}

@@ -82,7 +82,8 @@ const Command = ({ command, onOpen }: { readonly command: LiveCommand; readonly 
         ))}
         <p class="faint">
           {changeCount === 0 && 'It has changed nothing. '}
-          {changeCount > changes.length && `These are the first of ${count(changeCount)} changes. `}
+          {changeCount === null && 'Its changes are too large to show here. '}
+          {changeCount !== null && changeCount > changes.length && `These are the first of ${count(changeCount)} changes. `}
           It is in entry {count(index)}. <Payload of={command} />
         </p>
       </div>

@@ -9,6 +9,11 @@ export const keyText = (key: string): string => (key.trim() === '' ? JSON.string
 
 export const pathText = (path: Path): string => path.map(keyText).join(' / ')
 
+/** Shows a sentence that was written for a terminal, where backticks mark code. */
+export const Prose = ({ text }: { readonly text: string }) => (
+  <>{text.split('`').map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>))}</>
+)
+
 /** The operator has a badge, which no user's name can imitate. */
 export const Author = ({ of: { user, isOperator } }: { readonly of: ShownCommand }) => (
   <span class="author">

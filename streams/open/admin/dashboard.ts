@@ -34,6 +34,7 @@ export interface Activity {
   readonly runs: ReadonlyArray<number>
   readonly failures: ReadonlyArray<number>
   readonly declined: number
+  readonly runsSinceStart: number
   readonly failuresSinceStart: number
   readonly durations: Durations | null
 }
@@ -91,7 +92,8 @@ export interface LiveCommand extends ShownCommand {
   readonly problem: string | null
   /** The first of `changeCount` changes. */
   readonly changes: ReadonlyArray<{ readonly op: string; readonly path: Path; readonly value: string }>
-  readonly changeCount: number
+  /** Null if the changes were too large to send. */
+  readonly changeCount: number | null
 }
 
 export type FeedItem = (LiveCommand | Remark) & { readonly serial: number }

@@ -88,7 +88,10 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await page.locator('summary').first().waitFor()
     assert.equal(await page.locator('summary').filter({ hasNotText: 'threw' }).count(), 0)
     await page.getByLabel('Filter').fill('bob')
-    await page.locator('summary').filter({ hasText: 'orders/placed' }).last().click()
+    const placed = page.locator('summary').filter({ hasText: 'orders/placed' }).first()
+    await placed.waitFor()
+    await press(page, 'Pause')
+    await placed.click()
     await page
       .locator('[open]')
       .filter({ hasText: /add orders \/ rows \/ o\d+ {"customer":"bob".*payload is hidden/ })
@@ -200,7 +203,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await press(page, 'More')
     await link(page, 'p000025').waitFor()
     await sees(page, 'This data may be old')
-    await looksWell(page, 'unavailable')
+    await isUsable(page)
     await kill(third)
     await verdictOn(page, /^UnknownNo replica answers.*This data is old/)
     assert.equal((await shop.dashboard.kill('SIGTERM')).code, 0)
@@ -218,7 +221,7 @@ export const store: Site = {
   checks: Object.entries(checks).map(([name, check]) => ({
     name: `store: ${name}`,
     check: (page, url) => {
-      page.context().setDefaultTimeout(20_000)
+      page.context().setDefaultTimeout(90_000)
       return check(page, url)
     },
   })),

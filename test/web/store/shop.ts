@@ -2,11 +2,25 @@ import { strict as assert } from 'node:assert'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { exhaustMap, filter, firstValueFrom, timeout, timer } from 'rxjs'
 import { freePortBase, killEach, run, type Running, start } from '../../e2e/processes.js'
 
 export const secret = 'the-secret-of-the-shop-0123456789abcdef'
 
 export const linkOf = async (dashboard: Running): Promise<string> => (await dashboard.says(/dashboard is at/)).split(' ').at(-1)!
+
+/** A verdict that changes would move the page while its first check measures that. */
+const untilHealthy = (link: string): Promise<unknown> => {
+  const [address, token] = link.split('#token=')
+  const ask = async () => (await fetch(`${address}api/overview`, { headers: { authorization: `Bearer ${token}` } })).text()
+  return firstValueFrom(
+    timer(0, 200).pipe(
+      exhaustMap(ask),
+      filter((text) => /Healthy.*1 replica may fail/.test(text)),
+      timeout(120_000),
+    ),
+  )
+}
 
 /** Three processes of a store with an archive, and `rxraft dashboard` in a fourth. */
 export const openShop = async () => {
@@ -37,5 +51,7 @@ export const openShop = async () => {
     await killEach([dashboard, ...replicas.values()])
     rmSync(cwd, { recursive: true, force: true })
   }
-  return { url: await linkOf(dashboard), cwd, env, replicas, dashboard, perform, operate, close }
+  const url = await linkOf(dashboard)
+  await untilHealthy(url)
+  return { url, cwd, env, replicas, dashboard, perform, operate, close }
 }

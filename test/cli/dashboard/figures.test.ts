@@ -1,0 +1,116 @@
+import { describe, expect, it } from '@jest/globals'
+import { Feed } from '../../../cli/dashboard/feed.js'
+import { type Knowledge, learn, overviewOf } from '../../../cli/dashboard/overview.js'
+import { samplesIn } from '../../../cli/dashboard/samples.js'
+import type { Survey } from '../../../cli/dashboard/survey.js'
+
+const status = {
+  leader: 'n1',
+  reason: null,
+  voters: ['n1', 'n2', 'n3'],
+  term: 1,
+  commitIndex: 9,
+  lastApplied: 7,
+  store: { bytes: 1, maxBytes: 100 },
+}
+
+const commands = (applied: number, threw = 0): string =>
+  Object.entries({ applied, threw })
+    .map(([outcome, value]) => `rxraft_store_commands_total{type="a/\\"b",outcome="${outcome}"} ${value}\n`)
+    .join('')
+
+/** Each poll has the metrics of three replicas. Null is a silent replica, and `former` is one of 0.5.0. */
+const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}, followed = (_: number): string => '') => {
+  const knowledge = polls.reduce<Knowledge | null>((before, texts, second) => {
+    const members = texts.map((text, i) => ({
+      name: `n${i + 1}`,
+      address: { host: '127.0.0.1', port: i },
+      status: text === null ? null : { ...status, id: `n${i + 1}`, role: i === 0 ? 'Leader' : 'Follower', ...more },
+      samples: text === null || text === 'former' ? null : samplesIn(text),
+      isFormer: text === 'former',
+    }))
+    return learn(before, { at: 1_000 * second, members } as unknown as Survey, samplesIn(followed(second)))
+  }, null)
+  return overviewOf(knowledge!, false)
+}
+
+describe('the overview', () => {
+  it('adds the replicas up, through a silence and a restart', () => {
+    const { activities } = after([
+      [commands(100), commands(50), ''],
+      [commands(103), commands(51), ''],
+      [null, commands(51), ''],
+      [commands(110), commands(51), ''],
+      [commands(2, 5), commands(51), ''],
+    ])
+    expect(activities).toMatchObject([{ name: 'a/"b', runs: [4, 0, 7, 7], failures: [0, 0, 0, 5] }])
+  })
+
+  it('has the latencies of the last minute only', () => {
+    const times = (fast: number, all: number): string =>
+      [
+        `bucket{query="q",le="0.001"} ${fast}`,
+        `bucket{query="q",le="0.05"} ${all}`,
+        `bucket{query="q",le="+Inf"} ${all}`,
+        `count{query="q"} ${all}`,
+      ]
+        .map((line) => `rxraft_store_query_seconds_${line}\n`)
+        .join('')
+    const { activities } = after(Array.from({ length: 100 }, (_, second) => [times(Math.min(second, 30), second), '', '']))
+    expect(activities).toMatchObject([
+      {
+        kind: 'query',
+        durations: {
+          count: 60,
+          atMost: [
+            { ms: 1, count: 0 },
+            { ms: 50, count: 60 },
+          ],
+        },
+      },
+    ])
+  })
+
+  it('counts each command once while a replica of 0.5.0 is a member', () => {
+    const { activities, notes } = after(
+      [0, 1].map((n) => [commands(n), '', 'former']),
+      {},
+      (second) => commands(3 * second),
+    )
+    expect(activities).toMatchObject([{ runs: [3] }])
+    expect(notes.join()).toContain('at n3 sends no metrics')
+  })
+
+  it.each([
+    ['Healthy', commands(99, 1), {}, '1 replica may fail'],
+    ['Degraded', commands(0, 37), {}, 'has failed in 37 of 37 earlier runs'],
+    ['Degraded', 'rxraft_due_rows{name="mail"} 3\nrxraft_due_lag_seconds{name="mail"} 61', {}, 'mail is 1 min 01 s late'],
+    ['Degraded', '', { store: { bytes: 80, maxBytes: 100 } }, '80 B of 100 B'],
+    ['Degraded', '', { archive: { problem: 'The sink fails.' } }, 'The sink fails.'],
+    ['Unavailable', '', { role: 'Follower', reason: 'It waits.' }, 'n2 is not ready'],
+  ])('is %s in case %#', (health, metrics, more, sentence) => {
+    const { verdict } = after([[metrics, '', '']], more)
+    expect([verdict.health, verdict.summary + verdict.findings.join()]).toEqual([health, expect.stringContaining(sentence)])
+  })
+})
+
+describe('the feed', () => {
+  const failed = { index: 1, type: 'a/b', outcome: 'Threw', payload: { cards: ['42"42'] }, problem: 'Card 42"42 is "42\\"42".' }
+
+  it.each([false, true])('shows payloads, also in errors: %s', (shows) => {
+    const feed = new Feed(shows)
+    feed.take(failed, 0)
+    expect(feed.read('A/B threw', 0).items).toMatchObject([
+      shows ? { payload: JSON.stringify(failed.payload), problem: failed.problem } : { payload: null, problem: 'Card ••• is "•••".' },
+    ])
+  })
+
+  it('marks the commands that it has missed, and those that it has dropped before a tab came', () => {
+    const feed = new Feed(false)
+    for (const line of [{ after: 0 }, failed, { after: 1 }, { after: 5 }]) feed.take(line, 0)
+    const { items, last } = feed.read('other', 0)
+    expect(items).toMatchObject([{ text: expect.stringContaining('4 entries up to 5') }])
+    for (let index = 0; index < 20; index++) feed.take({ ...failed, index, user: 'x'.repeat(1 << 20) }, 0)
+    expect(feed.read('other', last).items).toMatchObject([{ text: 'This tab has missed commands here.' }])
+  })
+})
