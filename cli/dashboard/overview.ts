@@ -71,7 +71,8 @@ const dueIn = (samples: ReadonlyArray<Sample>): Figures['due'] =>
     }))
 
 const notesOn = (members: ReadonlyArray<Surveyed>): ReadonlyArray<string> => {
-  const answers = newestFirst(members)
+  // An order by commit index would shuffle the names in a note with each poll.
+  const answers = members.flatMap(({ status }) => status ?? []).sort((a, b) => b.term - a.term)
   const former = members.filter(({ isFormer, status }) => isFormer && status?.store !== null).map(({ name }) => name)
   const lack =
     `The release of rxraft at ${former.join(', ')} sends no metrics: upgrade it to see its latencies, queries, pages and due work. ` +

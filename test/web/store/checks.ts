@@ -102,7 +102,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
 
   'a reader finds who has changed a row, and markup stays text': async (page, url) => {
     const [id, user] = ['<img src=x>/ü?#%"', '<img src=y>']
-    await shop.perform(['dispatch', 'orders/placed', { id, total: 70, card: 'card-4242' }, user])
+    for (let total = 70; total < 96; total++) await shop.perform(['dispatch', 'orders/placed', { id, total, card: 'card-4242' }, user])
     await shop.operate('dispatch', 'orders/paid', JSON.stringify(id), '--as', 'ann')
     await shop.perform(['archive'])
     await page.goto(url)
@@ -115,12 +115,16 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await link(page, id).click()
     await page.reload()
     await press(page, 'Search the archive')
-    await sees(page, /Found 2 changes from .* where the archive begins/)
-    const [paid, placed] = await page.locator('.history li').allTextContents()
+    await press(page, 'Search further back')
+    await sees(page, /Found 27 changes from .* where the archive begins/)
+    const { 0: paid, 26: placed } = await page.locator('.history li').allTextContents()
     assert.match(paid!, /^orders\/paid by operator as ann.*status"placed""paid"/)
     assert.match(placed!, /^orders\/placed by <img src=y>.*total–70$/)
     assert.doesNotMatch(placed!, /card-4242/)
     assert.equal(await page.locator('img').count(), 0)
+    await link(page, 'status').click()
+    await press(page, 'Search the archive')
+    await sees(page, 'Found 2 changes')
     await looksWell(page, 'history')
     await shop.dashboard.says(/127.0.0.1 reads the history of \["orders","rows","<img/)
   },
