@@ -31,7 +31,7 @@ const withoutQuotes = (message: string, payload: unknown): string => {
   for (const open = [payload]; open.length > 0;) {
     const part = open.pop()
     if (typeof part === 'string' || typeof part === 'number') values.push(String(part), JSON.stringify(String(part)).slice(1, -1))
-    else for (const child of Object.values<unknown>(part ?? {})) open.push(child)
+    else for (const child of Object.values(part ?? {})) open.push(child)
   }
   return values
     .filter(({ length }) => length >= minHiddenLength)

@@ -28,16 +28,16 @@ export interface Search {
 
 type Find = (PastCommand | Remark) & { readonly position: string }
 
-/** Reports the commands that have changed a part of the state, with the newest first. Rejects if the sink fails. */
+/** Reports the commands that have changed a part of the state, and returns the last event. Rejects if the sink fails. */
 export const searchHistory = async (
   access: SinkAccess,
   inventory: Inventory,
   search: Search,
   report: (event: SearchEvent) => void,
-): Promise<void> => {
+): Promise<SearchEvent> => {
   const { bases, segments } = inventory
   const [oldest] = bases
-  if (oldest === undefined) return report({ _tag: 'Failed', message: 'The archive has no base yet: search again later.' })
+  if (oldest === undefined) return { _tag: 'Failed', message: 'The archive has no base yet: search again later.' }
   const lastIndex = lastIndexOf(inventory)
   const untilMs = Math.max(segments.at(-1)?.timeMs ?? 0, bases.at(-1)?.timeMs ?? 0)
   let end = search.before === null ? lastIndex : Math.min(lastIndex, positionIn(search.before).index)
@@ -51,10 +51,10 @@ export const searchHistory = async (
     room -= finds.length
     const stop = room === 0 ? finds.at(-1) : undefined
     report({ _tag: 'Found', finds, sinceMs: stop?.at ?? timeMs, untilMs })
-    if (stop !== undefined) return report({ _tag: 'Ended', before: stop.position })
+    if (stop !== undefined) return { _tag: 'Ended', before: stop.position }
     end = start
   }
-  report({ _tag: 'Ended', before: null })
+  return { _tag: 'Ended', before: null }
 }
 
 const chainOf = (inventory: Inventory, start: number, end: number): Inventory => ({

@@ -10,4 +10,5 @@ import type { Order } from './searches.js'
 
 const { place, history, ...search } = workerData as Order
 const access = { sink: sinkAt(place, process.env), scheduler: realClock }
-await searchHistory(access, await chooseInventory(access, history), search, (event: SearchEvent) => parentPort?.postMessage(event))
+const report = (event: SearchEvent): void => parentPort?.postMessage(event)
+report(await searchHistory(access, await chooseInventory(access, history), search, report))

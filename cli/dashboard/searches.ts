@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads'
-import { interval, Observable, takeWhile } from 'rxjs'
+import { Observable, takeWhile } from 'rxjs'
 import type { SearchEvent } from '../../streams/open/admin/dashboard.js'
 import type { Io } from '../io.js'
 import type { Search } from './history.js'
@@ -24,8 +24,11 @@ export const searchInWorker = (order: Order, env: Io['env']): Observable<SearchE
       emit({ _tag: 'Failed', message: error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? noMemory : error.message }),
     )
     worker.on('exit', () => subscriber.complete())
-    subscriber.add(interval(progressMs).subscribe(() => emit(progress)))
-    return () => void worker.terminate()
+    const reporting = setInterval(() => emit(progress), progressMs)
+    return () => {
+      clearInterval(reporting)
+      void worker.terminate()
+    }
   }).pipe(takeWhile(({ _tag }) => _tag !== 'Ended' && _tag !== 'Failed', true))
 
 const noMemory = "The archived state does not fit into memory: give the dashboard a replica's --max-old-space-size in NODE_OPTIONS."

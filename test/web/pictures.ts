@@ -77,7 +77,7 @@ const ofShards = async (page: Page): Promise<void> => {
 
 /** The dashboard of a store, in which a reducer begins to throw. */
 export const pictureOfStore = async (browser: Browser): Promise<void> => {
-  const page = await browser.newPage({ viewport: { ...laptop, height: 810 } })
+  const page = await browser.newPage({ viewport: { ...laptop, height: 734 } })
   const { url, perform, close } = await openShop()
   try {
     await page.goto(url)

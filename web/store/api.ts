@@ -50,7 +50,7 @@ const request = <A>(route: string, query: Query, read: (response: Response, emit
 const get = <A>(route: string, query: Query, withinMs = patienceMs): Observable<A | Refusal> =>
   request<A>(route, query, async (response, emit) => emit((await response.json()) as A)).pipe(
     timeout(withinMs),
-    catchError((error) => of(refusalOf(error))),
+    catchError((error: unknown) => of(refusalOf(error))),
   )
 
 interface Heard {
@@ -97,7 +97,7 @@ export const historyOf = (path: Path, before: string | null): Observable<SearchE
     const reader = body!.pipeThrough(new TextDecoderStream()).getReader()
     for (let piece = await reader.read(); !piece.done; piece = await reader.read())
       for (const { data } of read(piece.value)) emit(JSON.parse(data) as SearchEvent)
-  }).pipe(catchError((error) => of<SearchEvent>({ _tag: 'Failed', message: refusalOf(error).message })))
+  }).pipe(catchError((error: unknown) => of<SearchEvent>({ _tag: 'Failed', message: refusalOf(error).message })))
 
 /** The last value of a stream, which is made anew when an input changes. Null before the first value. */
 export const useLatest = <A>(create: () => Observable<A>, inputs: ReadonlyArray<unknown>): A | null => {

@@ -22,9 +22,11 @@ const search = async (objects: ReadonlyArray<Packed>, options: Partial<Search> =
   const access = { sink: sinkWith(objects), scheduler: realClock }
   const events: SearchEvent[] = []
   const defaults = { path: ['teams', 'rows', 't1'], before: null, maxFinds: 25, showsPayloads: false }
-  await searchHistory(access, await chooseInventory(access, undefined), { ...defaults, ...options }, (event) => events.push(event))
+  const end = await searchHistory(access, await chooseInventory(access, undefined), { ...defaults, ...options }, (event) =>
+    events.push(event),
+  )
   const found = events.filter((event) => event._tag === 'Found')
-  return { found, finds: found.flatMap(({ finds }) => finds), before: events.find((event) => event._tag === 'Ended')!.before }
+  return { found, finds: found.flatMap(({ finds }) => finds), before: end._tag === 'Ended' ? end.before : null }
 }
 
 const remark = (text: string) => ({ _tag: 'Remark', text: expect.stringContaining(text) })

@@ -123,6 +123,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
     assert.doesNotMatch(placed!, /card-4242/)
     assert.equal(await page.locator('img').count(), 0)
     await link(page, 'status').click()
+    await sees(page, 'The search finds who')
     await press(page, 'Search the archive')
     await sees(page, 'Found 2 changes')
     await looksWell(page, 'history')
@@ -142,11 +143,11 @@ const checks: Readonly<Record<string, Check['check']>> = {
         await link(tab, 'data').click()
         await link(tab, 'orders').click()
       }
-      const [[, held]] = await Promise.all([once(bucket, 'request'), press(page, 'Search the archive')])
+      const [held] = await Promise.all([once(bucket, 'request'), press(page, 'Search the archive')])
       await page.getByRole('progressbar').waitFor()
       await press(other, 'Search the archive')
       await sees(other, 'Another search is running')
-      await Promise.all([once(held as ServerResponse, 'close'), press(page, 'Cancel')])
+      await Promise.all([once(held[1] as ServerResponse, 'close'), press(page, 'Cancel')])
       await sees(page, 'The search was cancelled')
       bucket.on('request', (_, res) =>
         res.writeHead(403).end('<Error><Code>AccessDenied</Code><Message>the-id is denied</Message></Error>'),
