@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { Feed } from '../../../cli/dashboard/feed.js'
 import { type Knowledge, learn, overviewOf } from '../../../cli/dashboard/overview.js'
+import { createReader } from '../../../cli/dashboard/reads.js'
 import { samplesIn } from '../../../cli/dashboard/samples.js'
 import type { Survey } from '../../../cli/dashboard/survey.js'
 
@@ -113,4 +114,16 @@ describe('the feed', () => {
     for (let index = 0; index < 20; index++) feed.take({ ...failed, index, user: 'x'.repeat(1 << 20) }, 0)
     expect(feed.read('other', last).items).toMatchObject([{ text: 'This tab has missed commands here.' }])
   })
+})
+
+it('reads of data run one at a time, and only 32 wait', async () => {
+  const steps: string[] = []
+  const read = createReader(() => {
+    steps.push('begun')
+    return { members: [] } as unknown as Survey
+  })
+  await Promise.all(
+    Array.from({ length: 33 }, () => read([], {}, new AbortController().signal).then(({ status }) => steps.push(String(status)))),
+  )
+  expect(steps.join(' ').replace(' 429', '')).toMatch(/^(begun 503 ?){32}$/)
 })
