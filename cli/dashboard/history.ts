@@ -28,7 +28,7 @@ export interface Search {
 
 type Find = (PastCommand | Remark) & { readonly position: string }
 
-/** Reports the commands that have changed a part of the state, and returns the last event. Rejects if the sink fails. */
+/** Reports the changes of a part of the state, and returns the last event. Rejects if the sink fails. */
 export const searchHistory = async (
   access: SinkAccess,
   inventory: Inventory,
