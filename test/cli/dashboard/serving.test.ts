@@ -1,5 +1,6 @@
 import { afterAll, afterEach, describe, expect, it, jest } from '@jest/globals'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { type IncomingMessage, request, type RequestOptions } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { serialize } from 'node:v8'
@@ -44,6 +45,10 @@ const { data } = site.optionsOf('dev')
 const store = await site.open('dev', { peers: 'local', data })
 
 describe('rxraft dashboard', () => {
+  it('has its page in the package, which leaves other pages out', () => {
+    expect(JSON.parse(readFileSync('package.json', 'utf8'))).toHaveProperty('files', expect.arrayContaining(['dist/web/store']))
+  })
+
   it('admits only reads with its token, from its own page, on loopback', async () => {
     const { url, get, printed } = await open(`--data ${data} --host-names ops.example.org`, { RXRAFT_LISTEN: '127.0.0.2' })
     expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/$/)
