@@ -1,10 +1,9 @@
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { internals, isTable } from '../../../src/store/values/tableInternals.js'
-import { childOf } from '../../../src/store/values/childOf.js'
 import { isRecord } from '../../../src/store/values/state.js'
 import { joinIntoChunks } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
-import { briefOf, type Notation, storeNotation } from './notations.js'
+import { briefChunksOf, isMap, type Notation, partOf, storeNotation } from './notations.js'
 import { done, type Ending, refused, type RequestOf, type Shown } from './protocol.js'
 import { showRows } from './showRows.js'
 
@@ -23,13 +22,13 @@ export const showState = async (
 ): Promise<Ending> => {
   let part = notation.toPlain(state)
   for (const key of path) {
-    const child = childOf(part, key)
+    const child = partOf(part, key)
     if (child === undefined) return refused('NotFound', `There is no ${JSON.stringify(key)} ${placeOf(part, key)}`)
     part = notation.toPlain(child)
   }
   if (isTable(part)) return done({ index, version, page: await showRows(part[internals].contents, range, write) } satisfies Shown)
   if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is not a table: leave out the options for rows.')
-  for (const piece of joinIntoChunks(isBrief ? briefOf(part, notation) : notation.piecesOf(part))) await write(piece)
+  for (const piece of isBrief ? briefChunksOf(part, notation) : joinIntoChunks(notation.piecesOf(part))) await write(piece)
   return done({ index, version, page: null } satisfies Shown)
 }
 
@@ -38,6 +37,7 @@ const maxNamedKeys = 12
 /** The end of the sentence about a missing key. */
 const placeOf = (parent: unknown, key: string): string => {
   if (isTable(parent)) return 'among the keys of this table.'
+  if (isMap(parent)) return 'among the keys of this map.'
   if (Array.isArray(parent)) return `in a list of length ${parent.length}.`
   if (!isRecord(parent)) return 'in a value that has no parts.'
   const keys = Object.keys(parent)
