@@ -21,7 +21,7 @@ const textOf = (value: unknown): string => (value === undefined ? '–' : toJson
 const findDifference = (one: string, other: string): number => {
   let at = 0
   while (at < one.length && one[at] === other[at]) at++
-  return at
+  return one === other ? 0 : at
 }
 
 /** A cut may split a surrogate pair, whose remaining half is dropped. */

@@ -49,7 +49,8 @@ export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 
   )
   const commitIndex = Math.max(0, ...members.map(({ status }) => status?.commitIndex ?? 0))
   const commits = minute.commitIndex === 0 ? 0 : Math.max(0, commitIndex - minute.commitIndex)
-  const added = minute.at === null || at <= minute.at ? [] : [{ at, ms: at - minute.at, commits, growth }]
+  const ms = at - (minute.at ?? at)
+  const added = 0 < ms && ms <= windowMs ? [{ at, ms, commits, growth }] : []
   const intervals = [...minute.intervals.filter((one) => at - windowMs < one.at && one.at < at), ...added]
   return { at, commitIndex, counters, followed, totals: choose([...counters.values()].flat(), followed), intervals }
 }

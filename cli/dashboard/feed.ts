@@ -1,4 +1,5 @@
 import * as t from 'io-ts'
+import { maxProblemLength } from '../../src/store/reduce/rootReducer.js'
 import { type FeedItem, type FeedPage, type LiveCommand, maxShownCommands, type Remark } from '../../streams/open/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
 import type { Line } from '../replicas/follow.js'
@@ -25,6 +26,17 @@ const textOf = (value: unknown): string => (value === undefined ? '' : shorten(J
 /** A shorter value would match ordinary words of a message. */
 const minHiddenLength = 4
 
+const mask = '•••'
+
+/** A store cuts a long message, so the message may end with the beginning of a value. */
+const withoutCutQuote = (message: string, values: ReadonlyArray<string>): string => {
+  if (message.length < maxProblemLength) return message
+  let end = message.length
+  for (const value of values)
+    for (let at = Math.max(0, message.length - value.length); at < end; at++) if (value.startsWith(message.slice(at))) end = at
+  return end === message.length ? message : message.slice(0, end) + mask
+}
+
 /** The message of an error may quote the payload. */
 const withoutQuotes = (message: string, payload: unknown): string => {
   const values: string[] = []
@@ -33,10 +45,8 @@ const withoutQuotes = (message: string, payload: unknown): string => {
     if (typeof part === 'string' || typeof part === 'number') values.push(String(part), JSON.stringify(String(part)).slice(1, -1))
     else for (const child of Object.values(part ?? {})) open.push(child)
   }
-  return values
-    .filter(({ length }) => length >= minHiddenLength)
-    .sort((a, b) => b.length - a.length)
-    .reduce((rest, value) => rest.replaceAll(value, '•••'), message)
+  const hidden = values.filter(({ length }) => length >= minHiddenLength).sort((a, b) => b.length - a.length)
+  return hidden.reduce((rest, value) => rest.replaceAll(value, mask), withoutCutQuote(message, hidden))
 }
 
 const wordsOf = ({ type, user, isOperator, outcome, changes }: LiveCommand): string =>

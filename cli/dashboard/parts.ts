@@ -35,27 +35,33 @@ const previewOf = (value: unknown): string => {
   if (LargeMark.is(value)) return 'a large value'
   if (tablesIn(value, [], 1).length === 0) return shorten(jsonOf(value))
   return shorten(
-    fieldsOf(value, maxFields)
+    fieldsOf(value)
       .map((field) => field.join(': '))
       .join(' · '),
   )
 }
 
-const fieldsOf = (value: unknown, max: number): Fields =>
+const fieldsOf = (value: unknown): Fields =>
   childrenOf(value)
-    .slice(0, max)
+    .slice(0, maxFields)
     .map(([key, child]) => [key, previewOf(child)])
 
 /** Reads a line of a table. A row that is not a record has the one field `value`. */
 export const rowIn = (line: string): Rows['rows'][number] => {
   const [key = '', json = ''] = line.split('\t')
-  const fields = json.startsWith('{') ? fieldsOf(parse(json), maxColumns) : []
+  const fields = json.startsWith('{') ? fieldsOf(parse(json)) : []
   return { key: JSON.parse(key) as string, fields: fields.length > 0 ? fields : [['value', shorten(json)]] }
+}
+
+/** All rows keep the same columns, because an empty cell says that its row lacks the field. */
+export const withFirstColumns = (rows: Rows['rows']): Rows['rows'] => {
+  const columns = [...new Set(rows.flatMap(({ fields }) => fields.map(([name]) => name)))].slice(0, maxColumns)
+  return rows.map(({ key, fields }) => ({ key, fields: fields.filter(([name]) => columns.includes(name)) }))
 }
 
 export const valueIn = (json: string, path: Path): Branch | Leaf => {
   const value = parse(json)
-  const fields = fieldsOf(value, maxFields)
+  const fields = fieldsOf(value)
   if (fields.length === 0) return { _tag: 'Leaf', text: json }
   const end: unknown = Array.isArray(value) ? value.at(-1) : value
   const more = MoreMark.is(end) ? end.$more : childrenOf(value).length - fields.length

@@ -7,7 +7,7 @@ import type { Cluster } from '../replicas/cluster.js'
 import { valuesIn } from '../replicas/range.js'
 import type { Asked } from '../replicas/status.js'
 import { size } from '../view/format.js'
-import { rowIn, valueIn } from './parts.js'
+import { rowIn, valueIn, withFirstColumns } from './parts.js'
 import { readersOf, type Survey } from './survey.js'
 
 const rowsPerPage = 25
@@ -72,7 +72,7 @@ const readAt = async (cluster: Cluster, replica: Asked, request: RequestOf<'Stat
   const outcome = await askOne(cluster, replica, { request, timeoutMs: readMs, onOutput, result: Shown, onResult: done, signal })
   if (outcome._tag === 'Done') {
     const { index, page } = outcome.details as Shown
-    const part = page === null ? valueIn(value, request.path) : ({ _tag: 'Rows', rows, ...page } as const)
+    const part = page === null ? valueIn(value, request.path) : ({ _tag: 'Rows', rows: withFirstColumns(rows), ...page } as const)
     return json(200, { ...part, index, isStale: request.isStale } satisfies Part)
   }
   const { _tag, reason, message } = outcome

@@ -26,10 +26,11 @@ export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): V
 }
 
 const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
-  const { name } = member
+  const { name, samples, isFormer } = member
   if (member.status === null) return [`${name} does not answer. ${member.message}`]
   const { reason, store, archive } = member.status
-  return [store?.hashAlarm, reason && `${name} is not ready. ${reason}`, archive?.problem].flatMap((trouble) => trouble ?? [])
+  const noMetrics = samples === null && !isFormer ? `${name} has not sent its metrics, so failures may be missing here.` : null
+  return [store?.hashAlarm, reason && `${name} is not ready. ${reason}`, archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
 }
 
 /** A dashboard is often started after the failures, so code that mostly fails counts even without a recent run. */

@@ -5,8 +5,6 @@ import type { Query } from './api.js'
 import { dataAt, type Place } from './place.js'
 import { keyText } from './texts.js'
 
-const maxColumns = 8
-
 /** Takes over the submission of a form, and returns its filled fields. */
 export const valuesOf = (event: SubmitEvent & { readonly currentTarget: HTMLFormElement }): Query => {
   event.preventDefault()
@@ -81,7 +79,7 @@ export const RowSearch = ({ place: { path, query }, indexes, rows }: RowSearchPr
 
 export const RowTable = ({ rows: { rows, count }, place }: { readonly rows: Rows; readonly place: Place }) => {
   if (rows.length === 0) return <NoRows {...place} />
-  const names = [...new Set(rows.flatMap(({ fields }) => fields.map(([name]) => name)))].slice(0, maxColumns)
+  const names = [...new Set(rows.flatMap(({ fields }) => fields.map(([name]) => name)))]
   return (
     <div class="scrolled">
       <table class="rows">

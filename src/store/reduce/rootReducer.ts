@@ -88,7 +88,7 @@ const nonFreezingImmer = new Immer({ autoFreeze: false })
 const freezingImmer = new Immer({ autoFreeze: true })
 
 /** The longest problem that is kept for a client. */
-const maxProblemLength = 1_000
+export const maxProblemLength = 1_000
 
 /** The longest answer or reason, as JSON. Every server keeps it for a retry, so this is part of the log's format. */
 export const maxReplyLength = 1 << 16

@@ -1,6 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
+import { showBoth } from '../../../cli/archive/values.js'
+import { emptyMinute, stepMinute } from '../../../cli/dashboard/activity.js'
 import { Feed } from '../../../cli/dashboard/feed.js'
 import { type Knowledge, learn, overviewOf } from '../../../cli/dashboard/overview.js'
+import { rowIn, withFirstColumns } from '../../../cli/dashboard/parts.js'
 import { createReader } from '../../../cli/dashboard/reads.js'
 import { samplesIn } from '../../../cli/dashboard/samples.js'
 import type { Survey } from '../../../cli/dashboard/survey.js'
@@ -20,14 +23,14 @@ const commands = (applied: number, threw = 0): string =>
     .map(([outcome, value]) => `rxraft_store_commands_total{type="a/\\"b",outcome="${outcome}"} ${value}\n`)
     .join('')
 
-/** Each poll has the metrics of three replicas. Null is a silent replica, and `former` is one of 0.5.0. */
+/** Each poll has the metrics of three replicas. Null is silent, `former` runs 0.5.0, and `busy` sends only a status. */
 const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}, followed = (_: number): string => '') => {
   const knowledge = polls.reduce<Knowledge | null>((before, texts, second) => {
     const members = texts.map((text, i) => ({
       name: `n${i + 1}`,
       address: { host: '127.0.0.1', port: i },
       status: text === null ? null : { ...status, id: `n${i + 1}`, role: i === 0 ? 'Leader' : 'Follower', ...more },
-      samples: text === null || text === 'former' ? null : samplesIn(text),
+      samples: text === null || text === 'former' || text === 'busy' ? null : samplesIn(text),
       isFormer: text === 'former',
     }))
     return learn(before, { at: 1_000 * second, members } as unknown as Survey, samplesIn(followed(second)))
@@ -72,6 +75,11 @@ describe('the overview', () => {
     ])
   })
 
+  it('leaves a long outage out of the last minute, whose rates it would lower', () => {
+    const { intervals } = [0, 1_000, 600_000, 601_000].reduce((minute, at) => stepMinute(minute, { at, members: [] }, []), emptyMinute)
+    expect(intervals).toMatchObject([{ ms: 1_000 }])
+  })
+
   it('counts each command once while a replica of 0.5.0 is a member', () => {
     const { activities, notes } = after(
       [0, 1].map((n) => [commands(n), '', 'former']),
@@ -88,6 +96,7 @@ describe('the overview', () => {
     ['Degraded', 'rxraft_due_rows{name="mail"} 3\nrxraft_due_lag_seconds{name="mail"} 61', {}, 'mail is 1 min 01 s late'],
     ['Degraded', '', { store: { bytes: 80, maxBytes: 100 } }, '80 B of 100 B'],
     ['Degraded', '', { archive: { problem: 'The sink fails.' } }, 'The sink fails.'],
+    ['Degraded', 'busy', {}, 'n1 has not sent its metrics'],
     ['Unavailable', '', { role: 'Follower', reason: 'It waits.' }, 'n2 is not ready'],
   ])('is %s in case %#', (health, metrics, more, sentence) => {
     const { verdict } = after([[metrics, '', '']], more)
@@ -106,6 +115,13 @@ describe('the feed', () => {
     ])
   })
 
+  it('hides a long value of the payload, although the store has cut the message within it', () => {
+    const feed = new Feed(false)
+    const payload = { user: 'anna', key: 'secret of anna '.repeat(100) }
+    feed.take({ ...failed, payload, problem: `anna has the bad key ${payload.key}`.slice(0, 1_000) }, 0)
+    expect(feed.read('', 0).items).toMatchObject([{ problem: '••• has the bad key •••' }])
+  })
+
   it('marks the commands that it has missed, and those that it has dropped before a tab came', () => {
     const feed = new Feed(false)
     for (const line of [{ after: 0 }, failed, { after: 1 }, { after: 5 }]) feed.take(line, 0)
@@ -114,6 +130,17 @@ describe('the feed', () => {
     for (let index = 0; index < 20; index++) feed.take({ ...failed, index, user: 'x'.repeat(1 << 20) }, 0)
     expect(feed.read('other', last).items).toMatchObject([{ text: 'This tab has missed commands here.' }])
   })
+})
+
+it('a long field that has not changed is shown from its beginning', () => {
+  const text = 'Dear Ann'.padEnd(1_000)
+  expect(showBoth(text, text)[0]).toContain('Dear Ann')
+})
+
+it('wide rows fill the same columns, whatever the order of their fields', () => {
+  const lineOf = (names: string): string => `"k"\t{${names.replace(/./g, ',"$&":1').slice(1)}}`
+  const rows = withFirstColumns(['abcdefghij', 'jihgfedcba'].map(lineOf).map(rowIn))
+  expect(rows.map(({ fields }) => fields.map(([name]) => name).join(''))).toEqual(['abcdefgh', 'hgfedcba'])
 })
 
 it('reads of data run one at a time, and only 32 wait', async () => {
