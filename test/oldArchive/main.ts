@@ -20,6 +20,7 @@ for (const sink of only === undefined ? sinks : [only]) {
     objects: Math.max(objects, 13_000),
     expiredSegments: 12_000,
     writeEveryMs: 20,
+    stateMiB: 16,
     everyMs: 10_000,
     keepMs: 30 * dayMs,
     onPhase: (phase) => console.error(`${Math.round(process.uptime())} s, ${sink}: ${phase}`),

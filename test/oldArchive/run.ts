@@ -24,14 +24,12 @@ export interface OldArchive extends WriterSettings {
   readonly expiredSegments: number
   /** Each replica dispatches a command this often. */
   readonly writeEveryMs: number
+  /** The heap is six times this `maxStateBytes`, as advised. The default gives half of the least advised heap. */
+  readonly stateMiB?: number
   readonly onPhase?: (phase: string) => void
 }
 
 type Report = ArchiveHealth & Record<'term' | 'delayMs' | 'heapBytes', number>
-
-/** The advised heap is six times `maxStateBytes`. */
-const stateMiB = 8
-const execArgv = [`--max-old-space-size=${6 * stateMiB}`, '--max-semi-space-size=8']
 
 /** Makes a replica whose log begins after the made-up entries. */
 const restoreAt = async (appliedIndex: number, data: string): Promise<void> => {
@@ -81,7 +79,8 @@ const timeCommand = async (...args: ReadonlyArray<string>): Promise<number> => {
 }
 
 /** Three real replicas start on a large archive, and expire its oldest chains under load. Then the command reads it. */
-export const runOldArchive = async ({ sink, objects, expiredSegments, writeEveryMs, onPhase, ...archive }: OldArchive) => {
+export const runOldArchive = async ({ sink, objects, expiredSegments, writeEveryMs, stateMiB = 8, onPhase, ...archive }: OldArchive) => {
+  const execArgv = [`--max-old-space-size=${6 * stateMiB}`, '--max-semi-space-size=8']
   const root = mkdtempSync(join(tmpdir(), 'rxraft-old-archive-'))
   const bucket = await serveMockBucket()
   const place = sink === 'bucket' ? bucket.url : join(root, 'archive')

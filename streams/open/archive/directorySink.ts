@@ -33,6 +33,8 @@ export const directorySink = (path: string, options: DirectorySinkOptions = {}):
 export const blockingDirectorySink = (path: string): ArchiveSink =>
   createSink(path, {}, (file) => statSync(file, { throwIfNoEntry: false }) ?? null)
 
+type Enqueue = <T>(call: () => Promise<T>, options?: WaitOptions) => Promise<T>
+
 type StatFile = (file: string) => Promise<Stats | null> | Stats | null
 
 const createSink = (path: string, options: DirectorySinkOptions, statFile: StatFile): ArchiveSink => {
@@ -49,9 +51,7 @@ const createSink = (path: string, options: DirectorySinkOptions, statFile: StatF
   return {
     put: (name, bytes, wait) => enqueue(() => writeDurably(fileOf(name), bytes, options), wait),
     get: (name, wait) => enqueue(() => readFile(fileOf(name)), wait),
-    list: takingLimit<ArchiveSink['list']>((prefix, after, wait) =>
-      enqueue(() => listFiles(root, statFile, { ...wait, prefix, after }), wait),
-    ),
+    list: takingLimit<ArchiveSink['list']>((prefix, after, wait) => listFiles({ root, statFile, enqueue }, { ...wait, prefix, after })),
     delete: (name, wait) => enqueue(() => rm(fileOf(name), { force: true }), wait),
   }
 }
@@ -60,7 +60,7 @@ const createSink = (path: string, options: DirectorySinkOptions, statFile: StatF
  * Runs one call at a time. No signal aborts a file call, so retries on a hung mount would fill the thread pool that the
  * log needs. An aborted call rejects at once. It leaves the queue if it has not begun, and otherwise keeps its turn.
  */
-export const createCallQueue = (): (<T>(call: () => Promise<T>, options?: WaitOptions) => Promise<T>) => {
+export const createCallQueue = (): Enqueue => {
   const waiting = new Set<() => Promise<void>>()
   let running: Promise<void> | null = null
   const runNext = (): void => {
@@ -164,16 +164,29 @@ const findNames = async (
   return first.sorted()
 }
 
-const listFiles = async (root: string, statFile: StatFile, search: Search): Promise<ReadonlyArray<ListedObject>> => {
-  const names = await findNames(root, search)
+interface Place {
+  readonly root: string
+  readonly statFile: StatFile
+  readonly enqueue: Enqueue
+}
+
+/** Each size waits for a turn of a busy replica. So an upload may pass a long listing after this many sizes. */
+const sizesPerCall = 64
+
+const listFiles = async (place: Place, search: Search): Promise<ReadonlyArray<ListedObject>> => {
+  const { root, statFile, enqueue } = place
+  const names = await enqueue(() => findNames(root, search), search)
   const found: ListedObject[] = []
-  for (const { name } of names) {
-    const file = await statFile(`${root}/${name}`)
-    if (file !== null && found.push({ name, bytes: file.size }) % namesPerReport === 0) search.onProgress?.(found.length)
+  const addSizes = async (from: number): Promise<void> => {
+    for (const { name } of names.slice(from, from + sizesPerCall)) {
+      const file = await statFile(`${root}/${name}`)
+      if (file !== null && found.push({ name, bytes: file.size }) % namesPerReport === 0) search.onProgress?.(found.length)
+    }
   }
+  for (let from = 0; from < names.length; from += sizesPerCall) await enqueue(() => addSizes(from), search)
   if (names.length !== search.limit || found.length === names.length) return found
   // Files were deleted meanwhile, and a short listing would say that no others follow.
-  return found.concat(await listFiles(root, statFile, { ...search, after: names.at(-1)!.name, limit: names.length - found.length }))
+  return found.concat(await listFiles(place, { ...search, after: names.at(-1)!.name, limit: names.length - found.length }))
 }
 
 /** The first upload makes the directory, and another replica may delete a file during a listing. */
