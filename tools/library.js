@@ -3,7 +3,7 @@
  * so a class is the same object through every entry.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { build } from 'esbuild'
 import * as rxjs from 'rxjs'
 import { writeLicences } from './licences.js'
@@ -33,25 +33,32 @@ const embedLibraries = (path) => {
   if (sourcesContent.some(Boolean)) writeFileSync(path, JSON.stringify({ ...map, sourcesContent }))
 }
 
-/** An application's page loads none of these folders. They import RxJS themselves, so a page lacks their names. */
-const isForServers = (path) => /(^|[\\/])(autopilot|disk|etcd|open|serve|testing)[\\/]/.test(path)
-
-/** The values of RxJS that the rest of the library imports. */
+/** The values of RxJS that the library imports. */
 const namesOfRxjs = () => {
-  const files = readdirSync('streams', { recursive: true }).filter((file) => file.endsWith('.ts') && !isForServers(file))
+  const files = readdirSync('streams', { recursive: true }).filter((file) => file.endsWith('.ts'))
   const imports = files.flatMap((file) => readFileSync(join('streams', file), 'utf8').match(/^import \{[^}]*\} from 'rxjs'$/gm) ?? [])
   return [...new Set(imports.join().match(/(?<=[{,]\s+)\w+/g))].filter((name) => name in rxjs).sort()
 }
 
-const sharedRxjs = () => `export { ${namesOfRxjs().join(', ')} } from 'rxjs'`
+/** Few bundles use these names. They come through a file of their own, which the other bundles leave out. */
+const rareNames = `asapScheduler asyncScheduler concatAll concatWith connect defaultIfEmpty delayWhen distinct
+  distinctUntilKeyChanged forkJoin fromEvent groupBy mergeAll mergeScan scheduled takeLast timeout toArray using`.split(/\s+/)
+
+const rareFile = 'rareRxjs.js'
+
+const exportOf = (names, path) => `export { ${names.join(', ')} } from '${path}'\n`
+
+const sharedRxjs = () => {
+  const usualNames = namesOfRxjs().filter((name) => !rareNames.includes(name))
+  return exportOf(usualNames, 'rxjs') + exportOf(rareNames, `./${rareFile}`)
+}
 
 /** One chunk imports RxJS for all. Otherwise each source's import stays, also in a bundle that has none of its code. */
 const oneImportOfRxjs = {
   name: 'rxjs',
   setup: ({ onLoad, onResolve }) => {
-    onResolve({ filter: /^rxjs$/, namespace: 'file' }, ({ path, importer }) =>
-      isForServers(relative('streams', importer)) ? null : { path, namespace: 'shared', sideEffects: false },
-    )
+    onResolve({ filter: /^rxjs$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'shared', sideEffects: false }))
+    onResolve({ filter: /^\./, namespace: 'shared' }, () => ({ external: true, sideEffects: false }))
     onLoad({ filter: /^rxjs$/, namespace: 'shared' }, () => ({ contents: sharedRxjs() }))
   },
 }
@@ -95,9 +102,11 @@ export const bundleLibrary = async (folder) => {
   const files = Object.keys(metafile.outputs).filter((path) => path.endsWith('.js'))
   for (const file of files) writeFileSync(file, withoutBareImports(readFileSync(file, 'utf8')))
   for (const file of files) embedLibraries(`${file}.map`)
+  const rare = `${folder}/esm/streams/chunks/${rareFile}`
+  writeFileSync(rare, exportOf(rareNames, 'rxjs'))
   await build({
     ...shared,
-    entryPoints: files,
+    entryPoints: [...files, rare],
     outdir: `${folder}/cjs/streams`,
     format: 'cjs',
     define: { 'import.meta.dirname': '__dirname' },

@@ -9,6 +9,7 @@ import {
   type Observable,
   ReplaySubject,
   type SchedulerLike,
+  shareReplay,
   skip,
   tap,
 } from 'rxjs'
@@ -79,7 +80,10 @@ export const createWritePath = (options: WriteOptions): WritePath => {
 
   const run = (): Observable<string> => {
     const state$ = milestonesOf(raft().state$)
-    const isCurrent$ = combineLatest([state$, store$]).pipe(changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()))
+    const isCurrent$ = combineLatest([state$, store$]).pipe(
+      changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
+      shareReplay({ bufferSize: 1, refCount: true }),
+    )
     const mayReduce$ = combineLatest([isCurrent$, dutyTriggers(store$)]).pipe(map(([isCurrent]) => isCurrent && isReducible(store$.value)))
     const leader = { ...options, ...options.timed, raft: raft(), store$, clock }
     return merge(

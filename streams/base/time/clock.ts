@@ -179,15 +179,17 @@ interface BrowserChannel {
 /** The time of this machine. It does not go back when fake timers, which count from 0, come or go. */
 const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTasks'> => {
   let lastTimer: object = {}
+  let wasFake = false
   let lastMs = 0
   let offsetMs = 0
   let isDisturbed = false
   return {
     now: () => {
       const ms = performance.now()
-      const involvesFakes = isFake(setTimeout) || (lastTimer !== setTimeout && isFake(lastTimer))
+      const involvesFakes = wasFake || (lastTimer !== setTimeout && isFake(setTimeout))
       if (involvesFakes && ms < lastMs) offsetMs += Math.ceil(lastMs - ms)
       isDisturbed ||= involvesFakes || lastTimer !== setTimeout
+      wasFake = involvesFakes && isFake(setTimeout)
       lastTimer = setTimeout
       lastMs = ms
       return ms + offsetMs

@@ -112,7 +112,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
     return from(chunks).pipe(
       concatMap(commit),
       find(({ result }) => result._tag === 'Stale'),
-      map((stale) => stale !== undefined),
+      map(Boolean),
       finalize(() => reducedHere.delete(id)),
     )
   }

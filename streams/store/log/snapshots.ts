@@ -21,7 +21,14 @@ import { measureSliced } from '../../../src/store/values/measure.js'
 import { buildOwnIndexes } from '../../../src/store/versions/migration.js'
 import type { State } from '../../../src/store/values/state.js'
 import { digestOf } from '../../../src/store/values/digest.js'
-import { type BatchAnswer, emptyClients, type MachineConfig, type ReplicaState, wholeStateChange } from '../../../src/store/log/replica.js'
+import {
+  type BatchAnswer,
+  emptyClients,
+  emptyReplica,
+  type MachineConfig,
+  type ReplicaState,
+  wholeStateChange,
+} from '../../../src/store/log/replica.js'
 import { parseState, serializeState } from '../../../src/store/log/stateLines.js'
 import { indexesOf } from '../../../src/store/table/counted.js'
 import { joinIntoChunks, jsonPieces, tryParse, withoutBareMarks } from '../../../src/store/values/json.js'
@@ -199,6 +206,7 @@ export function* restoreReplica(
   const state = yield* buildOwnIndexes(config.rootReducer, addIndexes === undefined ? read : yield* addIndexes(read))
   const isChecked = header.isChecked === true
   return {
+    ...emptyReplica(config.rootReducer),
     appliedIndex,
     version,
     logFormat,
@@ -221,10 +229,6 @@ export function* restoreReplica(
     hashCheck,
     checkedState: isChecked ? digestOf(state) : null,
     isChecked,
-    codeIndex: 0,
-    mismatch: null,
-    codeSkew: null,
-    deletedPaths: new Set(),
     changes: [wholeStateChange(appliedIndex, null, state)],
   }
 }

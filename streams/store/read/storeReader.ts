@@ -68,15 +68,14 @@ export const minBacklogLimit = 16 << 20
 
 export const createStoreReader = (options: StoreReaderOptions): StoreReader<State> => {
   const { store$, stopped$, maxHistory } = options
-  const kept$ = new BehaviorSubject<ReadonlyArray<ReplicaChange>>([])
+  const kept$ = new BehaviorSubject(noChangesSince(0))
   store$
     .pipe(
       filter(({ changes }) => changes.length > 0 && maxHistory > 0),
-      scan((recent, replica) => addChanges(recent, replica, maxHistory), noChangesSince(0)),
-      map(({ changes }) => changes),
+      scan((recent, replica) => addChanges(recent, replica, maxHistory), kept$.value),
     )
     .subscribe(kept$)
-  const history$ = kept$.pipe(map((kept) => kept.map(toPublicChange)))
+  const history$ = kept$.pipe(map(({ changes }) => changes.map(toPublicChange)))
   const change$: Observable<StoreChange> = store$.pipe(
     skip(1), // The replayed replica has the changes from before this subscription.
     mergeMap(({ changes }) => changes.map(toPublicChange)),

@@ -1,4 +1,4 @@
-import { AsyncSubject, Observable } from 'rxjs'
+import { AsyncSubject, Observable, type Subscriber } from 'rxjs'
 import { hasCode } from './errors.js'
 import type { Done, FileSystem } from './fileSystem.js'
 import type { Notify } from './notice.js'
@@ -36,6 +36,14 @@ export class Calls {
 
   /** Makes one call for each subscription, and emits its value. */
   call<A>(perform: Perform<A>): Observable<A> {
+    return this.callThen(perform, (value, subscriber) => {
+      subscriber.next(value)
+      subscriber.complete()
+    })
+  }
+
+  /** Like `call`, but `onValue` continues the stream. So each write to the log needs no operator for that. */
+  protected callThen<A, B>(perform: Perform<A>, onValue: (value: A, subscriber: Subscriber<B>) => void): Observable<B> {
     return new Observable((subscriber) => {
       if (this.isEnding) return
       this.inFlight++
@@ -44,10 +52,7 @@ export class Calls {
         if (this.isEnding) {
           if (this.inFlight === 0) this.closeAll()
         } else if (error) subscriber.error(error)
-        else {
-          subscriber.next(value as A)
-          subscriber.complete()
-        }
+        else onValue(value as A, subscriber)
       }
       try {
         this.perform(perform, answer)

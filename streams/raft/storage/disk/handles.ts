@@ -50,12 +50,13 @@ export class Handles extends Calls {
 
   /** Writes all of `bytes` at `position`, in one call unless the operating system writes less. */
   write(fd: number, bytes: Uint8Array, position: number): Observable<never> {
-    return this.call<number>((fs, done) => fs.write(fd, bytes, 0, bytes.length, position, done)).pipe(
-      mergeMap((written) => {
-        if (written === bytes.length) return EMPTY
-        if (written === 0) return ioError('the disk took none of it')
-        return this.write(fd, bytes.subarray(written), position + written)
-      }),
+    return this.callThen<number, never>(
+      (fs, done) => fs.write(fd, bytes, 0, bytes.length, position, done),
+      (written, subscriber) => {
+        if (written === bytes.length) return subscriber.complete()
+        const rest$ = written === 0 ? ioError('the disk took none of it') : this.write(fd, bytes.subarray(written), position + written)
+        if (!subscriber.closed) rest$.subscribe(subscriber)
+      },
     )
   }
 
@@ -98,7 +99,7 @@ export class Handles extends Calls {
   }
 
   private quietly(perform: Perform<unknown>): Observable<never> {
-    return this.call(perform).pipe(ignoreElements())
+    return this.callThen(perform, (_, subscriber) => subscriber.complete())
   }
 }
 
