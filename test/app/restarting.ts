@@ -6,7 +6,7 @@ const diary = slice({
   name: 'diary',
   initial: table<{ day: number; text: string }>().index('day'),
   reducers: (reducer) => ({
-    wrote: reducer(t.type({ day: t.number, text: t.string }), (rows, row) => void rows.set(String(row.day % 4), row)),
+    wrote: reducer(t.type({ day: t.number, text: t.string }), (rows, row) => rows.set(String(row.day % 4), row)),
   }),
 })
 

@@ -93,6 +93,15 @@ describe('directorySink', () => {
     expect((await directorySink(path).list('', '20', { limit: 3 })).map(({ name }) => name)).toEqual(['21', '22', '23'])
   })
 
+  it('lets an upload pass a long listing', async () => {
+    const path = mkdtempSync(join(root, 'long'))
+    for (let name = 0; name < 200; name++) writeFileSync(join(path, String(name)), '')
+    const sink = directorySink(path, { reserveBytes: 0 })
+    const listing = sink.list('', '')
+    expect(await Promise.race([listing, sink.put('a', Uint8Array.of(1)).then(() => 'uploaded')])).toBe('uploaded')
+    expect(await listing).toHaveLength(200)
+  })
+
   it('writes private files, only within its directory, and leaves its reserve', async () => {
     const path = join(root, 'private')
     await expect(directorySink(path, { reserveBytes: 2 ** 52 }).put('a', Uint8Array.of(1))).rejects.toThrow('must stay free')

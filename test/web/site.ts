@@ -12,8 +12,8 @@ export interface Site {
   /** Its folder in `web/` or in `examples/`. */
   readonly name: string
   /**
-   * Serves the page. That of `web/` was built into `folder`; that of an example is put there. Its checks may
-   * put pictures into `shots`.
+   * Serves the page. A page of `web/` was built into `folder`, and an example puts its page there. The checks may put
+   * pictures into `shots`.
    */
   readonly open: (folder: string, shots: string | null) => Promise<{ readonly url: string; readonly close: () => Promise<void> }>
   readonly checks: ReadonlyArray<Check>

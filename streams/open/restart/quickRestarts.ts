@@ -133,7 +133,7 @@ export class QuickRestarts {
       }),
     )
     const running$ = this.tend(false).pipe(repeat({ delay: () => pause$ }))
-    return concat(pause$, running$, this.tend(true)).pipe(takeUntil(deadline$), ignoreElements())
+    return concat(pause$, running$, this.tend(true)).pipe(ignoreElements(), takeUntil(deadline$))
   }).pipe(share({ resetOnComplete: false }))
 
   private tend(isClosing: boolean): Observable<never> {

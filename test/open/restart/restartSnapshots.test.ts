@@ -153,7 +153,12 @@ describe('a restart snapshot', () => {
       const machine = new Machine(origin.directory.copy())
       let calls = 0
       const powerLost = new Promise<boolean>((resolve) => {
-        machine.fateOf = () => (calls++ < lastCall ? 'done' : (machine.halt(), resolve(false), null))
+        machine.fateOf = () => {
+          if (calls++ < lastCall) return 'done'
+          machine.halt()
+          resolve(false)
+          return null
+        }
       })
       const closed = machine.open().then(({ read, close }) => read().then(close))
       hasClosed = await Promise.race([powerLost, closed.then(() => true)])

@@ -18,7 +18,7 @@ export const notesWith = (initial: Table<Note>) =>
     name: 'notes',
     initial: initial as ReturnType<typeof byOwner>,
     reducers: (reducer) => ({
-      put: reducer(t.type({ id: t.string, owner: t.string, text: t.string }), (rows, { id, ...note }) => void rows.set(id, note)),
+      put: reducer(t.type({ id: t.string, owner: t.string, text: t.string }), (rows, { id, ...note }) => rows.set(id, note)),
       erased: reducer(t.string, (rows, id) => void rows.delete(id)),
     }),
   })
