@@ -34,7 +34,7 @@ it('rxraft activate brings a version into force, and status names what holds it 
   expect(await rxraft('activate 2')).toMatchObject({ code: 0, out: expect.stringMatching(/being tried.*version 2 is active\n$/s) })
   const noted = firstValueFrom(store.patches$)
   expect(await rxraft('dispatch box/noted 2')).toMatchObject({ code: 0 })
-  expect((await noted).command).toEqual({ ...box.noted(2), version: 2 })
+  expect((await noted).command).toEqual({ ...box.noted(2), version: 2, origin: 'operator' })
   expect((await following.ended).out).toMatch(/^\d+\tReplaced\t.*\n\d+\tReduced\t/)
   expect(await rxraft('status')).toMatchObject({ servers: [{ version: 2, activation: null }] })
   expect(await rxraft('activate 1')).toMatchObject({ code: 1, message: expect.stringContaining('never goes back') })
