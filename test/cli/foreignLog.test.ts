@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { firstValueFrom, mergeMap } from 'rxjs'
+import { filter, firstValueFrom, mergeMap } from 'rxjs'
 import { z } from 'zod'
 import { serviceIn } from '../../cli/server/service.js'
 import { memoryNetwork } from '../../streams/index.js'
@@ -23,6 +23,8 @@ it.each([
       const store = await openStore({ id: 'n1', peers: 'local', data, log: null, slices: { likes }, snapshots: { everyEntries } })
       for (let i = 0; i < 5; i++) await store.dispatch(likes.added(1)).result()
       const sum = await store.read((state) => state.likes)
+      // `close()` abandons a snapshot that is still being stored.
+      if (everyEntries === 1) await firstValueFrom(store.raft.state$.pipe(filter(({ log }) => log.base.index > 0)))
       await firstValueFrom(store.close(), { defaultValue: null })
       return sum
     }
