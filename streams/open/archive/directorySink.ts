@@ -1,6 +1,7 @@
 import { type Dirent, type Stats, statSync } from 'node:fs'
 import { mkdir, open, opendir, readFile, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { Observable } from 'rxjs'
 import { must, optional, record, whole } from '../../../src/options/checks.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { FirstByName } from '../../../src/store/archive/firstByName.js'
@@ -119,23 +120,20 @@ const namesPerReport = 1_024
 
 type Search = SinkCallOptions & { readonly prefix: string; readonly after: string }
 
-/**
- * Reads a folder piece by piece. A promise for each name would cost five times as much as the reading, so a large
- * folder takes the rest of each piece synchronously from Node's buffer.
- */
+/** Reads a folder piece by piece. It uses callbacks, because a promise for each name would cost more than the reading. */
 const readFolder = async (path: string, onEntry: (entry: Dirent) => void): Promise<void> => {
   const folder = await opendir(path, { bufferSize: namesPerRead }).catch(ignoreMissing)
   if (folder === null) return
-  try {
-    for (let count = 0; ; count++) {
-      const isBuffered = count > namesPerRead && count % namesPerRead > 0
-      const entry = isBuffered ? folder.readSync() : await folder.read()
-      if (entry === null) return
-      onEntry(entry)
+  const entry$ = new Observable<Dirent>((subscriber) => {
+    const onRead = (error: Error | null, entry: Dirent | null): void => {
+      if (error !== null) subscriber.error(error)
+      else if (entry === null) subscriber.complete()
+      else subscriber.next(entry)
+      if (!subscriber.closed) folder.read(onRead)
     }
-  } finally {
-    await folder.close()
-  }
+    folder.read(onRead)
+  })
+  await entry$.forEach(onEntry).finally(() => folder.close())
 }
 
 const findNames = async (
