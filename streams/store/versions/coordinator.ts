@@ -1,13 +1,11 @@
-import { defer, EMPTY, exhaustMap, ignoreElements, type Observable, subscribeOn, timer } from 'rxjs'
+import { defer, EMPTY, exhaustMap, ignoreElements, type Observable, repeat, skip, subscribeOn, take, timer } from 'rxjs'
 import { isVoter, membersOf, stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
 import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../../../src/raft/state/version.js'
 import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
 import { mayRaiseFormat, nextMove } from '../../../src/store/versions/rollout.js'
-import { filterMap } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { currentServer } from '../../raft/server/milestones.js'
 import { whileLeading } from '../../raft/server/whileLeading.js'
 import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
@@ -20,11 +18,16 @@ const absentAfterMs = 10_000
 /** The time in which the leader sees that a member has come with other code, and writes that into the log. */
 export const noticedWithinMs = 1_000
 
-/** The leader's part in an activation. It looks for work once a heartbeat, which also repeats what was lost. */
+/**
+ * The leader's part in an activation. It looks for work at one step of Raft, and then pauses for a heartbeat. So it
+ * repeats what was lost, costs a request nothing, and rests while `simulateStore` skips an idle night.
+ */
 export const coordinateRollout = (context: VersionContext): Observable<never> => {
   const { raft, heartbeatMs, scheduler } = context
-  const work$ = timer(0, heartbeatMs, scheduler).pipe(
-    filterMap(() => currentServer(raft.state$)),
+  const work$ = raft.state$.pipe(
+    skip(1),
+    take(1),
+    repeat({ delay: () => timer(heartbeatMs, scheduler) }),
     exhaustMap((server) => {
       const members = countedMembers(server, context)
       return (raiseConfiguration(context, server, members) ?? proposeNextMove(context, members))?.pipe(subscribeOn(scheduler)) ?? EMPTY
