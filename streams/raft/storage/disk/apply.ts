@@ -5,6 +5,7 @@ import { logFrom } from '../../../../src/raft/state/chunkedLog.js'
 import type { LogBase } from '../../../../src/raft/state/log.js'
 import type { Recovered } from '../../../../src/raft/state/server.js'
 import type { Identity } from './identity.js'
+import type { Keep } from './keeper.js'
 import { decodeSegmentHeader, readHardState, readIndex, readPacked, readPointer } from './payload.js'
 import { type LogRecord, u48Bytes } from './record.js'
 
@@ -51,11 +52,7 @@ export const applyHeader = (
 }
 
 /** Applies a record after a header. `keep` copies a payload out of the segment. */
-export const applyRecord = (
-  state: State | null,
-  { kind, payload }: LogRecord,
-  keep: (payload: Uint8Array) => Uint8Array,
-): State | string => {
+export const applyRecord = (state: State | null, { kind, payload }: LogRecord, keep: Keep): State | string => {
   if (state === null) return 'there is no header before it'
   const { log } = state
   switch (kind) {
@@ -80,7 +77,7 @@ export const applyRecord = (
     case 'entries': {
       const firstIndex = readIndex(payload)
       if (firstIndex !== log.lastIndex + 1) return `its entries begin at ${firstIndex ?? 'nowhere'}, and the log ends at ${log.lastIndex}`
-      const entries = readPacked(keep(payload.subarray(u48Bytes)))
+      const entries = readPacked(keep(payload.subarray(u48Bytes), firstIndex))
       if (entries === null) return 'it holds no entries'
       return ascending(log.lastTerm, entries) ? { ...state, log: log.append(entries) } : 'the terms of its entries decrease'
     }

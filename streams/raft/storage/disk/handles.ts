@@ -110,12 +110,15 @@ export const sizeOf = (handles: Handles, fd: number): Observable<number> =>
   handles.call<{ readonly size: number }>((fs, done) => fs.fstat(fd, done)).pipe(map(({ size }) => size))
 
 /** All bytes of the file at `path`. */
-export const readWhole = (handles: Handles, path: string): Observable<Buffer> =>
+export const readWhole = (handles: Handles, path: string): Observable<Buffer> => readStart(handles, path, Infinity)
+
+/** The first `maxBytes` of the file at `path`, or all of a shorter file. */
+export const readStart = (handles: Handles, path: string, maxBytes: number): Observable<Buffer> =>
   handles.open(path, 'r').pipe(
     mergeMap((fd) =>
       sizeOf(handles, fd).pipe(
         mergeMap((size) => {
-          const bytes = Buffer.alloc(size)
+          const bytes = Buffer.alloc(Math.min(size, maxBytes))
           return concat(handles.read(fd, bytes).pipe(ignoreElements()), handles.close(fd), of(bytes))
         }),
       ),

@@ -6,11 +6,13 @@ import { refuse } from '../refuse.js'
 import type { StorageError } from '../storage.js'
 import { corrupt, whileReading } from './errors.js'
 import { unsupported } from './formats.js'
-import { type Handles, sizeOf } from './handles.js'
+import { type Handles, readStart, sizeOf } from './handles.js'
 import type { Identity } from './identity.js'
-import { keeper } from './keeper.js'
+import { type Keep, keeper } from './keeper.js'
 import { segmentFile, segmentsAmong } from './layout.js'
-import { type Damage, type Ending, judge, type Progress, replay, type Replayed, startOf } from './replay.js'
+import { decodeSegmentHeader } from './payload.js'
+import { readRecord } from './record.js'
+import { type Damage, type Ending, headerOrigin, judge, type Progress, replay, type Replayed, startOf } from './replay.js'
 
 /** The end of the log, as it was read: the last segment that holds anything. */
 export interface LogEnd {
@@ -55,7 +57,26 @@ export const readLog = (
   segments: ReadonlyArray<number>,
   durable: number,
 ): Observable<LogEnd> => {
-  const keep = keeper()
+  const snapshotIndex$ = segments.length === 1 ? of(0) : readSnapshotIndex(handles, segmentFile(directory, segments.at(-1)!))
+  return snapshotIndex$.pipe(mergeMap((index) => readSegments(handles, directory, identity, segments, durable, keeper(index))))
+}
+
+/** The index of the snapshot that a segment's header names. It is 0 for a damaged header, which is judged later. */
+const readSnapshotIndex = (handles: Handles, path: string): Observable<number> =>
+  readStart(handles, path, replayBytes).pipe(
+    map((bytes) => readRecord(bytes, 0, headerOrigin)),
+    map((record) => (record && decodeSegmentHeader(record.payload))?.base.index ?? 0),
+    whileReading(path),
+  )
+
+const readSegments = (
+  handles: Handles,
+  directory: string,
+  identity: Identity,
+  segments: ReadonlyArray<number>,
+  durable: number,
+  keep: Keep,
+): Observable<LogEnd> => {
   const read = (segment: number, whole: Replayed | null): Observable<ReadSegment> => {
     const isLast = segment === segments[segments.length - 1]
     return readSegment(handles, segmentFile(directory, segment), startOf(segment, identity, whole), keep, isLast ? durable : null)
@@ -98,13 +119,7 @@ const replayBytes = 128 << 10
  * Reads block by block, so that other work gets a turn between two blocks. `durable` is null if another segment
  * follows.
  */
-const readSegment = (
-  handles: Handles,
-  path: string,
-  start: Progress,
-  keep: (payload: Uint8Array) => Uint8Array,
-  durable: number | null,
-): Observable<ReadSegment> =>
+const readSegment = (handles: Handles, path: string, start: Progress, keep: Keep, durable: number | null): Observable<ReadSegment> =>
   handles.openDurable(path, constants.O_RDWR).pipe(
     mergeMap((fd) => sizeOf(handles, fd).pipe(map((size) => ({ fd, bytes: Buffer.allocUnsafeSlow(size) })))),
     mergeMap(({ fd, bytes }) =>
