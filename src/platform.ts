@@ -34,6 +34,9 @@ export const encodeUtf8 = (text: string): Uint8Array => {
   return bytes instanceof Uint8Array ? bytes : new Uint8Array(bytes)
 }
 
+/** The length of a text as UTF-8. Most texts are ASCII, and need no buffer for that. */
+export const utf8Length = (text: string): number => (/\P{ASCII}/u.test(text) ? encodeUtf8(text) : text).length
+
 /** Returns the number of bytes written. `target` must have room for all of them. */
 export const encodeUtf8Into = (text: string, target: Uint8Array): number => {
   if (encoder !== undefined) return encoder.encodeInto(text, target).written

@@ -40,17 +40,21 @@ const namesOfRxjs = () => {
   return [...new Set(imports.join().match(/(?<=[{,]\s+)\w+/g))].filter((name) => name in rxjs).sort()
 }
 
-/** Few bundles use these names. They come through a file of their own, which the other bundles leave out. */
-const rareNames = `asapScheduler asyncScheduler concatAll concatWith connect defaultIfEmpty delayWhen distinct
-  distinctUntilKeyChanged forkJoin fromEvent groupBy mergeAll mergeScan scheduled takeLast timeout toArray using`.split(/\s+/)
-
-const rareFile = 'rareRxjs.js'
+/**
+ * A bundle keeps all names of an import from RxJS, also the unused ones. So the names that few bundles use come through
+ * files of their own, which the other bundles leave out.
+ */
+const rareNames = Object.entries({
+  'rxjsOfPages.js': 'defaultIfEmpty fromEvent timeout',
+  'rareRxjs.js': `asapScheduler asyncScheduler concatAll concatWith connect delayWhen distinct distinctUntilKeyChanged every
+    find forkJoin groupBy isEmpty last mergeAll mergeScan range reduce retry scheduled takeLast toArray using`,
+}).map(([file, names]) => ({ file, names: names.split(/\s+/) }))
 
 const exportOf = (names, path) => `export { ${names.join(', ')} } from '${path}'\n`
 
 const sharedRxjs = () => {
-  const usualNames = namesOfRxjs().filter((name) => !rareNames.includes(name))
-  return exportOf(usualNames, 'rxjs') + exportOf(rareNames, `./${rareFile}`)
+  const usualNames = namesOfRxjs().filter((name) => !rareNames.some(({ names }) => names.includes(name)))
+  return exportOf(usualNames, 'rxjs') + rareNames.map(({ file, names }) => exportOf(names, `./${file}`)).join('')
 }
 
 /** One chunk imports RxJS for all. Otherwise each source's import stays, also in a bundle that has none of its code. */
@@ -102,11 +106,11 @@ export const bundleLibrary = async (folder) => {
   const files = Object.keys(metafile.outputs).filter((path) => path.endsWith('.js'))
   for (const file of files) writeFileSync(file, withoutBareImports(readFileSync(file, 'utf8')))
   for (const file of files) embedLibraries(`${file}.map`)
-  const rare = `${folder}/esm/streams/chunks/${rareFile}`
-  writeFileSync(rare, exportOf(rareNames, 'rxjs'))
+  const pathOf = ({ file }) => `${folder}/esm/streams/chunks/${file}`
+  for (const rare of rareNames) writeFileSync(pathOf(rare), exportOf(rare.names, 'rxjs'))
   await build({
     ...shared,
-    entryPoints: [...files, rare],
+    entryPoints: [...files, ...rareNames.map(pathOf)],
     outdir: `${folder}/cjs/streams`,
     format: 'cjs',
     define: { 'import.meta.dirname': '__dirname' },

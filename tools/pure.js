@@ -24,8 +24,8 @@ const marksIn = (statement) => {
   if (ts.isClassDeclaration(statement) && statement.members.some(isMadeAtLoad)) {
     const [, exported = '', declaration] = /^(export )?(.*)$/s.exec(statement.getText())
     const name = statement.name.text
-    // A bundler renames a class that refers to itself.
-    const named = `Object.defineProperty(${name}, 'name', { value: '${name}' })`
+    // A bundler renames a class that refers to itself. No value shows the name of an abstract class.
+    const named = declaration.startsWith('abstract ') ? name : `Object.defineProperty(${name}, 'name', { value: '${name}' })`
     return [{ node: statement, marked: `${exported}const ${name} = ${pureCall(`{ ${declaration} return ${named} }`)};` }]
   }
   const values = ts.isVariableStatement(statement) ? statement.declarationList.declarations.flatMap((one) => one.initializer ?? []) : []

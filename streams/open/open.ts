@@ -13,6 +13,7 @@ import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
+import { wrongClocksOf } from '../store/lead/clockCheck.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
 import { pageFamilies } from '../store/serve/metrics.js'
 import { defaultDrainMs, type StoreOptions } from '../store/options.js'
@@ -24,6 +25,7 @@ import { storeAnswers } from './admin/storeAnswers.js'
 import { attachArchive } from './archive/attachArchive.js'
 import { archiveFamilies } from './archive/health.js'
 import { type ArchiveOptions, tunedArchive } from './archive/options.js'
+import { withGossip } from './gossip.js'
 import type { ReplicaHealth } from './health.js'
 import { warnOfIgnoredOptions } from './ignoredOptions.js'
 import { createMonitor } from './monitor/monitor.js'
@@ -79,22 +81,25 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const { drainMs = defaultDrainMs } = options
     const scheduler = clockOf(options.scheduler ?? defaultClock)
     const unarchived = (): Unarchived | null => (archiving === null ? [] : archiving.unarchived())
-    const restarts = new QuickRestarts({ ...options, ...parts, ...origin, drainMs, unarchived, warn: events.notice, scheduler })
+    const store = (): Pick<Store<unknown>, 'raft' | 'hashAlarm$'> => server
+    const restarts = new QuickRestarts({ ...options, ...parts, ...origin, store, drainMs, unarchived, warn: events.notice, scheduler })
     const { createMachine, storage, unarchivedIn } = restarts
-    const abstention = createAbstention({ ...options, ...parts, createMachine, raft, warn: events.notice })
+    const { gossip, network: gossiping } = withGossip(parts.network, () => present(raft().state$))
+    const network = archive === null ? parts.network : gossiping
+    const abstention = createAbstention({ ...options, ...parts, network, createMachine, raft, warn: events.notice })
     const inform = (line: string): void => events.notice(line, 'info')
     const codeMonitor = createMonitor({ scheduler: options.scheduler, warn: others.onTrouble, inform })
     const own = { ...hooks, ...parts, storage, ...abstention.hooks, codeMonitor }
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own })
-    restarts.attach(server)
-    const archiving = archive && attachArchive(server, { ...archive, ...origin, drainMs, unarchivedIn, notice: events.notice })
+    restarts.attach()
+    const archiving = archive && attachArchive(server, { ...archive, ...origin, gossip, drainMs, unarchivedIn, notice: events.notice })
     codeMonitor.attach(server)
     return {
       server,
       raft: server.raft,
       readIndex: internalsOfStore(server).settledReadIndex,
       missingSlices,
-      wrongClocks: () => internalsOfStore(server).clock.wrongClocks(),
+      wrongClocks: () => wrongClocksOf(internalsOfStore(server).clock),
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
       condition: () => ({

@@ -58,7 +58,7 @@ export interface ReplicaOptions extends WaitOptions {
    */
   readonly mayVote?: boolean | undefined
   /**
-   * Whether the leader replaces, promotes and removes members by itself. An object changes the limits for that.
+   * If true, the leader replaces, promotes and removes members by itself. An object changes the limits for that.
    * Default: true, but false for a cluster that `rxraft init` or `bootstrap` has created.
    */
   readonly heal?: boolean | Partial<Healing> | undefined

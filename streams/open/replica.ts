@@ -1,10 +1,8 @@
 import type { Readable } from 'node:stream'
 import { firstValueFrom, map, merge, type Observable, Subject, takeUntil } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
-import type { Server } from '../../src/raft/state/server.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
-import { present } from '../base/rx/present.js'
 import { printable } from '../base/text/printable.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
@@ -32,7 +30,6 @@ import { rejectionText, rewordRejections } from './advice.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { countedBackups } from './backup/counted.js'
 import { type Backup, backupStream, type Contents } from './backup/format.js'
-import { type Gossip, withGossip } from './gossip.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
@@ -90,7 +87,6 @@ interface Origin {
   readonly wrongIndexesFile: TextFile
   readonly restartFile: RestartFile
   readonly diskFull$: Observable<void>
-  readonly gossip: Gossip
 }
 
 type AnyRaft = Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
@@ -133,10 +129,9 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   const disk = { notify, ...platform.disk }
   const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { oneWayCommits = true } = options
-  const { storage, autopilot } = runtime
-  const { network, gossip } = withGossip(runtime.network, (): Server | null => present(raft.state$))
+  const { network, storage, autopilot } = runtime
   const origin = { cluster: tuned.cluster, history: () => autopilot.history(), diskFull$, ...filesIn(data, disk.fileSystem) }
-  const made = make({ id, network, storage, oneWayCommits }, events, { ...origin, gossip })
+  const made = make({ id, network, storage, oneWayCommits }, events, origin)
   const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
   autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })
   rewordRejections(raft, autopilot)

@@ -37,14 +37,13 @@ export const createReplicatedStore = (
   const trialCache = createTrialCache()
   const reducedHere = new Map<string, ReducedBatch>()
   const reduce = warnOfMissingBranches(code, onTrouble)
-  const timing = timeReducers(options.codeMonitor?.watchReducers(reduce) ?? reduce, scheduler, onTrouble)
+  const timing = timeReducers(options.codeMonitor?.watchReducers(reduce) ?? reduce, scheduler, onTrouble, (ms) => machine.countAsReplay(ms))
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere.get(id) }
   const { createMachine = createStoreMachine } = options
   const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
   const { stateMachine, store$, take, check, readStored, isRestoring } = machine
   store$.subscribe(keepCursorsCompatible)
   const defaultMaxStateBytes = defaultStateLimit(heap)
-  const leading = { ...timing, reduce: machine.countAsReplay(timing.reduce) }
   const writes: WritePath = createWritePath({
     ...options,
     ...code,
@@ -52,7 +51,7 @@ export const createReplicatedStore = (
     raft: () => raft,
     machine,
     reducedHere,
-    timed: leading,
+    timed: timing,
   })
   const { raft, checks } = replicatedService(
     {

@@ -90,19 +90,21 @@ export const withoutTables = (slice: unknown, places: ReadonlyArray<PlacedTable>
     places.map(({ path }) => ({ path, table: null })),
   )
 
-/** Null if all rows are as they were. Without `usedHeads`, the two tables are compared. */
+/** Null if all rows are as they were. Without `formerLines`, the two tables are compared. */
 const computeTableEdit = (changed: ChangedTable, rules: FormatRules): (TableEdit & { readonly patches: LazyPatches }) | null => {
-  const { path, table, usedHeads } = changed
+  const { path, table } = changed
   const before = changed.before[internals].contents
   const after = table[internals].contents
   const field = path[1] ?? null
-  const heads = usedHeads ?? differingHeads(before, after)
-  if (heads === null) {
+  const formerLines = changed.formerLines ?? findFormerLines(before, after)
+  if (formerLines === null) {
     const rows = Array.from(linesIn(after.rows), (line): RowEdit => ({ head: headOfLine(line), next: jsonOfLine(line) }))
     return { field, isCleared: true, rows, patches: replacePatch(path, table) }
   }
-  const sorted = heads.length > 1 ? [...heads].sort() : heads
-  const rows = withoutNulls(sorted.map((head) => computeRowEdit(head, jsonAt(before, head), jsonAt(after, head), rules)))
+  const heads = [...formerLines.keys()].sort()
+  const rows = withoutNulls(
+    heads.map((head) => computeRowEdit(head, jsonOf(formerLines.get(head)), jsonOf(lineAt(after.rows, head)), rules)),
+  )
   const diffs = rows.map(({ diff }) => diff)
   return rows.length === 0 ? null : { field, isCleared: false, rows, patches: patchesOfRows(path, diffs) }
 }
@@ -113,9 +115,9 @@ const withoutNulls = <T>(items: ReadonlyArray<T | null>): ReadonlyArray<T> => (i
 const isPresent = <T>(item: T | null): item is T => item !== null
 
 /** Null if the table is shorter than its changes, as it is after `clear()`. */
-const differingHeads = (before: Contents, after: Contents): ReadonlyArray<string> | null => {
+const findFormerLines = (before: Contents, after: Contents): ChangedTable['formerLines'] => {
   const lines = difference(before.rows, after.rows, 4 * (after.rows.size + 8))
-  return lines && [...new Set([...lines.removed, ...lines.added].map(headOfLine))]
+  return lines && new Map([...lines.removed, ...lines.added].map(headOfLine).map((head) => [head, lineAt(before.rows, head)]))
 }
 
 /** Null if the row is as it was. A large row is logged as a delta, if that is shorter. */
@@ -133,7 +135,4 @@ const computeRowEdit = (
   return { head, next: json ?? null, diff: makeRowDiff(head, former, json) }
 }
 
-const jsonAt = ({ rows }: Contents, head: string): string | undefined => {
-  const line = lineAt(rows, head)
-  return line === undefined ? undefined : jsonOfLine(line)
-}
+const jsonOf = (line: string | undefined): string | undefined => line && jsonOfLine(line)

@@ -30,10 +30,7 @@ export const Reply = t.intersection([
 export type Reply = t.TypeOf<typeof Reply>
 
 /** The codec of a command in the log. */
-export const LoggedCommand: t.Shape<LoggedCommand> = t.intersection([
-  t.type({ type: t.string }),
-  t.partial({ payload: t.unknown, user: t.optional(t.string), version: t.optional(t.number) }),
-])
+export const LoggedCommand: t.Shape<LoggedCommand> = t.type({ type: t.string, user: t.optional(t.string), version: t.optional(t.number) })
 
 /** The command with its fields in the order of the log, and without those that are undefined. */
 export const normalizeCommand = ({ type, payload, user, version, origin }: LoggedCommand): LoggedCommand => {

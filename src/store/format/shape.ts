@@ -24,7 +24,7 @@ export const record: Shape<Record<string, unknown>> = {
 }
 
 export const literal = <A extends string | number>(...allowed: ReadonlyArray<A>): Shape<A> => ({
-  is: (value): value is A => allowed.some((one) => one === value),
+  is: (value): value is A => allowed.includes(value as A),
 })
 
 export const nullable = <A>({ is }: Shape<A>): Shape<A | null> => ({ is: (value): value is A | null => value === null || is(value) })

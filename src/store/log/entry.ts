@@ -179,7 +179,7 @@ export const decodeEntry = (bytes: Uint8Array): StoreEntry | ChangesEntry | null
   const end = bytes.indexOf(lineFeed) + 1
   const value = tryParse(decodeUtf8(end === 0 ? bytes : bytes.subarray(0, end)))
   if (end === 0) return StoreEntry.is(value) ? value : null
-  return ChangesHead.is(value) ? { ...value, body: bytes.subarray(end) } : null
+  return ChangesHead.is(value) ? Object.assign(value, { body: bytes.subarray(end) }) : null
 }
 
 export const encodeRequest = (batch: BatchRequest): string =>

@@ -16,7 +16,7 @@ const writtenBytesPerMs = 150_000
 const minWriteMs = 10
 
 /** A running replica accepts a replay of this length. */
-const acceptedReplayMs = 500
+const acceptedReplayMs = 1_000
 
 /** A running replica spends at most this share of its time on restart snapshots. */
 const maxShare = 0.03

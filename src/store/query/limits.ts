@@ -1,4 +1,4 @@
-import { encodeUtf8 } from '../../platform.js'
+import { utf8Length } from '../../platform.js'
 import { isRecord } from '../values/state.js'
 import { isSelection } from '../values/tableInternals.js'
 import { trackedBy } from './tracking.js'
@@ -33,7 +33,7 @@ export class SizeCounter implements ResultSize {
 }
 
 const bytesOfLeaf = (value: unknown): number => {
-  if (typeof value === 'string') return (/\P{ASCII}/u.test(value) ? encodeUtf8(value).length : value.length) + 2
+  if (typeof value === 'string') return utf8Length(value) + 2
   return typeof value === 'number' || typeof value === 'boolean' || value === null ? String(value).length : 0
 }
 

@@ -1,5 +1,5 @@
 import { InvalidOption } from '../../options/invalidOption.js'
-import { encodeUtf8 } from '../../platform.js'
+import { encodeUtf8, utf8Length } from '../../platform.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { PackedResult, PackedRows, RowSource } from './results.js'
 import { createPacer } from '../rows/lines.js'
@@ -233,7 +233,7 @@ function* packResult(value: unknown, hasGap: boolean, { disclosed, probed }: Sea
     const entries: Array<readonly [string, unknown]> = []
     for (const [key, inner] of Object.entries(part)) {
       const packed = yield* pack(inner, [...at, Array.isArray(part) ? Number(key) : key])
-      size.add('bytes', Array.isArray(part) ? 1 : encodeUtf8(key).length + 4)
+      size.add('bytes', Array.isArray(part) ? 1 : utf8Length(key) + 4)
       entries.push([key, packed])
     }
     if (entries.every(([key, packed]) => packed === Reflect.get(part, key))) return part

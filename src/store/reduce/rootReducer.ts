@@ -220,7 +220,7 @@ const produceSlice = (
   }
   if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
   const value = next[name]
-  if (typeof value === 'object' && value !== null) {
+  if (typeof value === 'object' && value !== null && !isTable(value)) {
     if (value !== checked.value) addKnown(value)
     if (table === undefined) withoutTables.add(value)
     if (!hasBytes && !checked.addsBytes) withoutBytes.add(value)

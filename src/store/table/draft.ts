@@ -4,10 +4,10 @@ import { supports } from '../format/formats.js'
 import { copyOfBytes } from '../values/json.js'
 import { isBytes, minJsonLength } from '../values/plain.js'
 import { stateIsFull } from '../format/size.js'
-import { buildIndexes, bytesOfContents, type Contents, growthBy, replaceLine, withoutRows, withRow } from '../rows/contents.js'
+import { buildIndexes, bytesOfContents, type Contents, growthBy, replaceLine, withoutRows } from '../rows/contents.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 import type { Runs } from './reruns.js'
-import type { TableRun } from '../values/tableInternals.js'
+import type { ChangedTable, TableRun } from '../values/tableInternals.js'
 import { LooseRows, type Peek } from './looseRows.js'
 import { checkRow } from './oversized.js'
 import { Searchable } from './reads.js'
@@ -54,7 +54,8 @@ export class DraftedTable extends Searchable {
   readonly #room: () => number
   /** False in a format before `plainDrafts`. */
   readonly #isPlain: boolean
-  #isCleared = false
+  /** The line that each written row had before this run, by its head. Null after `clear()`. */
+  #formerLines: Map<string, string | undefined> | null = new Map()
   #found: { readonly rows: Contents['rows']; readonly head: string; readonly line: string | undefined } | undefined
 
   constructor(contents: Contents, path: string, run: TableRun, runs: Runs, room: () => number) {
@@ -108,7 +109,7 @@ export class DraftedTable extends Searchable {
     this.#used?.clear()
     this.#heavy = undefined
     this.#heavyGrowth = 0
-    this.#isCleared = true
+    this.#formerLines = null
     this.#contents = withoutRows(this.#contents)
   }
 
@@ -139,9 +140,8 @@ export class DraftedTable extends Searchable {
     }
   }
 
-  /** The heads of all rows that may have changed. Null after `clear()`. */
-  static usedHeads(table: DraftedTable): ReadonlyArray<string> | null {
-    return table.#isCleared ? null : [...table.#open.keys()]
+  static formerLines(table: DraftedTable): ChangedTable['formerLines'] {
+    return table.#formerLines
   }
 
   protected contentsWith(index?: string): Contents {
@@ -226,7 +226,13 @@ export class DraftedTable extends Searchable {
 
   #put(head: string, json: string | undefined): void {
     if (this.#heavy?.has(head)) this.#writeHeavy()
-    this.#contents = replaceLine(this.#contents, head, this.#lineAt(head), json)
+    this.#replace(head, json)
+  }
+
+  #replace(head: string, json: string | undefined): void {
+    const line = this.#lineAt(head)
+    if (this.#formerLines?.has(head) === false) this.#formerLines.set(head, line)
+    this.#contents = replaceLine(this.#contents, head, line, json)
   }
 
   /** Most reducers check, read and write one row. That takes one search. */
@@ -238,7 +244,7 @@ export class DraftedTable extends Searchable {
 
   #writeHeavy(): void {
     if (this.#heavy === undefined) return
-    for (const [head, json] of this.#heavy) this.#contents = withRow(this.#contents, head, json)
+    for (const [head, json] of this.#heavy) this.#replace(head, json)
     this.#heavy = undefined
     this.#heavyGrowth = 0
   }

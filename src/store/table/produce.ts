@@ -44,7 +44,7 @@ const produceOnce = (slice: unknown, run: TableRun, runs: Runs): ProducedSlice =
     if (isInPlace && lazy.opened === undefined) continue
     const table = sameOr(lazy.table, isInPlace ? lazy.contents : contentsOfReplacement(lazy, part, tables), run)
     if (table === lazy.table) continue
-    changed.push({ path: lazy.path, before: lazy.table, table, usedHeads: isInPlace ? DraftedTable.usedHeads(lazy.open()) : null })
+    changed.push({ path: lazy.path, before: lazy.table, table, formerLines: isInPlace ? DraftedTable.formerLines(lazy.open()) : null })
   }
   return { fields: produced === base ? slice : placeTables(produced, tables), tables: changed }
 }

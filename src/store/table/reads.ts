@@ -24,7 +24,6 @@ const spanKey: unique symbol = Symbol.for('rxraft.span')
 
 /** A copy by a spread gets this key, so no state takes it. */
 export const copyMark = Symbol.for('rxraft.rows')
-const markProperty: PropertyDescriptor = { enumerable: true, value: true }
 
 /** `shallowEqual`, `deepEqual` and `structuredClone` see only own properties. Without it all tables look the same. */
 const rowsProperty: PropertyDescriptor = {
@@ -40,8 +39,10 @@ export const inspectKey = Symbol.for('nodejs.util.inspect.custom')
 const maxShown = 100
 
 abstract class AnyRows {
+  declare readonly [copyMark]: true
+
   constructor() {
-    Object.defineProperty(this, copyMark, markProperty)
+    this[copyMark] = true
     if (!hasFormerReads()) Object.defineProperty(this, 'rows', rowsProperty)
   }
 

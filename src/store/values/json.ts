@@ -126,7 +126,7 @@ const needsNoMark = (value: unknown, levels = 8): boolean => {
     return true
   }
   if (Object.getPrototypeOf(value) !== Object.prototype) return false
-  for (const key in value) if (key.startsWith('$') || !needsNoMark(Reflect.get(value, key), levels - 1)) return false
+  for (const key in value) if (key.startsWith('$') || !needsNoMark(value[key as keyof object], levels - 1)) return false
   return true
 }
 

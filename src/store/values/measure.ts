@@ -35,7 +35,7 @@ export function* measureIfNewSliced(value: unknown): Generator<undefined, void> 
   if (isUnknown(value)) yield* measureSliced(value) as Generator<undefined, Measure>
 }
 
-export const isUnknown = (value: unknown): boolean => typeof value === 'object' && value !== null && !isKnown(value)
+export const isUnknown = (value: unknown): boolean => typeof value === 'object' && value !== null && !isTable(value) && !isKnown(value)
 
 export const measureOf = (value: unknown): Measure => cachedMeasureOf(value) ?? atOnce(measureSliced(value))
 

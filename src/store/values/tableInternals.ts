@@ -68,8 +68,8 @@ export interface ChangedTable {
   readonly path: readonly [slice: string, field?: string]
   readonly before: AnyTable
   readonly table: AnyTable
-  /** The heads of the rows that the reducer has accessed. Null if it has replaced all rows. */
-  readonly usedHeads: ReadonlyArray<string> | null
+  /** The lines that `before` has for the written rows, by their heads. Null if the reducer has replaced all rows. */
+  readonly formerLines: ReadonlyMap<string, string | undefined> | null
 }
 
 export interface TableInternals {

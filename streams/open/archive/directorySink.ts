@@ -120,7 +120,7 @@ const namesPerReport = 1_024
 
 type Search = SinkCallOptions & { readonly prefix: string; readonly after: string }
 
-/** Reads a folder piece by piece. It uses callbacks, because a promise for each name would cost more than the reading. */
+/** Reads a folder piece by piece. It uses callbacks, because a promise for each name costs more than the reading. */
 const readFolder = async (path: string, onEntry: (entry: Dirent) => void): Promise<void> => {
   const folder = await opendir(path, { bufferSize: namesPerRead }).catch(ignoreMissing)
   if (folder === null) return

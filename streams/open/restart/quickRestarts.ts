@@ -36,6 +36,8 @@ import { restoringMachine } from './restoringMachine.js'
 type RestartedStore = Pick<Store<unknown>, 'raft' | 'hashAlarm$'>
 
 export interface QuickRestartsOptions extends IndexedSnapshotsOptions {
+  /** The store is made later, from the storage and the state machine that this class offers. */
+  readonly store: () => RestartedStore
   readonly storage: Storage
   readonly restartFile: RestartFile
   /** Emits when the log or Raft's snapshot waits for space. */
@@ -56,8 +58,8 @@ export class QuickRestarts {
   private readonly snapshots: IndexedSnapshots
   private readonly restarts: RestartSnapshots
   private readonly skipped = new WeakMap<ReplicaState, Unarchived>()
-  private store!: RestartedStore
-  private stored!: SnapshotStorage
+  /** Emits the snapshots of Raft's storage once that is open. */
+  private readonly stored$ = new ReplaySubject<SnapshotStorage>(1)
   private needsBytes = (): boolean => false
   private closedAt: number | undefined
 
@@ -72,7 +74,11 @@ export class QuickRestarts {
       snapshots: this.snapshots,
       restarts: this.restarts,
       server: () => this.server,
-      storage: () => this.stored,
+      readBytes: (...range) =>
+        this.stored$.pipe(
+          take(1),
+          concatMap((stored) => stored.read(...range)),
+        ),
       needsBytes: () => this.needsBytes(),
       onRestart: ({ replica, unarchived }) => this.skipped.set(replica, unarchived),
     })
@@ -93,17 +99,20 @@ export class QuickRestarts {
   }
 
   /** Call it before the store starts. */
-  attach(store: RestartedStore): void {
-    const { raft } = store
+  attach(): void {
+    const { raft } = this.store
     const closeRaft = raft.close.bind(raft)
     const close: typeof closeRaft = () => {
       this.closedAt ??= this.options.scheduler.now()
       return closeRaft()
     }
     const restores = countSubscribers(raft.restore$)
-    this.store = store
     this.needsBytes = restores.isObserved
     Object.assign(raft, { close, ...disposing(close), restore$: new IterableObservable(restores.stream$) })
+  }
+
+  private get store(): RestartedStore {
+    return this.options.store()
   }
 
   private get server(): Server {
@@ -152,7 +161,7 @@ export class QuickRestarts {
   }
 
   private withLastSnapshot({ recovered, ...opened }: OpenStorage): OpenStorage {
-    this.stored = opened.snapshots
+    this.stored$.next(opened.snapshots)
     const close = (): Observable<unknown> => {
       this.closing$.next()
       return concat(

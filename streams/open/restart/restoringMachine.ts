@@ -13,7 +13,7 @@ export interface RestoringOptions {
   readonly snapshots: IndexedSnapshots
   readonly restarts: RestartSnapshots
   readonly server: () => Server
-  readonly storage: () => SnapshotStorage
+  readonly readBytes: SnapshotStorage['read']
   /** True if a program subscribes to `restore$`, which gives all bytes of Raft's snapshot. */
   readonly needsBytes: () => boolean
   readonly onRestart: (restart: Restart) => void
@@ -26,7 +26,7 @@ const noBytes = new Uint8Array(0)
  * is read, because Raft keeps the file only until the read has ended.
  */
 export const restoringMachine = (config: MachineConfig, scheduler: SchedulerLike, options: RestoringOptions): StoreMachine => {
-  const { snapshots, restarts, server, storage, needsBytes, onRestart } = options
+  const { snapshots, restarts, server, readBytes, needsBytes, onRestart } = options
   /** The replica between the read and the state machine's next run. */
   let parsed: ReplicaState | 'reading' | null = null
   let restoredIndex = 0
@@ -41,7 +41,7 @@ export const restoringMachine = (config: MachineConfig, scheduler: SchedulerLike
   const present$ = defer(() => of(machine.store$.value))
 
   const readStored: StoreMachine['readStored'] = (ref, size, index) => {
-    const read = (offset: number, length: number): ReturnType<SnapshotStorage['read']> => storage().read(ref, offset, length)
+    const read = (offset: number, length: number): ReturnType<SnapshotStorage['read']> => readBytes(ref, offset, length)
     const stored$ = readInPieces({ size, read }, (reader) => snapshots.restore(reader, index, config), scheduler)
     parsed = 'reading'
     // A leader's snapshot may be older than the restart snapshot, and a state must never go back.

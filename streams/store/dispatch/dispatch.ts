@@ -198,7 +198,7 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
   /** @internal */
   protected override listen(onEnd: (event: DispatchEvent<V, E>) => void): void {
     const listener = onEnd as EndListener
-    if (this.ending === undefined) this.listeners = this.listeners.concat(listener)
+    if (this.ending === undefined) this.listeners = [...this.listeners, listener]
     else listener(this.ending)
   }
 }

@@ -1,16 +1,15 @@
 import {
   type BehaviorSubject,
+  take,
   filter,
   ignoreElements,
-  map,
   type Observable,
   ReplaySubject,
   type SchedulerLike,
   Subject,
-  subscribeOn,
   switchMap,
-  take,
   tap,
+  timer,
 } from 'rxjs'
 import { type SessionId, sessionId } from '../../../src/service/ids.js'
 import {
@@ -33,7 +32,7 @@ import {
 import { aborted, type Signal } from '../../base/abort.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { stopped } from '../../raft/sinks/stopped.js'
-import { encodeUtf8 } from '../../../src/platform.js'
+import { utf8Length } from '../../../src/platform.js'
 import { Dispatched } from './dispatch.js'
 import type { RootReducer, ValidatedCommand } from '../../../src/store/reduce/rootReducer.js'
 import { reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
@@ -95,7 +94,14 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   /** Sends what is dispatched. Emits nothing. */
   readonly run$: Observable<never> = this.#request$.pipe(
     switchMap((request) => this.#performRequest(request)),
-    tap((event) => this.event$.next(event)),
+    tap((response) => {
+      const context = this.context()
+      this.event$.next(
+        response === 0
+          ? { _tag: 'Gathered', context }
+          : { _tag: 'Answered', context, result: response.result, mayBeApplied: response.mayBeApplied },
+      )
+    }),
     ignoreElements(),
   )
 
@@ -121,7 +127,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
       command: user === undefined ? command : { ...command, user },
       version,
       sent,
-      bytes: given === null ? Infinity : encodeUtf8(toJson(sent)).length,
+      bytes: given === null ? Infinity : utf8Length(toJson(sent)),
       since: Math.max(this.options.rootReducer.reducerOf(command.type)!.since, version ?? 1),
       dispatched: new Dispatched(() => this.event$.next({ _tag: 'Withdrawn', commands: [pending], outcome: aborted })),
     }
@@ -175,18 +181,21 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     this.#callbacks.push(() => outcomes.forEach(([{ dispatched }, outcome]) => dispatched.end(outcome)))
   }
 
-  #performRequest(request: OutboxRequest<PendingCommand>): Observable<OutboxEvent<PendingCommand>> {
+  /** Emits the response, or the 0 of a timer when the commands are gathered. */
+  #performRequest(request: OutboxRequest<PendingCommand>): Observable<Response | 0> {
     const { replica$, execute, scheduler } = this.options
-    if (request._tag === 'Gather')
-      return replica$.pipe(
-        filter(({ version }) => version > 0),
-        take(1),
-        subscribeOn(scheduler, request.afterMs),
-        map(() => ({ _tag: 'Gathered', context: this.context() })),
-      )
+    if (request._tag === 'Gather') {
+      const gathered$ = timer(request.afterMs ?? 0, scheduler)
+      return hasBegun(replica$.value)
+        ? gathered$
+        : replica$.pipe(
+            filter(hasBegun),
+            take(1),
+            switchMap(() => gathered$),
+          )
+    }
     const onAttempt = (mayBeApplied: boolean): void => this.event$.next({ _tag: 'Tried', mayBeApplied })
-    const answer$ = request._tag === 'Register' ? execute({ _tag: 'Register' }) : execute(entryOf(request.batch), onAttempt, request.batch)
-    return answer$.pipe(map((answer) => ({ ...answer, _tag: 'Answered', context: this.context() })))
+    return request._tag === 'Register' ? execute({ _tag: 'Register' }) : execute(entryOf(request.batch), onAttempt, request.batch)
   }
 
   protected context(): OutboxContext {
@@ -203,6 +212,8 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     }
   }
 }
+
+const hasBegun = ({ version }: { readonly version: number }): boolean => version > 0
 
 const entryOf = ({ id, commands }: Batch<PendingCommand>): StoreEntry =>
   reduceEntry({ session: id.session, serial: id.first, commands: commands.map(({ sent }) => sent) })

@@ -88,7 +88,7 @@ class Submission {
     this.#timer = scheduler.schedule(() => this.send(route, tries + 1), resendMs << Math.min(tries, 3))
     subscriber.add(this.#timer)
     onAttempt?.(true)
-    send(route.leader, encodeRequest({ ...batch, isRetry: batch.isRetry === true || route.term !== this.#firstTerm }))
+    send(route.leader, encodeRequest(route.term === this.#firstTerm ? batch : { ...batch, isRetry: true }))
   }
 
   /** This replica sees every entry of the batch, and the first one answers. Only a snapshot can hide one. */

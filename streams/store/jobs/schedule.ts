@@ -38,7 +38,7 @@ export interface ScheduleOptions extends JobOptions {
    */
   readonly next?: (afterMs: number) => number | null
   /**
-   * What happens to ticks that have passed during an outage or a long run. `last` runs the newest tick, and `all` runs
+   * Ticks can pass during an outage or a long run. Afterwards `last` runs the newest of these ticks, and `all` runs
    * each in order. `skip` runs the newest tick only if it is at most five seconds late. Default `last`.
    */
   readonly missed?: 'last' | 'all' | 'skip'

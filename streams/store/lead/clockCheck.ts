@@ -44,7 +44,7 @@ export class ClockCheck implements Beside {
   readonly usable$: Observable<unknown> = defer(() => (isUsable(this.verdict()) ? of(null) : this.until(isUsable)))
   readonly #samples = new Map<NodeId, Sample>()
   /** The senders whose last question had a time far from this clock. */
-  readonly #farAskers = new Set<NodeId>()
+  readonly farAskers = new Set<NodeId>()
   readonly #wallNow: () => number
   #hasHadFarAnswer = false
   private round = 0
@@ -76,11 +76,6 @@ export class ClockCheck implements Beside {
     if (!this.#hasHadFarAnswer) return null
     const verdict = this.verdict()
     return verdict._tag === 'Wrong' ? Math.round(this.#wallNow() - verdict.aheadMs) : null
-  }
-
-  /** The voters that may hand the lead back. Each asks before it judges itself, so this list is up to date. */
-  wrongClocks(): ReadonlyArray<NodeId> {
-    return this.#farAskers.size > 0 && this.verdict()._tag === 'Confirmed' ? [...this.#farAskers] : []
   }
 
   /** Emits the first verdict that passes the test. */
@@ -121,15 +116,15 @@ export class ClockCheck implements Beside {
     this.#lastRoundAt = now
     const voters = new Set(voterSets(server.log.configuration).flat())
     for (const [id, { round }] of this.#samples) if (!voters.has(id) || this.round > round + maxSilentRounds) this.#samples.delete(id)
-    for (const id of this.#farAskers) if (!voters.has(id)) this.#farAskers.delete(id)
+    for (const id of this.farAskers) if (!voters.has(id)) this.farAskers.delete(id)
     for (const id of voters) if (id !== server.id) this.#send(id, [this.#wallNow()])
   }
 
   #answer(to: NodeId, askedAt: number): void {
     const now = this.#wallNow()
     // The margin covers the delay of the question, and the error of its sender's own measurement.
-    if (Math.abs(now - askedAt) > maxClockSkewMs - maxRoundTripMs) this.#farAskers.add(to)
-    else this.#farAskers.delete(to)
+    if (Math.abs(now - askedAt) > maxClockSkewMs - maxRoundTripMs) this.farAskers.add(to)
+    else this.farAskers.delete(to)
     this.#send(to, [askedAt, now])
   }
 
@@ -154,3 +149,7 @@ export const checkedNowOf = (clock: Pick<ClockCheck, 'correctedNow'>, scheduler:
   const wallNow = wallNowOf(scheduler)
   return () => clock.correctedNow() ?? wallNow()
 }
+
+/** The voters that may hand the lead back. Each asks before it judges itself, so this list is up to date. */
+export const wrongClocksOf = (clock: Pick<ClockCheck, 'farAskers' | 'verdict'>): ReadonlyArray<NodeId> =>
+  clock.farAskers.size > 0 && clock.verdict()._tag === 'Confirmed' ? [...clock.farAskers] : []

@@ -8,7 +8,7 @@ import {
   expand,
   filter,
   finalize,
-  find,
+  first,
   from,
   ignoreElements,
   map,
@@ -109,10 +109,10 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   // Parts are paced by their commits. All at once would be refused at `maxUncommittedBytes`.
   const propose = ({ id, chunks, reduced }: InflightEntry): Observable<boolean> => {
     if (reduced !== null) reducedHere.set(id, reduced)
-    return from(chunks).pipe(
-      concatMap(commit),
-      find(({ result }) => result._tag === 'Stale'),
-      map(Boolean),
+    const committed$ = chunks.length === 1 ? commit(chunks[0]!) : from(chunks).pipe(concatMap(commit))
+    return committed$.pipe(
+      map(({ result }) => result._tag === 'Stale'),
+      first(Boolean, false),
       finalize(() => reducedHere.delete(id)),
     )
   }
@@ -131,8 +131,10 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
       maxInflightBytes,
       maySplit: true,
     }
-    const reduce: LeadSinks['reduce'] = (requests, base) =>
-      clock.usable$.pipe(concatMap(() => runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler)))
+    const reduce: LeadSinks['reduce'] = (requests, base) => {
+      const entries$ = runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler)
+      return now() === null ? clock.usable$.pipe(concatMap(() => entries$)) : entries$
+    }
     return lead({ applied$, request$, reduce, propose, maxInflightBytes })
   }
   return milestonesOf(raft.state$).pipe(

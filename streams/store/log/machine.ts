@@ -17,7 +17,6 @@ import {
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -55,7 +54,7 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
   /** The result of each entry, after `store$` has emitted the replica that has it. */
   readonly result$: Observable<StoreResult>
   /** A leader applies its own entries without work. So it takes the time of a replay from that of its reducers. */
-  readonly countAsReplay: (reduce: RootReducer['reduce']) => RootReducer['reduce']
+  readonly countAsReplay: (reducerMs: number) => void
   /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
   readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'snapshot'>) => Observable<never>
 }
@@ -87,15 +86,14 @@ export const createStoreMachine = (
   const now = wallNowOf(scheduler)
   /** The time that the entries since the last snapshot took. */
   let appliedMs = 0
-  const countTime =
-    <Args extends unknown[], T>(work: (...args: Args) => T, share = 1) =>
-    (...args: Args): T => {
+  const countSteps = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({
+    next: () => {
       const begunAt = now()
-      const result = work(...args)
-      appliedMs += share * (now() - begunAt)
-      return result
-    }
-  const countSteps = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: countTime(() => work.next()) })
+      const step = work.next()
+      appliedMs += now() - begunAt
+      return step
+    },
+  })
   const machine = timeSlicedMachine({
     initial: emptyReplica(config.rootReducer),
     applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetAfter(replica)))),
@@ -130,7 +128,7 @@ export const createStoreMachine = (
   }
   const readIndexOf: StoreMachine['readIndexOf'] = (raft) => () =>
     raft.readIndex().pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
-  const countAsReplay: StoreMachine['countAsReplay'] = (reduce) => countTime(reduce, replayPerReducerMs)
+  const countAsReplay: StoreMachine['countAsReplay'] = (reducerMs) => (appliedMs += replayPerReducerMs * reducerMs)
   const result$ = new Subject<StoreResult>()
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))

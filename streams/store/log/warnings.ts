@@ -101,12 +101,14 @@ export const timeReducers = (
   reduce: RootReducer['reduce'],
   scheduler: SchedulerLike,
   onTrouble: (warning: string) => void,
+  onRun: (ms: number) => void,
 ): TimedReducer => {
   const now = wallNowOf(scheduler)
   /** By the type of the command. Infinity: it was reported. */
   const slowRunsMs = new Map<string, number>()
   const blocking = new Set<string>()
   const recordRun = (type: string, ms: number): void => {
+    onRun(ms)
     if (ms >= blockingMs) blocking.add(type)
     else blocking.delete(type)
     const before = slowRunsMs.get(type) ?? 0

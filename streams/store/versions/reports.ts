@@ -55,10 +55,7 @@ export const reportActivation = (context: VersionContext): Observable<ReplicaEve
     ),
   )
   const raised$ = store$.pipe(
-    distinctUntilChanged(
-      (a, b) => a === b,
-      ({ version }) => version,
-    ),
+    distinctUntilChanged(Object.is, ({ version }) => version),
     filter(({ version }) => version > 0),
     skip(1),
   )

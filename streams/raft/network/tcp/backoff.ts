@@ -10,28 +10,28 @@ export interface BackoffOptions {
  * taken off. So servers that lost each other at the same moment do not all call at the same moment.
  */
 export class Backoff {
-  private ceilingMs: number
-  private isDue = false
+  #ceilingMs: number
+  #isDue = false
   private isProbe = false
 
   constructor(private readonly options: BackoffOptions) {
-    this.ceilingMs = options.min
+    this.#ceilingMs = options.min
   }
 
   nextMs(): number {
-    if (this.isDue) {
-      this.isDue = false
+    if (this.#isDue) {
+      this.#isDue = false
       return 0
     }
     const { max, random } = this.options
-    const delayMs = Math.ceil(this.ceilingMs * (1 - random() / 2))
-    this.ceilingMs = Math.min(max, this.ceilingMs * 2)
+    const delayMs = Math.ceil(this.#ceilingMs * (1 - random() / 2))
+    this.#ceilingMs = Math.min(max, this.#ceilingMs * 2)
     return delayMs
   }
 
   /** Something has happened that may change the result, so the next attempt does not wait. */
   skip(): void {
-    this.isDue = true
+    this.#isDue = true
   }
 
   /**
@@ -51,11 +51,11 @@ export class Backoff {
 
   /** An attempt worked: the next wait begins at `min`. */
   reset(): void {
-    this.ceilingMs = this.options.min
+    this.#ceilingMs = this.options.min
   }
 
   /** The next attempts fail too until an operator changes something, so wait for the longest time. */
   exhaust(): void {
-    this.ceilingMs = this.options.max
+    this.#ceilingMs = this.options.max
   }
 }

@@ -1,7 +1,7 @@
 import * as t from '../../../../src/store/format/shape.js'
 import { normalizeCommand, type StoreCommand } from '../../../../src/store/format/command.js'
 import type { Batch, BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
-import { encodeUtf8 } from '../../../../src/platform.js'
+import { utf8Length } from '../../../../src/platform.js'
 import { Dispatched } from '../../dispatch/dispatch.js'
 import type { PendingCommand } from '../../dispatch/outbox.js'
 import { type RootReducer, validatePageCommand } from '../../../../src/store/reduce/rootReducer.js'
@@ -38,7 +38,7 @@ export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: Ro
     const logged = validatePageCommand(rootReducer, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
     const since = rootReducer.reducerOf(given.type)?.since ?? 1
-    const pending = { command, version, sent, bytes: encodeUtf8(toJson(sent)).length, since, dispatched: new Dispatched() }
+    const pending = { command, version, sent, bytes: utf8Length(toJson(sent)), since, dispatched: new Dispatched() }
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })
