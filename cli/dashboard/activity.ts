@@ -22,6 +22,8 @@ export interface Minute {
   readonly commitIndex: number
   /** The last counters of each member. They stay while it is silent, since a slow reducer may be the cause. */
   readonly counters: ReadonlyMap<string, Samples>
+  /** The time of each member's last counters. */
+  readonly reportedAt: ReadonlyMap<string, number>
   /** The commands that the dashboard has counted itself. */
   readonly followed: Samples
   /** The counters of the whole cluster. */
@@ -29,7 +31,15 @@ export interface Minute {
   readonly intervals: ReadonlyArray<Interval & { readonly growth: Samples }>
 }
 
-export const emptyMinute: Minute = { at: null, commitIndex: 0, counters: new Map(), followed: [], totals: [], intervals: [] }
+export const emptyMinute: Minute = {
+  at: null,
+  commitIndex: 0,
+  counters: new Map(),
+  reportedAt: new Map(),
+  followed: [],
+  totals: [],
+  intervals: [],
+}
 
 const isOfActivity = ({ name }: Sample): boolean => kinds.some(({ counter, histogram }) => name === counter || name.startsWith(histogram))
 
@@ -43,8 +53,12 @@ export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 
   )
   const choose = (reported: Samples, counted: Samples): Samples =>
     members.some(({ isFormer }) => isFormer) ? [...reported.filter(({ name }) => name !== commandsCounter), ...counted] : reported
+  const lastReportOf = (name: string): number => minute.reportedAt.get(name) ?? -Infinity
+  const reportedAt = new Map(members.map(({ name, samples }) => [name, samples ? at : lastReportOf(name)]))
+  // The growth during a longer silence does not belong to the last minute.
+  const recent = [...counters].filter(([name]) => at - lastReportOf(name) <= windowMs)
   const growth = choose(
-    [...counters].flatMap(([name, own]) => growthOf(minute.counters.get(name) ?? own, own)),
+    recent.flatMap(([name, own]) => growthOf(minute.counters.get(name) ?? own, own)),
     growthOf(minute.followed, followed),
   )
   const commitIndex = Math.max(0, ...members.map(({ status }) => status?.commitIndex ?? 0))
@@ -52,7 +66,7 @@ export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 
   const ms = at - (minute.at ?? at)
   const added = 0 < ms && ms <= windowMs ? [{ at, ms, commits, growth }] : []
   const intervals = [...minute.intervals.filter((one) => at - windowMs < one.at && one.at < at), ...added]
-  return { at, commitIndex, counters, followed, totals: choose([...counters.values()].flat(), followed), intervals }
+  return { at, commitIndex, counters, reportedAt, followed, totals: choose([...counters.values()].flat(), followed), intervals }
 }
 
 const groupBy = (samples: Samples, label: string): ReadonlyMap<string, Samples> => {

@@ -131,6 +131,8 @@ export class Feed {
         at,
         text: `Commands may be missing here: the dashboard has not followed ${counted(missed, 'entry', 'entries')} up to ${count(after)}.`,
       })
+    if (missed < 0 && this.lastIndex < Infinity)
+      this.add({ _tag: 'Remark', at, text: `Commands may appear twice here: the followed replica is only at entry ${count(after)}.` })
     this.lastIndex = after
     this.problem = null
   }

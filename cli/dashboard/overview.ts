@@ -53,7 +53,7 @@ const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures =>
       },
     })),
     store: newest?.store ?? null,
-    archiveLagMs: newest?.archive?.lagMs ?? null,
+    archiveLagMs: newest?.archive ? (newest.archive.lagMs ?? 'unknown') : null,
     pages: pages.length === 0 ? null : totalOf(pages),
     due: dueIn(members.find(({ status }) => status === newest)?.samples ?? []),
     intervals: minute.intervals.map(({ at, ms, commits }) => ({ at, ms, commits })),

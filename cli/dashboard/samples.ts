@@ -22,9 +22,11 @@ export const totalOf = (samples: ReadonlyArray<Sample>): number => sum(samples.m
 
 const seriesOf = ({ name, labels }: Sample): string => name + JSON.stringify(labels)
 
-/** The growth of one process's counters. If any has fallen, the process has restarted, and all have begun at zero. */
+/** The growth of one process's counters. If any has fallen or gone, it has restarted, and all have begun at zero. */
 export const growthOf = (before: ReadonlyArray<Sample>, after: ReadonlyArray<Sample>): ReadonlyArray<Sample> => {
   const former = new Map(before.map((sample) => [seriesOf(sample), sample.value]))
   const grown = after.map((sample) => ({ ...sample, value: sample.value - (former.get(seriesOf(sample)) ?? 0) }))
-  return (grown.some(({ value }) => value < 0) ? after : grown).filter(({ value }) => value > 0)
+  const remaining = after.filter((sample) => former.has(seriesOf(sample)))
+  const hasRestarted = remaining.length < former.size || grown.some(({ value }) => value < 0)
+  return (hasRestarted ? after : grown).filter(({ value }) => value > 0)
 }

@@ -42,7 +42,9 @@ export const Commands = ({ filter }: { readonly filter: string }) => {
           No commands arrive now. {live.problem}
         </p>
       )}
-      {shown?.items.length === 0 && <p class="faint">No such command has run since the dashboard was opened.</p>}
+      {shown?.items.length === 0 && (
+        <p class="faint">No recent command matches. Older commands are in the archive, if the store has one.</p>
+      )}
       <ol class="feed">
         {shown?.items.map((item) => (
           <li key={item.serial}>

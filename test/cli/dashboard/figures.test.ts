@@ -50,6 +50,29 @@ describe('the overview', () => {
     expect(activities).toMatchObject([{ name: 'a/"b', runs: [4, 0, 7, 7], failures: [0, 0, 0, 5] }])
   })
 
+  it('notices a restart by a counter that has gone', () => {
+    const { activities } = after([[commands(900, 5)], [commands(900, 5).replace(/.*\n/, '')]])
+    expect(activities).toMatchObject([{ failures: [5] }])
+  })
+
+  it('does not count the commands of a long silence as recent', () => {
+    const { activities } = after([
+      [commands(0), ''],
+      ...Array.from({ length: 90 }, () => [null, '']),
+      [commands(0, 600), ''],
+      [commands(0, 601), ''],
+    ])
+    expect(activities[0]!.failures.filter(Boolean)).toEqual([1])
+  })
+
+  it.each([
+    [null, null],
+    [{ problem: null }, 'unknown'],
+    [{ problem: null, lagMs: 0 }, 0],
+  ])('gives the archive %j the lag %s', (archive, lag) => {
+    expect(after([['']], { archive }).archiveLagMs).toBe(lag)
+  })
+
   it('has the latencies of the last minute only', () => {
     const times = (fast: number, all: number): string =>
       [
@@ -120,6 +143,12 @@ describe('the feed', () => {
     const payload = { user: 'anna', key: 'secret of anna '.repeat(100) }
     feed.take({ ...failed, payload, problem: `anna has the bad key ${payload.key}`.slice(0, 1_000) }, 0)
     expect(feed.read('', 0).items).toMatchObject([{ problem: '••• has the bad key •••' }])
+  })
+
+  it('says that a replica which is behind may repeat commands', () => {
+    const feed = new Feed(false)
+    for (const line of [{ after: 0 }, failed, { after: 0 }]) feed.take(line, 0)
+    expect(feed.read('other', 0).items).toMatchObject([{ text: expect.stringContaining('twice') }])
   })
 
   it('marks the commands that it has missed, and those that it has dropped before a tab came', () => {
