@@ -38,12 +38,13 @@ describe('the outbox', () => {
   }
 
   /** It sends S for a session, and the first serial of each batch. A command ends okay, with a no, or unknown. */
-  const expectOutbox = (rows: Record<'adds' | 'sent' | 'back' | 'ends', string>) =>
+  const expectOutbox = (rows: Record<'adds' | 'sent' | 'back' | 'ends', string> & { version?: string }) =>
     diagram(({ hot, row, scheduler }) => {
       const [sent$, ends$, back$] = [row(rows.sent), row(rows.ends), hot(rows.back, answers)]
+      const replica$ = new BehaviorSubject({ version: 1 })
       const box = new Outbox({
         execute: (_entry, _track, batch) => (sent$.next(String(batch?.id.first ?? 'S')), back$),
-        replica$: new BehaviorSubject({ version: 1 }),
+        replica$,
         hasAppliedBatch: () => false,
         rootReducer,
         scheduler,
@@ -54,6 +55,7 @@ describe('the outbox', () => {
       hot(rows.adds)
         .pipe(mergeMap(() => box.add(rootReducer.validate(counter.added(1)))))
         .subscribe(({ _tag }) => ends$.next({ Reduced: 'k', Refused: 'n', Indeterminate: 'u' }[_tag as string] ?? _tag))
+      hot(rows.version ?? '').subscribe((version) => replica$.next({ version: Number(version) }))
     })
 
   it('opens a session, and has one batch in flight while the next one gathers', () =>
@@ -62,6 +64,15 @@ describe('the outbox', () => {
       sent: '-S-0-----1------',
       back: '---s-----k--k---',
       ends: '---------k--(kk)',
+    }))
+
+  it('waits for the next state if a page drops its own while commands gather', () =>
+    expectOutbox({
+      adds: '   -a--------',
+      version: '-0---1----',
+      sent: '   -----S-0--',
+      back: '   -------s-k',
+      ends: '   ---------k',
     }))
 
   it('gives a fenced batch new serials, and then ends only the refused command', () =>

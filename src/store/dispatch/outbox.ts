@@ -202,7 +202,8 @@ export const stepOutbox = <C extends QueuedCommand>(state: OutboxState<C>, event
     }
     case 'Gathered':
       if (phase._tag !== 'Gathering' && phase._tag !== 'Lingering') return [state, []]
-      return sendAccepted(state, event.context)
+      // A page may have dropped its state meanwhile. It then waits for the next one, whose version it must check.
+      return event.context.version > 0 ? sendAccepted(state, event.context) : gather(state, [])
     case 'Tried':
       return [phase._tag === 'Sending' ? { ...state, phase: { ...phase, mayBeApplied: event.mayBeApplied } } : state, []]
     case 'Answered': {
