@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { pbkdf2 } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { mock } from 'node:test'
@@ -8,6 +8,7 @@ import { firstValueFrom, throwError, timer } from 'rxjs'
 import { answer, decline, slice } from '../../streams/store.js'
 import { type SimulatedApp, simulateStore, type SimulateStoreOptions, SimulationError } from '../../streams/testing.js'
 import { faultNames } from '../../streams/testing/app/faults/plan.js'
+import { Time } from '../../streams/testing/app/runtime/time.js'
 
 const oh = (): never => {
   throw new Error('oh')
@@ -146,6 +147,14 @@ describe('ordinary code', () => {
     const { state } = await run({ replica, serve: {} }, { visits: 0, idleMs: 86_400_000 })
     expect(state.counter).toBe(24)
     expect(steps).toBeLessThan(50_000)
+  })
+
+  it('wakes a store less than five times a second while it is idle', async () => {
+    const step = jest.spyOn(Time.prototype, 'step')
+    await run({ serve: {} }, { visits: 1, idleMs: 3_600_000 })
+    const actions = step.mock.calls.length
+    step.mockRestore()
+    expect(actions).toBeLessThan(5 * 3_600)
   })
 })
 

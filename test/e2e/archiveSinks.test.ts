@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, it, jest } from '@jest/globals'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { Dir, linkSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -100,6 +100,16 @@ describe('directorySink', () => {
     const listing = sink.list('', '')
     expect(await Promise.race([listing, sink.put('a', Uint8Array.of(1)).then(() => 'uploaded')])).toBe('uploaded')
     expect(await listing).toHaveLength(200)
+  })
+
+  it('reads a large folder without a blocking call, which would wait for its writers', async () => {
+    const path = mkdtempSync(join(root, 'large'))
+    writeFileSync(join(path, '10000'), '')
+    for (let name = 10_001; name < 19_000; name++) linkSync(join(path, '10000'), join(path, String(name)))
+    const readSync = jest.spyOn(Dir.prototype, 'readSync')
+    expect(await directorySink(path).list('', '18899')).toHaveLength(100)
+    expect(readSync).not.toHaveBeenCalled()
+    readSync.mockRestore()
   })
 
   it('writes private files, only within its directory, and leaves its reserve', async () => {

@@ -305,6 +305,19 @@ describe('the log after a snapshot', () => {
     expect(plain(await found(directory))).toMatchObject({ base: { index: 5 }, entries: { length: 1 } })
   })
 
+  it.each([10, 11, 14])('copies only the writes with entries after the snapshot of entry %i at a start', async (index) => {
+    const directory = await dataDirectory()
+    await withDisk(directory, async (disk) => {
+      await perform(disk, [ten])
+      await perform(disk, [persist({ firstIndex: 11, entries: entries(11, 5), commitIndex: 15 })])
+      await perform(disk, [persist({ snapshot: pointer(1, 100, index), firstIndex: 16 })])
+      await perform(disk, [persist({ firstIndex: 16, entries: entries(16, 1) })])
+    })
+    const [first] = (await found(directory)).log
+    const held = Buffer.from(first!.command.buffer).toString()
+    expect(held.match(/entry \d+/g)).toEqual([11, 12, 13, 14, 15, 16].map((i) => `entry ${i}`))
+  })
+
   it('keeps the segments with later entries, until a snapshot has those too', async () => {
     const directory = await dataDirectory()
     const options = { fileSystem: hasty, segmentBytes: 64 << 20 }
