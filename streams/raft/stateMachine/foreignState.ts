@@ -1,4 +1,4 @@
-import { filter, mergeMap, type Observable, takeWhile, throwError } from 'rxjs'
+import { filter, mergeMap, noop, type Observable, takeWhile, throwError } from 'rxjs'
 import { minIndex } from '../../../src/raft/ids.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { recoveredTerm } from '../storage/recoveredTerm.js'
@@ -17,7 +17,7 @@ import { stateMachineFailed } from './stateMachine.js'
  */
 export const founderCheck = (last: AppliedCommand | null, storage: OpenStorage): (() => void) => {
   const { log } = storage.recovered
-  if (last === null || last.index === 0 || log.lastIndex > 0) return () => undefined
+  if (last === null || last.index === 0 || log.lastIndex > 0) return noop
   return () => {
     if (storage.isFounder?.() ?? members(log.configuration).length > 0) throw beginsAnew(last)
   }
