@@ -7,7 +7,7 @@ import { wholeOption } from '../client/values.js'
 import { endpointsOf } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Collected, fromServers, inDirectories, type Part } from '../incident/rings.js'
-import { type Election, electionsIn, type Run, sentencesOf, slownessIn } from '../incident/timeline.js'
+import { type Election, electionsIn, failuresIn, type Run, sentencesOf, slownessIn } from '../incident/timeline.js'
 import { summarize, type IncidentSummary } from '../incident/summary.js'
 import { linesOf, stepsWithin, type Window, type WindowStep } from '../incident/window.js'
 import { isForReplicas } from '../replicas/choice.js'
@@ -154,6 +154,6 @@ const coveredBy = (runs: ReadonlyArray<Run>): ReadonlyArray<string> => {
 }
 
 const timelineOf = ({ happened }: IncidentSummary, elections: ReadonlyArray<Election>): ReadonlyArray<string> => {
-  const timeline = [...sentencesOf(elections), ...slownessIn(happened)].sort((a, b) => a.at - b.at)
+  const timeline = [...sentencesOf(elections), ...slownessIn(happened), ...failuresIn(happened)].sort((a, b) => a.at - b.at)
   return timeline.length === 0 ? ['Nothing was slow, and no election took place.'] : timeline.map(({ text }) => text)
 }

@@ -20,6 +20,8 @@ export type Fact =
   | { readonly _tag: 'Follows' }
   /** Its process stood still. `cause` is left out if it was not measured. */
   | { readonly _tag: 'Paused'; readonly forMs: number; readonly cause?: string }
+  /** A reducer has thrown, or was skipped. */
+  | { readonly _tag: 'CodeFailed'; readonly text: string }
   | { readonly _tag: 'SlowDisk'; readonly forMs: number }
   | { readonly _tag: 'SlowAnswer'; readonly peer: string; readonly forMs: number }
   | { readonly _tag: 'WritesWaited'; readonly count: number; readonly forMs: number }

@@ -24,7 +24,7 @@ export interface Collected {
 const partsOf = (files: ReadonlyArray<Buffer>): ReadonlyArray<Part> =>
   files.flatMap((file) => {
     const head = headIn(file)
-    return head === null ? [] : [{ group: rootGroup, stalls: [], ...head, file }]
+    return head === null ? [] : [{ group: rootGroup, stalls: [], failures: [], ...head, file }]
   })
 
 /** The steps in data directories, of which some may be of servers that no longer run. */

@@ -44,6 +44,7 @@ export const summarize = (parts: ReadonlyArray<Part>): IncidentSummary => {
     const { id, group } = part
     clocks.begin(part)
     for (const stall of part.stalls) facts.push({ run, id, group, at: stall.at, fact: factOf(stall) })
+    for (const { at, text } of part.failures) facts.push({ run, id, group, at, fact: { _tag: 'CodeFailed', text } })
     const why = repeat(part.file, (step) => {
       clocks.see(part, step)
       let span = spans.findLast((one) => one.run === run && one.group === group)

@@ -1,4 +1,5 @@
 import { mapGroup } from '../../src/shards/map.js'
+import { printable } from '../../streams/base/text/printable.js'
 import { listed } from '../view/directory.js'
 import type { Fact } from './facts.js'
 
@@ -185,6 +186,10 @@ const lossOf = ({ id, cause }: NonNullable<Election['lost']>, elections: Readonl
   const longest = Math.max(...elections.map(({ from, until }) => (until ?? from) - from))
   return `${time(elections[0]!.from)} The groups ${groupsOf(elections)} hear nothing of their leader ${id}. ${cause} New leaders: ${led.join('; ')}. Each election took ${ms(longest)} at most.`
 }
+
+/** The sentences that servers have recorded about their application's code. */
+export const failuresIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ readonly at: number; readonly text: string }> =>
+  happened.flatMap(({ id, at, fact }) => (fact._tag === 'CodeFailed' ? { at, text: `${time(at)} ${id}: ${printable(fact.text)}` } : []))
 
 /** The slow times of one kind at one machine, each a sentence for all within ten seconds, dated by its start. */
 export const slownessIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ readonly at: number; readonly text: string }> => {

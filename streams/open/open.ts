@@ -99,6 +99,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       raft: server.raft,
       readIndex: internalsOfStore(server).settledReadIndex,
       missingSlices,
+      failure$: codeMonitor.failure$,
       wrongClocks: () => wrongClocksOf(internalsOfStore(server).clock),
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),

@@ -25,10 +25,10 @@ export const recordingIn = (data: string, recorderBytes: number | undefined, quo
 /** Records the steps of a server until it stops. Emits the recorder's warnings. */
 export const recorded = (
   server: Parameters<typeof flightRecorder>[0],
-  { directory, maxBytes }: Recording,
+  { directory, maxBytes, failure$ = EMPTY }: Recording & { readonly failure$?: Observable<string> | undefined },
   build?: string,
 ): Observable<string> =>
-  directory === null ? EMPTY : flightRecorder(server, { directory, maxBytes, ...(build !== undefined && { build }) })
+  directory === null ? EMPTY : flightRecorder(server, { directory, maxBytes, failure$, ...(build !== undefined && { build }) })
 
 /** The recorder itself reports a directory that cannot be used. */
 const bytesIn = (directory: string): number => {

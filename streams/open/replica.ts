@@ -106,6 +106,8 @@ interface Made<S> {
   readonly wrongClocks?: Piloted['wrongClocks']
   /** The part of its health that its state machine knows. */
   readonly condition?: () => Partial<ReplicaHealth>
+  /** Sentences about code that has failed, for its flight recorder. */
+  readonly failure$?: Observable<string>
   /** The metrics of its state machine. */
   readonly families?: () => ReadonlyArray<MetricFamily>
 }
@@ -137,7 +139,7 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   rewordRejections(raft, autopilot)
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
-  recorded(raft, recordingIn(data, recorderBytes)).subscribe(events.notice)
+  recorded(raft, { ...recordingIn(data, recorderBytes), failure$: made.failure$ }).subscribe(events.notice)
   const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
   const backups = countedBackups((how) => backupStream(withOrigin(contents, tuned, autopilot), signalIn(how)))
   const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])

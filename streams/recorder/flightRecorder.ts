@@ -1,4 +1,17 @@
-import { concatMap, map, merge, mergeMap, Observable, of, pairwise, type SchedulerLike, startWith, Subscription, takeUntil } from 'rxjs'
+import {
+  concatMap,
+  EMPTY,
+  map,
+  merge,
+  mergeMap,
+  Observable,
+  of,
+  pairwise,
+  type SchedulerLike,
+  startWith,
+  Subscription,
+  takeUntil,
+} from 'rxjs'
 import { rootGroup } from '../../src/kv/part.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { mapGroup } from '../../src/shards/map.js'
@@ -12,7 +25,7 @@ import type { ShardedServer } from '../shards/shardedServer.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { checkpointOf } from './checkpoint.js'
 import { digestOf } from './digest.js'
-import type { PartHead } from './recorded.js'
+import type { CodeFailure, PartHead } from './recorded.js'
 import { blockHeaderBytes, type OpenFile, Ring } from './ring.js'
 import { StepWriter } from './stepWriter.js'
 import { type Stall, stall$ } from './eventLoop.js'
@@ -28,15 +41,19 @@ export interface FlightRecorderOptions {
   readonly maxBytes?: number
   /** Default `realClock`. */
   readonly scheduler?: SchedulerLike
+  /** @internal Sentences about code of the application that has failed. */
+  readonly failure$?: Observable<string>
 }
 
-const defaults = { build: '', maxBytes: 64 << 20, scheduler: defaultClock }
+const defaults = { build: '', maxBytes: 64 << 20, scheduler: defaultClock, failure$: EMPTY }
 
 /** How long steps wait in the memory of the process. A process that is killed takes them along. */
 const gatherMs = 50
 const gatherBytes = 256 << 10
 const maxWaitingBytes = 4 << 20
-const maxStalls = 64
+const maxNotes = 64
+/** A new file repeats the outline of the whole log. So the failures of many reducers begin only one in this time. */
+const gatherFailuresMs = 10_000
 /** The pause after a failure. */
 const pauseMs = 60_000
 
@@ -56,12 +73,13 @@ export const flightRecorder = (
   server: Recorded | Pick<ShardedServer, 'raft' | 'servers$'>,
   options: FlightRecorderOptions,
 ): Observable<string> => {
-  const tuned = withDefaults(defaults, options)
+  const { failure$, ...tuned } = withDefaults(defaults, options)
   check(tuned, { directory: text, build: text, maxBytes: whole(1 << 20), scheduler: aScheduler })
   return new Observable((subscriber) => {
     const recording = new Recording(tuned, (warning) => subscriber.next(warning))
     // In virtual time, stalls of this process mean nothing.
-    if (isRealTime(options.scheduler)) subscriber.add(stall$.subscribe((stall) => recording.note(stall)))
+    if (isRealTime(options.scheduler)) subscriber.add(stall$.subscribe((stall) => recording.noteStall(stall)))
+    subscriber.add(failure$.subscribe((text) => recording.noteFailure(text)))
     const groups$ = 'servers$' in server ? groupsOf(server) : of({ group: rootGroup, raft: server })
     return groups$.pipe(mergeMap(({ group, raft }) => recorded(raft, new Recorder(recording, group)))).subscribe(subscriber)
   })
@@ -100,11 +118,12 @@ class Recording {
   private readonly wallNow: () => number
   private readonly run: number
   private resumesAt = Number.NEGATIVE_INFINITY
-  /** The stalls that are in no file yet. */
-  stalls: ReadonlyArray<Stall> = []
+  private stalls: ReadonlyArray<Stall> = []
+  private failures: ReadonlyArray<CodeFailure> = []
+  private failuresDueAt = Number.NEGATIVE_INFINITY
 
   constructor(
-    readonly options: Required<FlightRecorderOptions>,
+    readonly options: Required<Omit<FlightRecorderOptions, 'failure$'>>,
     private readonly warn: (warning: string) => void,
   ) {
     this.ring = new Ring({ ...options, maxWaitingBytes })
@@ -112,16 +131,28 @@ class Recording {
     this.run = this.wallNow()
   }
 
-  note(stall: Stall): void {
-    this.stalls = [...this.stalls, stall].slice(-maxStalls)
+  /** True if a stall or a failure must begin a new file now. */
+  hasDueNotes(at: number): boolean {
+    return this.stalls.length > 0 || (this.failures.length > 0 && at >= this.failuresDueAt)
+  }
+
+  noteStall(stall: Stall): void {
+    this.stalls = [...this.stalls, stall].slice(-maxNotes)
+  }
+
+  noteFailure(text: string): void {
+    this.failures = [...this.failures, { at: this.options.scheduler.now(), text }].slice(-maxNotes)
   }
 
   /** Begins a file with the state before a step. Null if there is none for now. */
   begin({ at, before }: Inspection, group: number): OpenFile | null {
     if (at < this.resumesAt) return null
     const { build } = this.options
-    const head: PartHead = { id: before.id, group, build, run: this.run, at, wallMs: this.wallNow(), stalls: this.stalls }
+    const { run, stalls, failures } = this
+    const head: PartHead = { id: before.id, group, build, run, at, wallMs: this.wallNow(), stalls, failures }
     this.stalls = []
+    this.failures = []
+    if (failures.length > 0) this.failuresDueAt = at + gatherFailuresMs
     try {
       return this.ring.begin(blockOf(Buffer.from(`${JSON.stringify(head)}\n${checkpointOf(before)}`)), this.pause)
     } catch (error) {
@@ -152,7 +183,7 @@ class Recorder {
   ) {}
 
   see(step: Inspection): void {
-    if (this.recording.stalls.length > 0 && this.file?.isOpen === true) this.end()
+    if (this.recording.hasDueNotes(step.at) && this.file?.isOpen === true) this.end()
     if (this.file?.isOpen !== true) {
       this.file = this.recording.begin(step, this.group)
       if (this.file === null) return

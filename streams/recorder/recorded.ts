@@ -22,6 +22,14 @@ export interface PartHead {
   readonly wallMs: number
   /** The stalls of the process since the file before. A stall begins a new file. */
   readonly stalls?: ReadonlyArray<Stall>
+  /** The failures of the application's code since the file before. A failure begins a new file too. */
+  readonly failures?: ReadonlyArray<CodeFailure>
+}
+
+/** A sentence that names the code and its place, and the time by the server's clock. */
+export interface CodeFailure {
+  readonly at: number
+  readonly text: string
 }
 
 /** The whole blocks of a file. A torn or damaged one ends it. */

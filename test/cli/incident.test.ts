@@ -89,7 +89,7 @@ it('finds equal clocks equal, although all commit notices have one number', () =
   const { servers, elect, run } = cluster({ server: { oneWayCommits: true }, network: { delayMs: { min: 2, max: 2 } } })
   const clocks = new Clocks()
   for (const { id, inspect$ } of servers) {
-    const part: Part = { id, run: 1, group: 0, wallMs: 5_000, at: 0, file: Buffer.alloc(0), build: '', stalls: [] }
+    const part: Part = { id, run: 1, group: 0, wallMs: 5_000, at: 0, file: Buffer.alloc(0), build: '', stalls: [], failures: [] }
     clocks.begin(part)
     inspect$.subscribe((step) => clocks.see(part, step))
   }

@@ -87,6 +87,15 @@ it('the log and the incident name a reducer at the first run that blocks', async
   )
 })
 
+it('the incident names a reducer that throws once, with its place and without its message', async () => {
+  const { root, data, store } = await open()
+  for (let orders = 0; orders < 37; orders++) await expect(store.dispatch(shop.broken('secret')).result()).rejects.toThrow('secret')
+  await lastValueFrom(store.close())
+  const { out } = await start({}, `incident ${data} --out ${join(root, 'steps.ndjson')}`).ended
+  expect(out.match(/n1: The reducer shop\/broken has thrown RangeError at breakOrder .*monitored\.ts:\d+/g)).toHaveLength(1)
+  expect(out).not.toContain('secret')
+})
+
 it('the log names a job that blocks after an await', async () => {
   const { store, logged } = await open()
   store.singleton('export', () => Promise.resolve(1_000).then(block)).subscribe()

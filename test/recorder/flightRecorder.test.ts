@@ -16,7 +16,7 @@ import { StepReader } from '../../streams/recorder/stepReader.js'
 import { StepWriter } from '../../streams/recorder/stepWriter.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { filter, firstValueFrom, interval } from 'rxjs'
+import { filter, firstValueFrom, interval, map, take } from 'rxjs'
 import { eventLoopTimes, stall$ } from '../../streams/recorder/eventLoop.js'
 import { seeded } from '../../streams/testing/random.js'
 
@@ -30,8 +30,7 @@ const cluster = ['n1', 'n2', 'n3']
 const secret = 'the password of Ada'
 
 /** Three servers in virtual time, of which n1 is recorded while clients propose. */
-const run = async (forMs: number, options: Partial<FlightRecorderOptions> = {}) => {
-  const scheduler = new VirtualScheduler()
+const run = async (forMs: number, options: Partial<FlightRecorderOptions> = {}, scheduler = new VirtualScheduler()) => {
   const random = seeded(1)
   const ends = jest.spyOn(WriteStream.prototype, 'end')
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 2 } })
@@ -163,4 +162,14 @@ describe('the recorder of a server with default settings', () => {
     await firstValueFrom(interval(1).pipe(filter(() => filesIn(directory).some(({ bytes }) => bytes > 0))))
     expect(states).toHaveLength(0)
   })
+})
+
+it('records the first failure of code at once, and those of the next ten seconds in one file', async () => {
+  const scheduler = new VirtualScheduler()
+  await run(12_000, { failure$: interval(1_000, scheduler).pipe(take(4), map(String)) }, scheduler)
+  expect(filesIn(directory).map(({ path }) => headIn(readFileSync(path))?.failures?.map(({ text }) => text))).toEqual([
+    [],
+    ['0'],
+    ['1', '2', '3'],
+  ])
 })

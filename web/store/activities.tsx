@@ -160,7 +160,7 @@ const LastError = ({ type }: { readonly type: string }) => {
     <p class="lastError">
       <a href={linkTo('commands', { filter })}>Errors of {type}</a>
       {last === undefined ? (
-        <span class="faint">Earlier errors are in the replicas' logs.</span>
+        <span class="faint">The replicas' logs say where earlier errors were thrown.</span>
       ) : (
         <code class="bad">
           {timeOf(last.at)} {last.problem}

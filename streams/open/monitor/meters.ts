@@ -20,6 +20,8 @@ export interface Kind<Outcome extends string> {
 export interface MeterContext {
   readonly now: () => number
   readonly warn: (warning: string) => void
+  /** Also gets each logged line about code that has thrown or was skipped. */
+  readonly onFailure?: (line: string) => void
   /** Null in virtual time, where the stalls of this process mean nothing. */
   readonly culprits: Culprits | null
 }
@@ -75,7 +77,9 @@ export class Meter<Outcome extends string> {
     if (last !== undefined && at < last.at + quietMs) return void last.repeats++
     this.logged.set(trouble, { at, repeats: 0 })
     const repeats = last === undefined || last.repeats === 0 ? '' : ` Repeats since the last such line: ${last.repeats}.`
-    write(printable(`${this.title.replace('the', 'The')} ${predicate()}${repeats}`))
+    const line = printable(`${this.title.replace('the', 'The')} ${predicate()}${repeats}`)
+    if (trouble === 'threw' || trouble === 'poison') this.context.onFailure?.(line)
+    write(line)
   }
 
   private logBlocking(ms: number): void {

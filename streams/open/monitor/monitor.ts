@@ -1,4 +1,4 @@
-import { type SchedulerLike, takeUntil } from 'rxjs'
+import { type Observable, type SchedulerLike, Subject, takeUntil } from 'rxjs'
 import type { AnyQuery } from '../../../src/store/query/query.js'
 import { isRealTime, stopwatchOf } from '../../base/time/stopwatch.js'
 import type { MetricFamily } from '../../raft/server/metricFamilies.js'
@@ -20,6 +20,8 @@ interface MonitorOptions {
 export interface Monitor extends CodeMonitor {
   /** Follows the store that was made with this monitor. Call it before that store starts. */
   readonly attach: (store: Pick<Store<unknown>, 'raft' | 'stopped$'>) => void
+  /** The logged lines about reducers that have thrown or were skipped. They quote no data. */
+  readonly failure$: Observable<string>
   readonly families: () => ReadonlyArray<MetricFamily>
 }
 
@@ -36,11 +38,13 @@ const queryKind: Kind<'ok' | 'threw'> = {
 /** Counts and times the reducers, queries and jobs of a store by their names, and logs the ones that make trouble. */
 export const createMonitor = ({ scheduler, warn, inform }: MonitorOptions): Monitor => {
   const context: MeterContext = { now: stopwatchOf(scheduler), warn, culprits: isRealTime(scheduler) ? culprits : null }
-  const reducers = new Meters(reducerKind, context)
+  const failure$ = new Subject<string>()
+  const reducers = new Meters(reducerKind, { ...context, onFailure: (line) => failure$.next(line) })
   const queries = new Meters(queryKind, context)
   const jobs = new Meters(jobKind, context)
   const queryNames = new WeakMap<AnyQuery, string>()
   return {
+    failure$,
     watchReducers: (reduce) => watchReducers(reducers, context, reduce),
     watchQuery: (query, name = queryNames.get(query) ?? nameOfSelect(query)) => {
       queryNames.set(query, name)
