@@ -20,7 +20,8 @@ for (const sink of only === undefined ? sinks : [only]) {
     objects: Math.max(objects, 13_000),
     expiredSegments: 12_000,
     writeEveryMs: 20,
-    stateMiB: 16,
+    // Each listing of a directory makes a million names, so that sink needs the least advised heap. A bucket gets half.
+    stateMiB: sink === 'directory' ? 16 : 8,
     everyMs: 10_000,
     keepMs: 30 * dayMs,
     onPhase: (phase) => console.error(`${Math.round(process.uptime())} s, ${sink}: ${phase}`),
