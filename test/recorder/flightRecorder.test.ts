@@ -166,7 +166,16 @@ describe('the recorder of a server with default settings', () => {
 
 it('records the first failure of code at once, and those of the next ten seconds in one file', async () => {
   const scheduler = new VirtualScheduler()
-  await run(12_000, { failure$: interval(1_000, scheduler).pipe(take(4), map(String)) }, scheduler)
+  await run(
+    12_000,
+    {
+      failure$: interval(1_000, scheduler).pipe(
+        take(4),
+        map((count) => `${count}`),
+      ),
+    },
+    scheduler,
+  )
   expect(filesIn(directory).map(({ path }) => headIn(readFileSync(path))?.failures?.map(({ text }) => text))).toEqual([
     [],
     ['0'],

@@ -1,6 +1,5 @@
 import {
   type BehaviorSubject,
-  take,
   filter,
   ignoreElements,
   type Observable,
@@ -8,6 +7,7 @@ import {
   type SchedulerLike,
   Subject,
   switchMap,
+  take,
   tap,
   timer,
 } from 'rxjs'
