@@ -82,14 +82,19 @@ describe('the monitor of reducers', () => {
     revoke()
     for (const thrown of [null, 'secret', { message: 'secret' }, { stack: '', constructor: { name: 'secret' } }, proxy])
       expect(describeThrown(thrown)).toBe('a value without a readable stack')
-    const stack = 'Error: a\n    at secret:1:1\n    at parse (/app/node_modules/zod/a.js:1:2)\n    at order (/app/shop.js:3:4)'
-    expect(describeThrown(Object.assign(new Error('a\n    at secret:1:1'), { stack }))).toBe('Error at order (/app/shop.js:3:4)')
+    const stack = 'Error: a\n    at /secret:1:1\n    at parse (/app/node_modules/zod/a.js:1:2)\n    at order (/app/shop.js:3:4)'
+    expect(describeThrown(Object.assign(new Error('a\n    at /secret:1:1'), { stack }))).toBe('Error at order (/app/shop.js:3:4)')
   })
 
   it('quotes neither the key of a called function, nor the message of a cause, nor a field of the error', () => {
-    const stack = 'Error: a\n    at Object.check [as secret] (/app/shop.js:3:4)\nCaused by: b\n    at secret, 12:30:00'
+    const stack = 'Error: a\n    at Object.check [as secret] (/app/shop.js:3:4)\nCaused by: b\n    at /secret:1:1'
     const error = Object.assign(new Error('a'), { stack, constructor: { name: 'secret' } })
     expect(describeThrown(error)).toBe('Error at Object.check (/app/shop.js:3:4)')
+  })
+
+  it('does not take a time in a former message for a place', () => {
+    const stack = 'Error: a\n    at secret, 12:30:00\n    at order (/app/shop.js:3:4)'
+    expect(describeThrown(Object.assign(new Error('changed'), { stack }))).toBe('Error at order (/app/shop.js:3:4)')
   })
 })
 

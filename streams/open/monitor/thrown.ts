@@ -23,15 +23,16 @@ export const describeThrown = (thrown: unknown): string => {
   }
 }
 
+/** The frames of an error follow each other without a gap. What comes after them, such as a cause, is not its place. */
+const firstRunOfFrames = /(\n {4}at .*)+/
+
 /**
- * A stack begins with the message, whose lines may look like frames, and so may the appended message of a cause. A real
- * frame has a path. Its `[as …]` is the key by which a function was called, which may come from a user.
+ * A stack begins with the message, whose lines may look like frames. They stay if the program has changed the message
+ * since, but a real frame has a path. Its `[as …]` is the key by which a function was called, which may be a user's.
  */
 const framesIn = (stack: string, message: string): ReadonlyArray<string> =>
-  stack
-    .replace(`: ${message}`, '')
+  (firstRunOfFrames.exec(stack.replace(`: ${message}`, ''))?.[0] ?? '')
     .split('\n')
-    .slice(1)
     .map((line) => line.replace(/ \[as .*\](?= \()/, ''))
     .filter((line) => /[/\\]|\bnode:/.test(line))
     .flatMap((line) => /^ {4}at (.+:\d+:\d+\)?)$/.exec(line)?.[1]?.slice(-maxFrameLength) ?? [])

@@ -17,7 +17,7 @@ export const onCall: Scenario = {
     dispatchFrom('operator')(shop.ordered('a'), { user: 'ann' })
     const claiming = { ...shop.ordered('b'), origin: 'operator' as const, version: 1 }
     follower.dispatch(claiming)
-    for (let i = 0; i < 5; i++) follower.dispatch(shop.broken('x\n    at ann@example.org:1:1'))
+    for (let i = 0; i < 5; i++) follower.dispatch(shop.broken('x\n    at /ann@example.org:1:1'))
     follower.dispatch(shop.slow(400))
     run(1_000)
     follower.dispatch(shop.shipped('a'))
