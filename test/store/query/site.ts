@@ -6,6 +6,7 @@ import { afterEach } from '@jest/globals'
 import { type Observable, Subscription } from 'rxjs'
 import { WebSocket } from 'ws'
 import { type Command, type ConnectOptions, connectStore, type Queries, remoteQueries } from '../../../streams/store.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { serveStore, type ServeStoreOptions } from '../../../streams/ws.js'
 import { ids, storeCluster } from '../cluster.js'
 import { issue, queries, slices, type State, work } from './work.js'
@@ -55,8 +56,13 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
   })
   const warnings: string[] = []
   const servers = new Map(ids.map((id) => [id, createServer()]))
+  for (const id of ids) cluster.start(id, { scheduler: clockAt(id) })
+  cluster.run(1_000)
+  // Tests search the wire for short words, which the signatures of a random key would spell now and then.
+  internalsOfStore(cluster.store('n1')).execute({ _tag: 'PagesKey', key: 'the same in each run' }).subscribe()
+  cluster.run(500)
   for (const [id, server] of servers) {
-    const store = cluster.start(id, { scheduler: clockAt(id) })
+    const store = cluster.store(id)
     const defaults = { authenticate: (token: string | null) => token, view: () => ({}), mayDispatch: () => true, queries }
     const onTrouble = (warning: string): void => void warnings.push(warning)
     serveStore(store, { server, hostNames: [id], scheduler: clockAt(id), onTrouble, ...defaults, ...(options as object) }).subscribe()
@@ -72,7 +78,7 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
     for (const command of commands) cluster.store('n1').dispatch(command as never)
     return run()
   }
-  cluster.run(2_000)
+  cluster.run(500)
   const five = Object.fromEntries(['a', 'b', 'c', 'd', 'e'].map((id, i) => [id, issue(10 * (i + 1))]))
   await dispatch(work.joined(['acme', 'ann']), work.joined(['acme', 'ben']), work.filed(five))
 

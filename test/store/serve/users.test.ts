@@ -25,7 +25,8 @@ describe('a view', () => {
       reason: 'not yours',
     })
     expect(ben.getState().notes).toEqual([{ text: 'mine', owner: 'ben', readers: [] }])
-    expect(ben.tap.heard).not.toMatch(/secret|ann|only-for-servers/)
+    // The name is a whole word, because a random signature may hold its letters.
+    expect(ben.tap.heard).not.toMatch(/secret|\bann\b|only-for-servers/)
     expect(store.getState().notes).toHaveLength(4)
     expect(warnings).toEqual([expect.stringMatching(/^The reducer notes\/failed has thrown.*secret/)])
   })
