@@ -1,10 +1,10 @@
 // A replica of a store, for replicas.ts. `BUILD` is the folder of any build of rxraft.
 import { Buffer } from 'node:buffer'
-import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import process from 'node:process'
 import { setTimeout } from 'node:timers'
+import { serveRoutes } from './routes.mjs'
 
 const { BUILD, ID, PEERS, PORT, VERSION, ELECTION_TIMEOUT_MS } = process.env
 const load = createRequire(join(BUILD, 'package.json'))
@@ -88,14 +88,7 @@ const routes = {
   }),
 }
 
-const server = createServer(async ({ url }, res) => {
-  const [, route, argument] = url.split('/').map(decodeURIComponent)
-  const [status, value] = await Promise.resolve(routes[route](argument)).then(
-    (result) => [200, result ?? null],
-    (error) => [504, error.message], // a command may yet take effect,
-  )
-  res.writeHead(status).end(JSON.stringify(value))
-}).listen(Number(PORT), '127.0.0.1')
+const server = serveRoutes(routes, PORT)
 
 const pages = serveStore(store, { server }).subscribe()
 

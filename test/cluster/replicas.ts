@@ -7,6 +7,8 @@ import { type Running, start } from '../e2e/processes.js'
 interface Status extends ReplicaHealth {
   readonly logFormat: number
   readonly hasTable: boolean
+  /** Only a replica of a scan reports it, in place of the two fields above. */
+  readonly clusterVersion?: number
 }
 
 export const ids = ['n1', 'n2', 'n3']
@@ -16,7 +18,7 @@ export const backMs = 60_000
 /** The folder of the build that has this command. */
 export const rootOf = (command: string): string => dirname(dirname(command))
 
-/** Three processes of replica.mjs. */
+/** Three processes of replica.mjs, or of another program with such routes. */
 export class Replicas {
   readonly serving = new Set<string>()
   /** Those that are about to kill themselves. */
@@ -29,6 +31,7 @@ export class Replicas {
     private readonly electionTimeoutMs: string,
     /** Gets a sentence for each thing that is wrong. */
     private readonly violations: string[],
+    private readonly program = 'test/cluster/replica.mjs',
   ) {}
 
   get urls(): string[] {
@@ -62,7 +65,7 @@ export class Replicas {
       VERSION: `${version}`,
       ELECTION_TIMEOUT_MS: this.electionTimeoutMs,
     }
-    const running = start([], { cwd: this.cwd, env, program: resolve('test/cluster/replica.mjs') })
+    const running = start([], { cwd: this.cwd, env, program: resolve(this.program) })
     this.processes.set(id, running)
     void running.exited.then(({ code, stderr }) => {
       if (code !== 0 && code !== null) this.violations.push(`${id} has ended: ${stderr}`)

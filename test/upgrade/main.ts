@@ -8,9 +8,10 @@ import { bin, killAll } from '../e2e/processes.js'
 import { buildOf } from './builds.js'
 import { type FeedingOptions, runFeeding } from './feeding.js'
 import { runUpgrade } from './run.js'
+import { runScanUpgrade } from './scans.js'
 import { runStoreUpgrade } from './stores.js'
 
-/* `npm run harness -- upgrade`: see run.ts, stores.ts and feeding.ts. Progress goes to stderr, the report to stdout. */
+/* `npm run harness -- upgrade`: see run.ts, stores.ts, scans.ts and feeding.ts. Only the report goes to stdout. */
 
 interface Asked {
   readonly from: string
@@ -20,10 +21,11 @@ interface Asked {
   readonly electionTimeoutMs: string
   readonly shards?: true
   readonly store?: true
+  readonly scan?: true
   readonly feed?: FeedingOptions['state']
   readonly portBase?: number
 }
-const { from, store, feed, ...asked } = tool(
+const { from, store, scan, feed, ...asked } = tool(
   'upgrade',
   'Replaces real servers of an older commit by this build, under load. Exits with 1 if something is wrong.',
 )
@@ -34,10 +36,11 @@ const { from, store, feed, ...asked } = tool(
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '1000-2000')
   .option('--shards', 'four machines with shards, whose replicas move between the replacements')
   .addOption(new Option('--store', 'replicas of `openStore`, and not of the key/value service').conflicts('shards'))
+  .addOption(new Option('--scan', 'replicas of `openRaft` with a `scanMachine`').conflicts(['shards', 'store']))
   .addOption(
     new Option('--feed <STATE>', 'three servers with this `--state`: each misses megabytes, and needs a snapshot')
       .choices(['memory', 'disk'])
-      .conflicts(['store', 'clients', 'seed', 'betweenMs']),
+      .conflicts(['store', 'scan', 'clients', 'seed', 'betweenMs']),
   )
   .option('--port-base <PORT>', 'the servers take ports among the next 300. Default: free ones', count)
   .parse()
@@ -49,7 +52,8 @@ process.once('SIGINT', () => void killAll().then(() => process.exit(130)))
 try {
   tell(`Prepares ${from}.`)
   const options = { ...asked, from: buildOf(from, directory), to: bin, tell }
-  const report = await (feed ? runFeeding({ ...options, state: feed }) : store ? runStoreUpgrade(options) : runUpgrade(options))
+  const run = store ? runStoreUpgrade : scan ? runScanUpgrade : runUpgrade
+  const report = await (feed ? runFeeding({ ...options, state: feed }) : run(options))
   console.log(JSON.stringify({ from, ...report }, null, 2))
   process.exitCode = report.violations.length === 0 ? 0 : 1
 } finally {
