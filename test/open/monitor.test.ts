@@ -92,9 +92,14 @@ describe('the monitor of reducers', () => {
     expect(describeThrown(error)).toBe('Error at Object.check (/app/shop.js:3:4)')
   })
 
-  it('does not take a time in a former message for a place', () => {
-    const stack = 'Error: a\n    at secret, 12:30:00\n    at order (/app/shop.js:3:4)'
-    expect(describeThrown(Object.assign(new Error('changed'), { stack }))).toBe('Error at order (/app/shop.js:3:4)')
+  it.each([
+    ['a message that was replaced', 'Error: b\n    at /secret:1:1\n    at order (/shop.js:3:4)', 'Error'],
+    ['a message that was cut', 'Error: a\n    at secret, 12:30:00\n    at order (/shop.js:3:4)', 'Error at order (/shop.js:3:4)'],
+    ['the cause of an error without frames', 'Error: a\nCaused by: b\n    at /secret:1:1', 'Error'],
+    ['a key with a carriage return', 'Error: a\n    at order [as /secret:1:1\rb] (/shop.js:3:4)', 'Error at order (/shop.js:3:4)'],
+    ['a key with a line feed', 'Error: a\n    at order [as /secret:1:1\nb] (/shop.js:3:4)', 'Error'],
+  ])('takes no place from %s', (_, stack, described) => {
+    expect(describeThrown(Object.assign(new Error('a'), { stack }))).toBe(described)
   })
 })
 

@@ -23,16 +23,22 @@ export const describeThrown = (thrown: unknown): string => {
   }
 }
 
-/** The frames of an error follow each other without a gap. What comes after them, such as a cause, is not its place. */
-const firstRunOfFrames = /(\n {4}at .*)+/
-
 /**
- * A stack begins with the message, whose lines may look like frames. They stay if the program has changed the message
- * since, but a real frame has a path. Its `[as …]` is the key by which a function was called, which may be a user's.
+ * A stack begins with the message and may end with a cause, and their lines may look like frames. So only the frames
+ * that directly follow the message count. If the stack has another message, nobody can tell where that one ends.
  */
-const framesIn = (stack: string, message: string): ReadonlyArray<string> =>
-  (firstRunOfFrames.exec(stack.replace(`: ${message}`, ''))?.[0] ?? '')
+const framesIn = (stack: string, message: string): ReadonlyArray<string> => {
+  const start = stack.indexOf(`${message}\n    at `)
+  if (start < 0) return []
+  const [frames] = /(\n {4}at [^\n]*)+/.exec(stack.slice(start + message.length))!
+  return frames
     .split('\n')
-    .map((line) => line.replace(/ \[as .*\](?= \()/, ''))
-    .filter((line) => /[/\\]|\bnode:/.test(line))
+    .map(withoutKey)
+    .filter(hasPath)
     .flatMap((line) => /^ {4}at (.+:\d+:\d+\)?)$/.exec(line)?.[1]?.slice(-maxFrameLength) ?? [])
+}
+
+/** A frame's `[as …]` is the key by which the function was called, which may come from a user. */
+const withoutKey = (frame: string): string => frame.replace(/ \[as (.*\](?= \()|.*)/s, '')
+
+const hasPath = (frame: string): boolean => /[/\\]|\bnode:/.test(frame)
