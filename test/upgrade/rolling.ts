@@ -18,6 +18,13 @@ export interface LoadReport {
   readonly violations: string[]
 }
 
+/** The range of a key's count: its acknowledged commands, and all that were sent. */
+interface Expected {
+  readonly key: string
+  readonly least: number
+  readonly most: number
+}
+
 interface Load {
   readonly replicas: Replicas
   readonly report: LoadReport
@@ -28,6 +35,8 @@ interface Load {
   readonly step: (what: string, work: Promise<unknown>) => Promise<void>
   /** Stops the clients, and waits for their last answers. */
   readonly end: () => Promise<void>
+  /** Checks, after `end`, that each replica has all acknowledged commands, and none twice. */
+  readonly checkCounts: () => Promise<void>
 }
 
 /** Starts three replicas of a program with the old build, and lets clients write and read during the upgrade. */
@@ -46,12 +55,20 @@ export const underLoad = async <Report>(
     program,
   )
   const over = new AbortController()
+  const expected: Expected[] = []
   const step = async (what: string, work: Promise<unknown>): Promise<void> => {
     await work
+    // No later command touches this key, so none can make up for its loss.
+    const key = `step${expected.length}`
+    await replicas.ask('n1', `raise/${key}`)
+    expected.push({ key, least: 1, most: 1 })
     const before = report.operations
     await pause(options.betweenMs)
     if (report.operations === before) report.violations.push(`no request was answered after this step: ${what}`)
     options.tell(`${report.operations} operations: ${what}.`)
+  }
+  const checkCounts = async (): Promise<void> => {
+    for (const id of ids) for (const one of expected) checkCount(id, await replicas.ask<number>(id, `read/${one.key}`), one, report)
   }
   try {
     await Promise.all(ids.map((id) => replicas.replace(id, options.from)))
@@ -59,9 +76,9 @@ export const underLoad = async <Report>(
     const clients = Array.from({ length: options.clients }, (_, i) => count(`key${i}`, replicas, random, report, over.signal))
     const end = async (): Promise<void> => {
       over.abort()
-      await Promise.all(clients)
+      expected.push(...(await Promise.all(clients)))
     }
-    return await upgrade({ replicas, report, random, signal: over.signal, step, end })
+    return await upgrade({ replicas, report, random, signal: over.signal, step, end, checkCounts })
   } finally {
     over.abort()
     await killAll()
@@ -82,7 +99,7 @@ export const mixBuilds = async ({ replicas, step }: Load, { from, to }: UpgradeO
 }
 
 /** A client with a count of its own. Each answer has all its acknowledged commands, and none twice. */
-const count = async (key: string, replicas: Replicas, random: () => number, report: LoadReport, signal: AbortSignal): Promise<void> => {
+const count = async (key: string, replicas: Replicas, random: () => number, report: LoadReport, signal: AbortSignal): Promise<Expected> => {
   let [least, most] = [0, 0]
   while (!signal.aborted && report.violations.length === 0) {
     const [id, route] = [oneOf(random, [...replicas.serving]), oneOf(random, ['raise', 'read'])]
@@ -92,11 +109,15 @@ const count = async (key: string, replicas: Replicas, random: () => number, repo
     if (answer === null && replicas.serving.has(id) && !replicas.doomed.has(id)) report.violations.push(`${id} did not answer a ${route}`)
     if (answer === null) report.unknown += added
     else {
-      if (!(answer >= least + added && answer <= most))
-        report.violations.push(`${id} has ${answer} for ${key}, not ${least + added} to ${most}`)
+      checkCount(id, answer, { key, least: least + added, most }, report)
       least = answer
       report.operations++
     }
     await pause(20)
   }
+  return { key, least, most }
+}
+
+const checkCount = (id: string, found: number | null, { key, least, most }: Expected, { violations }: LoadReport): void => {
+  if (!(found !== null && found >= least && found <= most)) violations.push(`${id} has ${found} for ${key}, not ${least} to ${most}`)
 }

@@ -24,12 +24,14 @@ export const runScanUpgrade = (options: UpgradeOptions): Promise<LoadReport> =>
 
     await mixBuilds(load, options)
     await step('n3 runs the new build, and the leader was killed', upgradeLastAndKillLeader())
+    await step('n2 was wiped', replicas.replace('n2', to, { isWiped: true }))
     for (const id of ids) await step(`${id} has the changed reducer`, replicas.replace(id, to, { version: 2 }))
     await load.end()
 
     const before = await readStates()
     for (const id of ids) await replicas.stop(id, 'SIGKILL', false)
     await Promise.all(ids.map((id) => replicas.replace(id, to, { version: 2 })))
+    await load.checkCounts()
     const states = [...before, ...(await readStates())]
     if (!states[0]?.total) report.violations.push('the changed reducer has counted nothing')
     if (!states.every((state) => isDeepStrictEqual(state, states[0])))

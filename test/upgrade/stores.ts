@@ -41,6 +41,7 @@ export const runStoreUpgrade = (options: UpgradeOptions): Promise<StoreUpgradeRe
       replicas.until(({ hasTable }) => hasTable),
     )
     await Promise.all([load.end(), ...pages])
+    await load.checkCounts()
     return report
   })
 
