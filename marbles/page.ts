@@ -22,7 +22,7 @@ const chapters: Readonly<Record<string, string>> = {
 
 const head = `# Raft in marbles
 
-This page explains Raft in pictures, from the first election to Figure 8 of the paper. Each picture shows real servers
+This guide explains Raft in pictures, from the first election to Figure 8 of the paper. Each picture shows real servers
 in virtual time, and is drawn from a test. The first of each chapter shows that test as text, and \`marbles/\` in the
 repository has all.
 
@@ -33,7 +33,7 @@ repository has all.
   machine applies.
 
 The [vocabulary](../marbles/vocabulary.md) explains the rows of the text, and [Testing](testing.md) how to write your
-own. \`npm run harness -- marbles draw\` creates this page.
+own. \`npm run harness -- marbles draw\` creates this guide.
 `
 
 const detailsOf = (rows: ReadonlyArray<Row>): string => {

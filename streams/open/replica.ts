@@ -36,7 +36,7 @@ import { recorded, recordingIn } from './recording.js'
 import { type RestartFile, restartFile } from './restart/restartFile.js'
 import { notifying, pilotedRuntime, type Platform, starting } from './runtime.js'
 
-/** The members that `openStore` and `openRaft` add to their server. */
+/** The properties and methods that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
   /**
    * Emits what the replica does and notices, such as joining or a new leader, each with a message. Replays the last 64

@@ -64,7 +64,9 @@ export class Lookups {
     if (!name.waiting.includes(waiting[0]!)) waiting[0]?.({ _tag: 'Failed', error: new Error(`The lookup of ${name.host} does not end.`) })
     if (askedAt !== null) return
     name.askedAt = this.now()
-    if (!wasSlow || this.queue.push(name) === 1) this.start(name)
+    if (wasSlow) this.queue.push(name)
+    // Slow names take turns, so that they cannot occupy every thread that looks names up.
+    if (!wasSlow || this.queue.length === 1) this.start(name)
   }
 
   private start(name: Name): void {

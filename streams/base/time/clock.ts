@@ -207,7 +207,8 @@ const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTa
 export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike => new Clock({ ...machineTime(), startTimer, soon })
 
 /**
- * Monotonic, in whole milliseconds. Outside of `TestScheduler.run` it is the default of every `scheduler` option.
+ * The real clock, which is monotonic and counts whole milliseconds. Outside of `TestScheduler.run` it is the default of
+ * every `scheduler` option.
  *
  * @example
  * timer(100, realClock).subscribe(() => console.log('100 ms later'))

@@ -1,7 +1,7 @@
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { type Ending, refused } from './protocol.js'
 
-/** A refusal names so many types. */
+/** The most types of commands that a refusal lists. */
 const maxNamed = 50
 
 /** Refuses what a caller has typed, unless it `fits` a type of command. The caller may not have the code at hand. */

@@ -30,8 +30,8 @@ export interface LinkEnds {
 const anyone: LinkEnds = { from: null, to: null }
 
 /**
- * The border, for a network of your own: each value that arrives becomes one event. It is `Received` with a checked
- * `Message`, or `Rejected` with the reason. It never throws, and only these two pass.
+ * Validates each value that your own network receives, and turns it into one event: `Received` with the `Message`, or
+ * `Rejected` with the reason. It never throws, and emits no other event.
  *
  * Values are bytes as `encodeMessage` wrote them, or objects that should be messages (from a `MessagePort`, for
  * example). With `ends`, a message is also rejected if it names another sender or receiver than its link. Give `ends`

@@ -34,5 +34,5 @@ export interface HostStorage {
   replace?(group: number, configuration: Configuration, fill: Fill): ObservableInput<never>
 }
 
-/** Writes into a new storage what it keeps of the former one. */
+/** Copies the data that is to be kept from the former storage into the new storage. */
 export type Fill = (made: OpenStorage, former: OpenStorage) => ObservableInput<never>

@@ -48,7 +48,8 @@ export interface ActivationApi {
 }
 
 /**
- * Why `activate` has ended without its version. After `Aborted` and `Stopped`, an activation that has begun goes on.
+ * The error of `activate` if the version has not become active. After `Aborted` and `Stopped`, an activation that
+ * has begun goes on.
  *
  * @example
  * await store.activate(2).catch((error) => {

@@ -4,7 +4,7 @@ import { withDefaults } from '../../../../src/options/given.js'
 import { defaultClock, withClock } from '../../../base/time/defaultClock.js'
 import { type Faults, noFaults } from './faults.js'
 
-/** The first faults, and the sources of time and chance. */
+/** The options of `memoryNetwork`: its initial faults, its clock and its random numbers. */
 export interface MemoryNetworkOptions extends Partial<Faults> {
   /** Default `defaultClock`. */
   readonly scheduler?: SchedulerLike
