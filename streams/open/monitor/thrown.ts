@@ -25,7 +25,7 @@ export const describeThrown = (thrown: unknown): string => {
 
 /**
  * A stack begins with the message and may end with a cause, and their lines may look like frames. So only the frames
- * that directly follow the message count. If the stack has another message, nobody can tell where that one ends.
+ * that directly follow the message count. If the stack has another message, the end of that one is unknown.
  */
 const framesIn = (stack: string, message: string): ReadonlyArray<string> => {
   const start = stack.indexOf(`${message}\n    at `)
