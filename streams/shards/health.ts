@@ -1,5 +1,5 @@
 import { from, mergeMap, type Observable, pairwise, startWith } from 'rxjs'
-import { groupIn } from '../../src/shards/map.js'
+import { groupIn, noMap } from '../../src/shards/map.js'
 import { lacksMajority } from '../../src/shards/waits.js'
 import { present } from '../base/rx/present.js'
 import type { KvServer } from '../kv/server/kvServer.js'
@@ -25,7 +25,7 @@ export const failureOf = ({ raft }: Pick<KvServer, 'raft'>): string | null => {
 export const isLed = (machine: Pick<ShardedServer, 'server' | 'map$'>, group: number): boolean => {
   const server = machine.server(group)
   if (server !== undefined) return failureOf(server) === null && present(server.raft.leader$) !== null
-  const shards = present(machine.map$)!
+  const shards = present(machine.map$) ?? noMap
   const known = groupIn(shards, group)
   return known !== undefined && known.leader !== null && !lacksMajority(shards, known)
 }

@@ -95,7 +95,8 @@ const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Mem
       const configuration = settledIn(state)
       if (configuration === null) return false
       const ids: ReadonlyArray<string> = membersOf(configuration).map(({ id }) => id)
-      const shards = present(map$)!
+      const shards = present(map$)
+      if (shards === null) return false
       const { promote = [] } = mapMembersChange(shards, membersIn(configuration)) ?? {}
       const isIn = (id: string): boolean => {
         const incarnation = incarnationOf(configuration, id as NodeId)

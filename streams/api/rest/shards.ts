@@ -120,7 +120,8 @@ export const onRearrange: Route['answer'] = ({ context, req, res }) => {
       },
       complete: () => {
         const isRetiring = 'drain' in action.right || 'leave' in action.right
-        write(JSON.stringify({ done: true, ...(isRetiring && fewerIn(present(groups.map$)!)) }))
+        const shards = present(groups.map$)
+        write(JSON.stringify({ done: true, ...(isRetiring && shards && fewerIn(shards)) }))
         res.end()
       },
     })

@@ -2,7 +2,7 @@ import { defaultIfEmpty, forkJoin, map, type Observable, race, take, timer } fro
 import { rootGroup } from '../../../src/kv/part.js'
 import { emptyStore } from '../../../src/kv/store.js'
 import { anonymousVoters } from '../../../src/raft/state/configuration.js'
-import { mapGroup } from '../../../src/shards/map.js'
+import { mapGroup, type ShardMap } from '../../../src/shards/map.js'
 import type { ReplicaStatus } from '../../kv/json/replicas.js'
 import { shardsOf } from '../../kv/json/shards.js'
 import { alarmsOf, failureOf } from '../../shards/health.js'
@@ -40,7 +40,9 @@ export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAn
   const { raft } = hasStore ? options.server : machine
   return metricsIn([raft], context).pipe(
     map(([found]) => {
-      if (found === undefined) return notRunning()
+      // Group 0 may run while the store of the map has not started, or has stopped.
+      const shards = machine && present(machine.map$)
+      if (found === undefined || (machine !== null && shards === null)) return notRunning()
       const { proposals, ...metrics } = found
       const configuration = present(raft.configuration$)
       const neededVotes = configuration === null ? [] : anonymousVoters(configuration)
@@ -55,13 +57,13 @@ export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAn
         proposals,
         ...counts,
         watches: gateway.counts().watches,
-        ...(machine && groupsOf(machine)),
+        ...(machine && shards && groupsOf(machine, shards)),
       })
     }),
   )
 }
 
-const groupsOf = (machine: ShardedServer) => {
+const groupsOf = (machine: ShardedServer, shards: ShardMap) => {
   const servers = [...present(machine.servers$)!.values()].sort((a, b) => a.group - b.group)
   const raftStatusOf = (group: number, raft: Pick<Raft, 'state$' | 'leader$'>) => ({
     group,
@@ -75,7 +77,7 @@ const groupsOf = (machine: ShardedServer) => {
     return { ...raftStatusOf(server.group, server.raft), revision, keys: keys.size }
   })
   const ofMap: ReplicaStatus = { ...raftStatusOf(mapGroup, machine.raft), revision: 0, keys: 0 }
-  return { alarms: alarmsOf(servers), shards: shardsOf(present(machine.map$)!), replicas: [ofMap, ...replicas] }
+  return { alarms: alarmsOf(servers), shards: shardsOf(shards), replicas: [ofMap, ...replicas] }
 }
 
 /** The metrics of this server, or of all groups on this machine. */
