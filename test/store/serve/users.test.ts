@@ -25,8 +25,7 @@ describe('a view', () => {
       reason: 'not yours',
     })
     expect(ben.getState().notes).toEqual([{ text: 'mine', owner: 'ben', readers: [] }])
-    // The name is a whole word, because a random signature may hold its letters.
-    expect(ben.tap.heard).not.toMatch(/secret|\bann\b|only-for-servers/)
+    expect(ben.tap.heard).not.toMatch(/secret|ann|only-for-servers/)
     expect(store.getState().notes).toHaveLength(4)
     expect(warnings).toEqual([expect.stringMatching(/^The reducer notes\/failed has thrown.*secret/)])
   })
