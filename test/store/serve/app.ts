@@ -1,5 +1,5 @@
 import { afterEach } from '@jest/globals'
-import { Subscription } from 'rxjs'
+import { firstValueFrom, Subscription } from 'rxjs'
 import { WebSocket } from 'ws'
 import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
@@ -13,6 +13,7 @@ import {
   slice,
   type StateOf,
 } from '../../../streams/store.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { type Authenticated, serveStore, type ServeStoreOptions, type StoreListening, where } from '../../../streams/ws.js'
 import { until } from './cluster.js'
 import { ignoreStalls } from '../../stalls.js'
@@ -107,8 +108,14 @@ export const endApps = (): void => {
 }
 afterEach(endApps)
 
+interface AppOptions {
+  maxCommandBytes?: number
+  /** For a test that searches the wire for short words, which the signatures of a random key spell now and then. */
+  key?: string
+}
+
 /** Servers with users, over real sockets. They and their pages end with the test. */
-export const app = async (options: typeof access = {}, cluster = ['n1'], own: { maxCommandBytes?: number } = {}) => {
+export const app = async (options: typeof access = {}, cluster = ['n1'], { key, ...own }: AppOptions = {}) => {
   ignoreStalls()
   const network = memoryNetwork()
   const warnings: string[] = []
@@ -117,6 +124,7 @@ export const app = async (options: typeof access = {}, cluster = ['n1'], own: { 
     stores.map(async (store) => {
       store.start()
       lifetime.add(() => store.kill())
+      if (key !== undefined) await firstValueFrom(internalsOfStore(store).execute({ _tag: 'PagesKey', key }))
       const served$ = serveStore(store, { port: 0, onTrouble: (warning) => warnings.push(warning), ...access, ...options })
       return `ws://127.0.0.1:${(await new Promise<StoreListening>((resolve) => lifetime.add(served$.subscribe(resolve)))).port}`
     }),

@@ -12,7 +12,7 @@ const isReduce = (text: string): boolean => text.includes('"Reduce"')
 
 describe('a view', () => {
   it('is all that a page gets: in its snapshot, its patches, an error and a new connection', async () => {
-    const { open, store, warnings } = await app()
+    const { open, store, warnings } = await app({}, ['n1'], { key: 'the same in each run' })
     const ann = open('ann')
     await ann.dispatch(notes.added('secret 1')).result()
     const ben = open('ben')
