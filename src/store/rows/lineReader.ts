@@ -1,7 +1,7 @@
 import { decodeUtf8 } from '../../platform.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { lineFeed } from './byteLines.js'
-import { endOf, type Lines, newLeafLength, treeOfLeaves } from './lines.js'
+import { endOf, type Lines, newLeafLength, TreeNode, treeOfLeaves } from './lines.js'
 
 /** Lines of UTF-8 that are read from their start. A large file comes in pieces, so it is never in memory as a whole. */
 export interface LineReader {
@@ -58,7 +58,7 @@ export function* readTree(reader: LineReader, onLine?: (leaf: string, start: num
       onLine?.(text, start, end)
       start = end
     }
-    leaves.push({ text, size, children: null, prefixes: '' })
+    leaves.push(new TreeNode(text, size))
     if (leaves.length % leavesPerStep === 0 || size === 1) yield
   }
 }

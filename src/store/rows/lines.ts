@@ -20,7 +20,20 @@ export interface Lines {
   readonly prefixes: string
 }
 
-export const noLines: Lines = { text: '', size: 0, children: null, prefixes: '' }
+/**
+ * A node is not an object literal. When many objects of one literal have lived long, V8 allocates the next ones in the
+ * old generation (pretenuring). Each replaced node would then keep its text until a full collection.
+ */
+export class TreeNode implements Lines {
+  constructor(
+    readonly text: string,
+    readonly size: number,
+    readonly children: Lines['children'] = null,
+    readonly prefixes = '',
+  ) {}
+}
+
+export const noLines: Lines = new TreeNode('', 0)
 
 /** A change copies one leaf and the branches above it. Smaller nodes copy less, but make more objects. */
 const maxLeafLength = 1_536
@@ -217,7 +230,7 @@ const applyWrites = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<L
     end = start
   }
   if (children.length === 0 || children.length > maxChildren) return branchesOf(children)
-  return [{ text: places[0] === 0 ? children[0]!.text : node.text, size, children, prefixes }]
+  return [new TreeNode(places[0] === 0 ? children[0]!.text : node.text, size, children, prefixes)]
 }
 
 /** The prefixes of a branch in which these nodes take the place of one child. */
@@ -243,7 +256,7 @@ const applyWritesToLeaf = (leaf: Lines, writes: ReadonlyArray<Write>): ReadonlyA
 
 const leavesOf = (text: string, size: number): ReadonlyArray<Lines> => {
   if (size > 1 && text.length > maxLeafLength) return halves(linesOf(text)).flatMap((half) => leavesOf(flat(half), half.length))
-  return size === 0 ? [] : [{ text, size, children: null, prefixes: '' }]
+  return size === 0 ? [] : [new TreeNode(text, size)]
 }
 
 const branchesOf = (nodes: ReadonlyArray<Lines>): ReadonlyArray<Lines> => {
@@ -260,13 +273,9 @@ export const flat = (parts: ReadonlyArray<string>): string => {
   return parts.includes(text) ? [text.slice(0, 1), text.slice(1)].join('') : text
 }
 
-const leafOf = (lines: ReadonlyArray<string>): Lines => ({ text: flat(lines), size: lines.length, children: null, prefixes: '' })
-const branchOf = (children: ReadonlyArray<Lines>): Lines => ({
-  text: children[0]!.text,
-  size: sizeOf(children),
-  children,
-  prefixes: flat(children.map(prefixOf)),
-})
+const leafOf = (lines: ReadonlyArray<string>): Lines => new TreeNode(flat(lines), lines.length)
+const branchOf = (children: ReadonlyArray<Lines>): Lines =>
+  new TreeNode(children[0]!.text, sizeOf(children), children, flat(children.map(prefixOf)))
 const prefixOf = ({ text }: Lines): string => text.slice(0, prefixLength).padEnd(prefixLength, '\0')
 const sizeOf = (nodes: ReadonlyArray<Lines>): number => nodes.reduce((sum, { size }) => sum + size, 0)
 const halves = <T>(all: ReadonlyArray<T>): ReadonlyArray<ReadonlyArray<T>> => [all.slice(0, all.length >> 1), all.slice(all.length >> 1)]

@@ -133,14 +133,14 @@ export class ScheduleRunner {
   }
 
   readonly event$: Observable<ScheduleEvent> = concat(
-    defer(() => this.whenAllowed(() => this.#begin())),
-    defer(() => this.whenAllowed(() => this.next())).pipe(repeat({ delay: () => timer(0, this.context.scheduler) })),
+    defer(() => this.#whenAllowed(() => this.#begin())),
+    defer(() => this.#whenAllowed(() => this.#next())).pipe(repeat({ delay: () => timer(0, this.context.scheduler) })),
   )
 
   /** A drain may begin during the wait for the clock. */
-  private whenAllowed(start: () => Observable<ScheduleEvent>): Observable<ScheduleEvent> {
+  #whenAllowed(start: () => Observable<ScheduleEvent>): Observable<ScheduleEvent> {
     const { runs, clock } = this.context
-    return runs.whenAllowed(() => clock.usable$).pipe(concatMap(() => (runs.isDraining ? this.whenAllowed(start) : start())))
+    return runs.whenAllowed(() => clock.usable$).pipe(concatMap(() => (runs.isDraining ? this.#whenAllowed(start) : start())))
   }
 
   /** A new schedule records its beginning, so that the next holder knows which ticks it has missed. */
@@ -152,7 +152,7 @@ export class ScheduleRunner {
     return repeated$.pipe(this.context.runs.counted(() => this.context.onCutOff(last.at)))
   }
 
-  private next(): Observable<ScheduleEvent> {
+  #next(): Observable<ScheduleEvent> {
     const { missed, runs } = this.options
     const now = this.#now()
     if (this.#reported !== this.#cursor && isAhead({ name: this.name, at: this.#cursor }, now)) {

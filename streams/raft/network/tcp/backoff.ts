@@ -12,7 +12,7 @@ export interface BackoffOptions {
 export class Backoff {
   #ceilingMs: number
   #isDue = false
-  private isProbe = false
+  #isProbe = false
 
   constructor(private readonly options: BackoffOptions) {
     this.#ceilingMs = options.min
@@ -39,13 +39,13 @@ export class Backoff {
    * that call, and refuse only the one after it.
    */
   probe(): void {
-    this.isProbe = true
+    this.#isProbe = true
   }
 
   /** True if the attempt that begins is a probe. */
   takeProbe(): boolean {
-    const { isProbe } = this
-    this.isProbe = false
+    const isProbe = this.#isProbe
+    this.#isProbe = false
     return isProbe
   }
 
