@@ -11,7 +11,7 @@ import { Culprits } from '../../streams/recorder/culprits.js'
 import { query } from '../../streams/store.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
 import { errorReporter } from '../../streams/store/serve/access.js'
-import { monitoredCluster } from './monitored.js'
+import { brokenLine, monitoredCluster } from './monitored.js'
 
 const commands = (type: string, outcome: string): string => `commands_total{type="shop/${type}",outcome="${outcome}"}`
 
@@ -55,10 +55,7 @@ describe('the monitor of reducers', () => {
       for (let i = 0; i < times; i++) leader().dispatch(shop.broken('secret'))
       run(61_000)
     }
-    expect(lines).toEqual([
-      expect.stringMatching(/^The reducer shop\/broken has thrown RangeError at breakOrder \(.*monitored\.ts:\d+:\d+\)/),
-      expect.stringMatching(/Repeats since the last such line: 36\.$/),
-    ])
+    expect(lines).toEqual([expect.stringMatching(`^${brokenLine}`), expect.stringMatching(/Repeats since the last such line: 36\.$/)])
     expect(lines.join()).not.toContain('secret')
   })
 
@@ -83,20 +80,35 @@ describe('the monitor of reducers', () => {
     for (const thrown of [null, 'secret', { message: 'secret' }, { stack: '', constructor: { name: 'secret' } }, proxy])
       expect(describeThrown(thrown)).toBe('a value without a readable stack')
     const stack = 'Error: a\n    at /secret:1:1\n    at parse (/app/node_modules/zod/a.js:1:2)\n    at order (/app/shop.js:3:4)'
-    expect(describeThrown(Object.assign(new Error('a\n    at /secret:1:1'), { stack }))).toBe('Error at order (/app/shop.js:3:4)')
+    expect(describeThrown(Object.assign(new Error('a\n    at /secret:1:1'), { stack }))).toBe('Error at /app/shop.js:3:4')
   })
 
   it('quotes neither the key of a called function, nor the message of a cause, nor a field of the error', () => {
     const stack = 'Error: a\n    at Object.check [as secret] (/app/shop.js:3:4)\nCaused by: b\n    at /secret:1:1'
     const error = Object.assign(new Error('a'), { stack, constructor: { name: 'secret' } })
-    expect(describeThrown(error)).toBe('Error at Object.check (/app/shop.js:3:4)')
+    expect(describeThrown(error)).toBe('Error at /app/shop.js:3:4')
+  })
+
+  it.each([
+    ['Object.secret (Smith) (file:///app/shop.js:3:4)', 'file:///app/shop.js:3:4'],
+    ['a (/secret) (/app/shop.js:3:4)', '/app/shop.js:3:4'],
+    ['secret (C:\\Program Files (x86)\\shop.js:3:4)', 'C:\\Program Files (x86)\\shop.js:3:4'],
+    ['secret (webpack-internal:///(rsc)/./shop.ts:3:4)', 'webpack-internal:///(rsc)/./shop.ts:3:4'],
+    ['async /app (2)/küche.js:3:4', '/app (2)/küche.js:3:4'],
+    ['new URL (node:internal/url:3:4)', 'node:internal/url:3:4'],
+  ])('gives the place of the frame %s without its function, whose name may be a key', (frame, place) => {
+    expect(describeThrown(Object.assign(new Error('a'), { stack: `Error: a\n    at ${frame}` }))).toBe(`Error at ${place}`)
+  })
+
+  it('names the class of an error without a stack', () => {
+    expect(describeThrown(Object.assign(new RangeError('secret'), { stack: undefined }))).toBe('RangeError')
   })
 
   it.each([
     ['a message that was replaced', 'Error: b\n    at /secret:1:1\n    at order (/shop.js:3:4)', 'Error'],
-    ['a message that was cut', 'Error: a\n    at secret, 12:30:00\n    at order (/shop.js:3:4)', 'Error at order (/shop.js:3:4)'],
+    ['a message that was cut', 'Error: a\n    at secret, 12:30:00\n    at order (/shop.js:3:4)', 'Error at /shop.js:3:4'],
     ['the cause of an error without frames', 'Error: a\nCaused by: b\n    at /secret:1:1', 'Error'],
-    ['a key with a carriage return', 'Error: a\n    at order [as /secret:1:1\rb] (/shop.js:3:4)', 'Error at order (/shop.js:3:4)'],
+    ['a key with a carriage return', 'Error: a\n    at order [as /secret:1:1\rb] (/shop.js:3:4)', 'Error at /shop.js:3:4'],
     ['a key with a line feed', 'Error: a\n    at order [as /secret:1:1\nb] (/shop.js:3:4)', 'Error'],
   ])('takes no place from %s', (_, stack, described) => {
     expect(describeThrown(Object.assign(new Error('a'), { stack }))).toBe(described)

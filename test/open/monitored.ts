@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 import { createMonitor, type Monitor } from '../../streams/open/monitor/monitor.js'
 import { prometheusText } from '../../streams/raft/server/prometheusText.js'
@@ -11,6 +12,14 @@ export const sumIn = (text: string, series: string): number =>
     .filter((line) => line.startsWith(`rxraft_store_${series} `))
     .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
 
+const throwsAt =
+  readFileSync('test/open/monitored.ts', 'utf8')
+    .split('\n')
+    .findIndex((line) => line.trim().startsWith('throw new RangeError')) + 1
+
+/** The pattern of the line that the log has for `shop.broken`. */
+export const brokenLine = `The reducer shop/broken has thrown RangeError at [^,]*monitored\\.ts:${throwsAt}:\\d+`
+
 /** `block` stands for synchronous work of this length. */
 export const shopWith = (block: (ms: number) => void) =>
   slice({
@@ -22,7 +31,7 @@ export const shopWith = (block: (ms: number) => void) =>
       filled: reducer((rows) => rows.set('large', { at: 1, text: 'x'.repeat(200_000) })),
       spoiled: reducer((rows) => rows.set('odd', { at: NaN })),
       slow: reducer(z.number(), (_, ms) => block(ms)),
-      broken: reducer(z.string(), function breakOrder(_, message) {
+      broken: reducer(z.string(), (_, message) => {
         throw new RangeError(message)
       }),
     }),

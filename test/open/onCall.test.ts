@@ -10,7 +10,7 @@ import { processText } from '../../streams/recorder/processMetrics.js'
 import { connectStore, query, remoteQueries } from '../../streams/store.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { start } from '../cli/replicas/site.js'
-import { shopWith, sumIn } from './monitored.js'
+import { brokenLine, shopWith, sumIn } from './monitored.js'
 
 /* What an operator sees of one real replica. Its stalls are the scenario, so they are not ignored. */
 
@@ -92,7 +92,7 @@ it('the incident names a reducer that throws once, with its place and without it
   for (let orders = 0; orders < 37; orders++) await expect(store.dispatch(shop.broken('secret')).result()).rejects.toThrow('secret')
   await lastValueFrom(store.close())
   const { out } = await start({}, `incident ${data} --out ${join(root, 'steps.ndjson')}`).ended
-  expect(out.match(/n1: The reducer shop\/broken has thrown RangeError at breakOrder .*monitored\.ts:\d+/g)).toHaveLength(1)
+  expect(out.match(new RegExp(`n1: ${brokenLine}`, 'g'))).toHaveLength(1)
   expect(out).not.toContain('secret')
 })
 

@@ -14,9 +14,9 @@ export const describeThrown = (thrown: unknown): string => {
     if (!isNativeError(thrown) && !(thrown instanceof Error)) return unreadable
     const { stack, message } = thrown
     const { name } = (Object.getPrototypeOf(thrown) as Error).constructor
-    const frames = framesIn(stack!, message)
-    const own = frames.filter((frame) => !/[/\\]node_modules[/\\]|(^|\()node:/.test(frame))
-    const place = (own.length > 0 ? own : frames).slice(0, maxFrames).join(', called from ')
+    const places = placesIn(stack ?? '', message)
+    const own = places.filter((place) => !/[/\\]node_modules[/\\]|^node:/.test(place))
+    const place = (own.length > 0 ? own : places).slice(0, maxFrames).join(', called from ')
     return place === '' ? name : `${name} at ${place}`
   } catch {
     return unreadable
@@ -27,18 +27,15 @@ export const describeThrown = (thrown: unknown): string => {
  * A stack begins with the message and may end with a cause, and their lines may look like frames. So only the frames
  * that directly follow the message count. If the stack has another message, the end of that one is unknown.
  */
-const framesIn = (stack: string, message: string): ReadonlyArray<string> => {
+const placesIn = (stack: string, message: string): ReadonlyArray<string> => {
   const start = stack.indexOf(`${message}\n    at `)
   if (start < 0) return []
   const [frames] = /(\n {4}at [^\n]*)+/.exec(stack.slice(start + message.length))!
-  return frames
-    .split('\n')
-    .map(withoutKey)
-    .filter(hasPath)
-    .flatMap((line) => /^ {4}at (.+:\d+:\d+\)?)$/.exec(line)?.[1]?.slice(-maxFrameLength) ?? [])
+  return frames.split('\n').flatMap((frame) => placeInFrame.exec(frame)?.[1]?.slice(-maxFrameLength) ?? [])
 }
 
-/** A frame's `[as …]` is the key by which the function was called, which may come from a user. */
-const withoutKey = (frame: string): string => frame.replace(/ \[as (.*\](?= \()|.*)/s, '')
-
-const hasPath = (frame: string): boolean => /[/\\]|\bnode:/.test(frame)
+/**
+ * Finds `path:line:column`, and leaves out the name of the function. V8 may take that name from the key by which the
+ * function was called, and a key may come from a user.
+ */
+const placeInFrame = /^ {4}at (?:.* \(|async )?((?:node:|[\w.:@-]*[/\\]).*:\d+:\d+)\)?$/s
