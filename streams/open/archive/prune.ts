@@ -88,6 +88,7 @@ export class Pruner {
   run(clock: ClockReading): Observable<string | null> {
     const { context } = this
     return listBases(context, 0).pipe(
+      filter(() => context.mayPrune()), // The replica may have closed during the listing.
       concatMap(({ bases }) => this.windowOf(bases, clock).pipe(map((window) => ({ bases, window })))),
       concatMap(({ bases, window }) => {
         const kept = findOldestKept(bases, window)

@@ -39,7 +39,7 @@ export interface TaskContext {
   readonly history: () => string
   /** False while this replica's state or clock may be wrong. */
   readonly mayWriteBase: () => boolean
-  /** True while a majority confirms this replica's clock. */
+  /** True while this replica runs, and a majority confirms its clock. */
   readonly mayPrune: () => boolean
   readonly hasOneVoter: () => boolean
   readonly agesFile: TextFile

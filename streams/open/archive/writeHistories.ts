@@ -184,7 +184,7 @@ const taskContextOf = (store: ArchivedStore, options: HistoryOptions, suffix: st
       return name + suffix
     },
     mayWriteBase: () => isSound(replica$.value) && !isStopped$.value && isUsable(clock.verdict()),
-    mayPrune: () => clock.verdict()._tag === 'Confirmed',
+    mayPrune: () => present(raft.state$) !== null && clock.verdict()._tag === 'Confirmed',
     hasOneVoter: () => voterSets(present(raft.state$)!.log.configuration).every(({ length }) => length === 1),
     isBeyondCluster: (index) => isBeyondCluster(store, index),
     announce: (uploaded) => gossip.tell(JSON.stringify({ term: present(raft.state$)?.currentTerm, uploaded })),
