@@ -33,15 +33,21 @@ const ofSnapshots: Record<keyof SnapshotOptions, true> = {
 const unknownIn = (options: object, known: object): ReadonlyArray<string> =>
   Object.entries(options).flatMap(([name, value]) => (value === undefined || Object.hasOwn(known, name) ? [] : [name]))
 
+const unknownInSnapshots = (snapshots: object | undefined): ReadonlyArray<string> =>
+  unknownIn({ ...snapshots }, ofSnapshots).map((name) => `snapshots.${name}`)
+
+/** Warns of the options inside `snapshots` that `openStore` does not read. */
+export const warnOfIgnoredSnapshotOptions = (snapshots: object | undefined, warn: (message: string) => void): void => {
+  const ignored = unknownInSnapshots(snapshots)
+  if (ignored.length > 0) warn(`openStore ignores ${ignored.join(', ')}. Its snapshots have the options everyEntries and everyBytes.`)
+}
+
 /**
  * Warns of the options that `openRaft` does not read. They are no error, because a program may spread a larger object
  * into the options.
  */
 export const warnOfIgnoredOptions = (options: object & Pick<RaftOptions, 'snapshots'>, warn: (message: string) => void): void => {
-  const ignored = [
-    ...unknownIn(othersIn(options), { ...defaultTuning, ...ofServer }),
-    ...unknownIn({ ...options.snapshots }, ofSnapshots).map((name) => `snapshots.${name}`),
-  ]
+  const ignored = [...unknownIn(othersIn(options), { ...defaultTuning, ...ofServer }), ...unknownInSnapshots(options.snapshots)]
   const advice = ignored.includes('archive') ? ' Only openStore saves an archive: save this server with backup().' : ''
   if (ignored.length > 0) warn(`openRaft ignores these options, so leave them out: ${ignored.join(', ')}.${advice}`)
 }

@@ -27,7 +27,7 @@ import { archiveFamilies } from './archive/health.js'
 import { type ArchiveOptions, tunedArchive } from './archive/options.js'
 import { withGossip } from './gossip.js'
 import type { ReplicaHealth } from './health.js'
-import { warnOfIgnoredOptions } from './ignoredOptions.js'
+import { warnOfIgnoredOptions, warnOfIgnoredSnapshotOptions } from './ignoredOptions.js'
 import { createMonitor } from './monitor/monitor.js'
 import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
@@ -91,6 +91,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const codeMonitor = createMonitor({ scheduler: options.scheduler, warn: others.onTrouble, inform })
     const own = { ...hooks, ...parts, storage, ...abstention.hooks, codeMonitor }
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own })
+    warnOfIgnoredSnapshotOptions(options.snapshots, events.notice)
     restarts.attach()
     const archiving = archive && attachArchive(server, { ...archive, ...origin, gossip, drainMs, unarchivedIn, notice: events.notice })
     codeMonitor.attach(server)

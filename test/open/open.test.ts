@@ -157,6 +157,16 @@ describe('openStore over TCP and real disks', () => {
     expect(lines.filter((line) => line.includes('ignores'))).toEqual(warnings)
   })
 
+  it.each([
+    [{ everyEntrys: 1 }, [expect.stringContaining('openStore ignores snapshots.everyEntrys.')]],
+    [{ everyEntries: 9, everyBytes: 9_000 }, []],
+  ])('openStore warns of the options that it ignores in the snapshots %j', async (snapshots: object, warnings) => {
+    const lines: string[] = []
+    const log = ({ message }: { message: string }) => lines.push(message)
+    opened.push(await openStore({ id: 'n1', peers: 'local', data: root, slices: { counter }, snapshots, log }))
+    expect(lines.filter((line) => line.includes('ignores'))).toEqual(warnings)
+  })
+
   it('finishes a directory that a crash left half made, and removes nothing else', async () => {
     const fill = (id: string, record: object | null): void => {
       mkdirSync(join(root, id, 'lost+found'), { recursive: true })
