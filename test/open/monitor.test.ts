@@ -95,6 +95,7 @@ describe('the monitor of reducers', () => {
     ['secret (C:\\Program Files (x86)\\shop.js:3:4)', 'C:\\Program Files (x86)\\shop.js:3:4'],
     ['secret (webpack-internal:///(rsc)/./shop.ts:3:4)', 'webpack-internal:///(rsc)/./shop.ts:3:4'],
     ['async /app (2)/küche.js:3:4', '/app (2)/küche.js:3:4'],
+    ['eval (eval at make (/shop.js:3:4), <anonymous>:5:6)', '/shop.js:3:4'],
     ['new URL (node:internal/url:3:4)', 'node:internal/url:3:4'],
   ])('gives the place of the frame %s without its function, whose name may be a key', (frame, place) => {
     expect(describeThrown(Object.assign(new Error('a'), { stack: `Error: a\n    at ${frame}` }))).toBe(`Error at ${place}`)
@@ -109,6 +110,10 @@ describe('the monitor of reducers', () => {
     ['a message that was cut', 'Error: a\n    at secret, 12:30:00\n    at order (/shop.js:3:4)', 'Error at /shop.js:3:4'],
     ['the cause of an error without frames', 'Error: a\nCaused by: b\n    at /secret:1:1', 'Error'],
     ['a key with a carriage return', 'Error: a\n    at order [as /secret:1:1\rb] (/shop.js:3:4)', 'Error at /shop.js:3:4'],
+    ['a key with a path and a line feed', 'Error: a\n    at order [as a (/secret 12:30:00)\nb] (/shop.js:3:4)', 'Error'],
+    ['a name with a line feed', 'Error: a\n    at 12/05 secret 12:30:00\nb (/shop.js:3:4)', 'Error'],
+    ['a name with a slash', 'Error: a\n    at users/secret (rules.js:3:4)', 'Error'],
+    ['a very long frame', `Error: a\n    at ${' (/'.repeat(20_000)}:1:1\n    at /shop.js:3:4`, 'Error at /shop.js:3:4'],
     ['a key with a line feed', 'Error: a\n    at order [as /secret:1:1\nb] (/shop.js:3:4)', 'Error'],
   ])('takes no place from %s', (_, stack, described) => {
     expect(describeThrown(Object.assign(new Error('a'), { stack }))).toBe(described)

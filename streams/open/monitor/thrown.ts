@@ -1,7 +1,9 @@
 import { isNativeError } from 'node:util/types'
 
 const maxFrames = 3
-const maxFrameLength = 300
+const maxPlaceLength = 300
+/** The search for a place is quadratic, and a key makes a frame as long as it likes. */
+const maxFrameLength = 2_000
 const unreadable = 'a value without a readable stack'
 
 /**
@@ -31,11 +33,14 @@ const placesIn = (stack: string, message: string): ReadonlyArray<string> => {
   const start = stack.indexOf(`${message}\n    at `)
   if (start < 0) return []
   const [frames] = /(\n {4}at [^\n]*)+/.exec(stack.slice(start + message.length))!
-  return frames.split('\n').flatMap((frame) => placeInFrame.exec(frame)?.[1]?.slice(-maxFrameLength) ?? [])
+  return frames
+    .split('\n')
+    .filter((frame) => frame.length <= maxFrameLength)
+    .flatMap((frame) => placeInFrame.exec(withoutKey(frame))?.[1]?.slice(-maxPlaceLength) ?? [])
 }
 
-/**
- * Finds `path:line:column`, and leaves out the name of the function. V8 may take that name from the key by which the
- * function was called, and a key may come from a user.
- */
-const placeInFrame = /^ {4}at (?:.* \(|async )?((?:node:|[\w.:@-]*[/\\]).*:\d+:\d+)\)?$/s
+/** A frame's `[as …]` is the key by which the function was called, which may come from a user. */
+const withoutKey = (frame: string): string => frame.replace(/ \[as (.*\](?= \()|.*)/s, '')
+
+/** Finds an absolute path or a URL with its line and column. The name before it is left out, as it may be a key too. */
+const placeInFrame = /^ {4}at (?:.* \(|async )?((?:node:|(?:[a-z-]+:)?[/\\]).*?:\d+:\d+)(?:\)|$)/is
