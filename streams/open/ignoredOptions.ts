@@ -33,12 +33,12 @@ const ofSnapshots: Record<keyof SnapshotOptions, true> = {
 const unknownIn = (options: object, known: object): ReadonlyArray<string> =>
   Object.entries(options).flatMap(([name, value]) => (value === undefined || Object.hasOwn(known, name) ? [] : [name]))
 
-const unknownInSnapshots = (snapshots: object | undefined): ReadonlyArray<string> =>
-  unknownIn({ ...snapshots }, ofSnapshots).map((name) => `snapshots.${name}`)
+const unknownInSnapshots = (snapshots: object | undefined, known: object): ReadonlyArray<string> =>
+  unknownIn({ ...snapshots }, known).map((name) => `snapshots.${name}`)
 
 /** Warns of the options inside `snapshots` that `openStore` does not read. */
 export const warnOfIgnoredSnapshotOptions = (snapshots: object | undefined, warn: (message: string) => void): void => {
-  const ignored = unknownInSnapshots(snapshots)
+  const ignored = unknownInSnapshots(snapshots, { everyEntries: true, everyBytes: true })
   if (ignored.length > 0) warn(`openStore ignores ${ignored.join(', ')}. Its snapshots have the options everyEntries and everyBytes.`)
 }
 
@@ -47,7 +47,10 @@ export const warnOfIgnoredSnapshotOptions = (snapshots: object | undefined, warn
  * into the options.
  */
 export const warnOfIgnoredOptions = (options: object & Pick<RaftOptions, 'snapshots'>, warn: (message: string) => void): void => {
-  const ignored = [...unknownIn(othersIn(options), { ...defaultTuning, ...ofServer }), ...unknownInSnapshots(options.snapshots)]
+  const ignored = [
+    ...unknownIn(othersIn(options), { ...defaultTuning, ...ofServer }),
+    ...unknownInSnapshots(options.snapshots, ofSnapshots),
+  ]
   const advice = ignored.includes('archive') ? ' Only openStore saves an archive: save this server with backup().' : ''
   if (ignored.length > 0) warn(`openRaft ignores these options, so leave them out: ${ignored.join(', ')}.${advice}`)
 }

@@ -158,7 +158,7 @@ describe('openStore over TCP and real disks', () => {
   })
 
   it.each([
-    [{ everyEntrys: 1 }, [expect.stringContaining('openStore ignores snapshots.everyEntrys.')]],
+    [{ everyEntrys: 1, take: () => null }, [expect.stringContaining('openStore ignores snapshots.everyEntrys, snapshots.take.')]],
     [{ everyEntries: 9, everyBytes: 9_000 }, []],
   ])('openStore warns of the options that it ignores in the snapshots %j', async (snapshots: object, warnings) => {
     const lines: string[] = []
