@@ -16,8 +16,8 @@ class SortedList<K, V> implements SortedTree<K, V> {
   }
 
   get(key: K): V | undefined {
-    const position = this.#positionOf(key)
-    return this.#isAt(position, key) ? this.items[position] : undefined
+    const position = this.positionOf(key)
+    return this.isAt(position, key) ? this.items[position] : undefined
   }
 
   minKey(): K | undefined {
@@ -25,25 +25,25 @@ class SortedList<K, V> implements SortedTree<K, V> {
   }
 
   set(key: K, value: V): boolean {
-    const position = this.#positionOf(key)
-    const isNew = !this.#isAt(position, key)
+    const position = this.positionOf(key)
+    const isNew = !this.isAt(position, key)
     if (isNew) this.keys.splice(position, 0, key)
     this.items.splice(position, isNew ? 0 : 1, value)
     return isNew
   }
 
   delete(key: K): boolean {
-    const position = this.#positionOf(key)
-    if (!this.#isAt(position, key)) return false
+    const position = this.positionOf(key)
+    if (!this.isAt(position, key)) return false
     this.keys.splice(position, 1)
     this.items.splice(position, 1)
     return true
   }
 
   forRange(low: K, high: K, includeHigh: boolean, visit?: (key: K, value: V) => { readonly break: number } | undefined): number {
-    const first = this.#positionOf(low)
-    const end = this.#positionOf(high)
-    const last = includeHigh && this.#isAt(end, high) ? end + 1 : end
+    const first = this.positionOf(low)
+    const end = this.positionOf(high)
+    const last = includeHigh && this.isAt(end, high) ? end + 1 : end
     for (let position = first; position < last; position++) {
       const ended = visit?.(this.keys[position]!, this.items[position]!)
       if (ended !== undefined) return ended.break
@@ -52,7 +52,7 @@ class SortedList<K, V> implements SortedTree<K, V> {
   }
 
   *entries(from?: K): Generator<[K, V]> {
-    for (let position = from === undefined ? 0 : this.#positionOf(from); position < this.size; position++)
+    for (let position = from === undefined ? 0 : this.positionOf(from); position < this.size; position++)
       yield [this.keys[position]!, this.items[position]!]
   }
 
@@ -65,7 +65,7 @@ class SortedList<K, V> implements SortedTree<K, V> {
   }
 
   /** The position of the first key that is not below `key`. */
-  #positionOf(key: K): number {
+  private positionOf(key: K): number {
     let low = 0
     let high = this.keys.length
     while (low < high) {
@@ -76,7 +76,7 @@ class SortedList<K, V> implements SortedTree<K, V> {
     return low
   }
 
-  #isAt(position: number, key: K): boolean {
+  private isAt(position: number, key: K): boolean {
     return position < this.keys.length && this.compare(this.keys[position]!, key) === 0
   }
 }
