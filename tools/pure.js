@@ -13,8 +13,11 @@ const mayRunCode = (node) => {
   return isCall || isRead || ts.isSpreadElement(node) || ts.isSpreadAssignment(node) || ts.forEachChild(node, mayRunCode) === true
 }
 
+/** Bundlers know that the read of this well-known symbol runs no code. */
+const isComputed = (name) => ts.isComputedPropertyName(name) && name.getText() !== '[Symbol.asyncIterator]'
+
 const isMadeAtLoad = (member) =>
-  (member.name !== undefined && ts.isComputedPropertyName(member.name)) ||
+  (member.name !== undefined && isComputed(member.name)) ||
   (ts.isPropertyDeclaration(member) && (ts.getCombinedModifierFlags(member) & ts.ModifierFlags.Static) !== 0)
 
 const pureCall = (body) => `/* @__PURE__ */ (() => ${body})()`
