@@ -5,6 +5,7 @@ export interface Load {
   readonly answered: number
   readonly failed: number
   readonly perSecond: number
+  readonly medianMs: number
   readonly p99Ms: number
 }
 
@@ -37,8 +38,9 @@ export const load = async ({ ports, request, clients, seconds }: LoadOptions): P
   const answered = times.length - failed
   const perSecond = Math.round((1_000 * answered) / (performance.now() - begunAt))
   for (const { end } of all.flat()) end()
-  const p99Ms = Float64Array.from(times).sort()[Math.floor(0.99 * times.length)] ?? 0
-  return { answered, failed, perSecond, p99Ms: Math.round(10 * p99Ms) / 10 }
+  const sorted = Float64Array.from(times).sort()
+  const quantile = (share: number, digits: number): number => Number((sorted[Math.floor(share * sorted.length)] ?? 0).toFixed(digits))
+  return { answered, failed, perSecond, medianMs: quantile(0.5, 2), p99Ms: quantile(0.99, 1) }
 }
 
 interface Connection {

@@ -89,6 +89,7 @@ const costsInRounds = async (services: ReadonlyArray<Service<Replicas>>, options
 
 const ratiosIn = ({ turns: { former = [], present = [] } }: Contest): Record<Figure, Spread> => ({
   perSecond: ratiosOf('perSecond', present, former),
+  medianMs: ratiosOf('medianMs', present, former),
   p99Ms: ratiosOf('p99Ms', present, former),
   cpuUs: ratiosOf('cpuUs', present, former),
 })
@@ -97,7 +98,7 @@ const report = ({ against, rows, rounds, seconds, minutes, figures, ratios, larg
   say(`\nrelease: ${against} and the present source, ${rows.toLocaleString('en')} rows; ${rounds} rounds of ${seconds} s`)
   saySummary(figures)
   say('\nrelease: the ratios of the present to the former within each round')
-  sayColumns('', 'requests a second', 'p99', 'CPU of a request')
+  sayColumns('', 'requests a second', 'median', 'p99', 'CPU of a request')
   for (const [title, all] of Object.entries(ratios)) sayColumns(`  ${title}`, ...Object.values(all).map(printSpread))
   if (large === null) return
   say(`\nrelease: 64 clients change an index for ${minutes} minutes, in ${rounds} rounds that each end with a restart`)

@@ -67,7 +67,7 @@ export const spreadOf = (values: ReadonlyArray<number>): Spread => ({
 export const printSpread = ({ median, least, most }: Spread): string =>
   `${median.toLocaleString('en')} (${least.toLocaleString('en')} to ${most.toLocaleString('en')})`
 
-export type Figure = 'perSecond' | 'p99Ms' | 'cpuUs'
+export type Figure = 'perSecond' | 'medianMs' | 'p99Ms' | 'cpuUs'
 
 export const ratio = (one: number, other: number): number => Number((one / other).toFixed(2))
 
@@ -84,7 +84,7 @@ export const titleOf = ({ workload, clients }: Pick<Contest, 'workload' | 'clien
 const figuresOf = (turns: ReadonlyArray<Turn>): Summary[string][string] => {
   const spread = (figure: Figure): Spread => spreadOf(turns.map((turn) => turn[figure]))
   const failed = turns.reduce((sum, turn) => sum + turn.failed, 0)
-  return { perSecond: spread('perSecond'), p99Ms: spread('p99Ms'), cpuUs: spread('cpuUs'), failed }
+  return { perSecond: spread('perSecond'), medianMs: spread('medianMs'), p99Ms: spread('p99Ms'), cpuUs: spread('cpuUs'), failed }
 }
 
 export const summaryOf = (contests: ReadonlyArray<Contest>): Summary =>
@@ -106,8 +106,8 @@ export const sayColumns = (title: string, ...cells: ReadonlyArray<string>): void
 
 export const saySummary = (summary: Summary): void => {
   for (const [title, services] of Object.entries(summary)) {
-    sayColumns(title, 'requests a second', 'p99 ms', 'CPU µs of a request')
-    for (const [name, { perSecond, p99Ms, cpuUs, failed }] of Object.entries(services))
-      sayColumns(`  ${name}`, ...[perSecond, p99Ms, cpuUs].map(printSpread), failed > 0 ? `${failed} failed` : '')
+    sayColumns(title, 'requests a second', 'median ms', 'p99 ms', 'CPU µs of a request')
+    for (const [name, { perSecond, medianMs, p99Ms, cpuUs, failed }] of Object.entries(services))
+      sayColumns(`  ${name}`, ...[perSecond, medianMs, p99Ms, cpuUs].map(printSpread), failed > 0 ? `${failed} failed` : '')
   }
 }
