@@ -12,7 +12,7 @@ export const scalarBytes = 8
 /** One character outside of Latin-1 makes an engine keep all characters of a text in two bytes. */
 export const widthOf = (text: string): number => (/[\u0100-\uffff]/.test(text) ? 2 : 1)
 
-export const bytesOfText = (text: string): number => 24 + text.length * widthOf(text)
+export const bytesOfText = (text: string, width = widthOf(text)): number => 24 + text.length * width
 
 /** A `Uint8Array` is two objects beside its bytes. */
 export const bytesOfBytes = ({ length }: Uint8Array): number => 128 + length

@@ -2,15 +2,15 @@ import * as t from '../format/shape.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { maxDepth } from '../values/plain.js'
 import { hashOfLine, jsonOfLine } from '../rows/contents.js'
-import { createPacer, textsIn } from '../rows/lines.js'
+import { createPacer, endOf, textsIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { measureOf, measureSliced } from '../values/measure.js'
 import type { State } from '../values/state.js'
 import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import { tableOf } from '../table/table.js'
 import { fromJson, stateToJson } from '../values/json.js'
-import { type LineReader, readLineOrRest, readLines, readTree } from '../rows/lineReader.js'
-import { bytesOfText } from '../format/size.js'
+import { type LineReader, readLineOrRest, readLine, readTree } from '../rows/lineReader.js'
+import { bytesOfText, widthOf } from '../format/size.js'
 
 /*
  * A state as short lines, so that a snapshot is written and read in pieces. A line has a key, a tab, and the JSON of
@@ -79,7 +79,7 @@ export function* parseState(reader: LineReader): TimeSliced<State> {
   const open: Parent[] = [state]
   const isPauseDue = createPacer()
   while (open.length > 0) {
-    const line = yield* readLines(reader)
+    const line = yield* readLine(reader)
     const parent = open.at(-1)!
     if (line === '\n') open.pop()
     else {
@@ -105,13 +105,17 @@ function* parseTable(json: string, reader: LineReader): TimeSliced<AnyTable> {
   let rowBytes = 0
   let hash = 0
   let last = ''
-  const rows = yield* readTree(reader, (leaf, start, end) => {
-    const line = leaf.slice(start, end)
-    const head = headOfLine(line)
-    if (head <= last) throw new Error('The rows of a table are out of order.')
-    last = head
-    rowBytes += bytesOfText(line)
-    hash = (hash + hashOfLine(leaf, start, end)) | 0 // A slice is slower to read than its leaf.
+  const rows = yield* readTree(reader, (text) => {
+    const isNarrow = widthOf(text) === 1
+    for (let start = 0, end; start < text.length; start = end) {
+      end = endOf(text, start)
+      const line = text.slice(start, end)
+      const head = headOfLine(line)
+      if (head <= last) throw new Error('The rows of a table are out of order.')
+      last = head
+      rowBytes += bytesOfText(line, isNarrow ? 1 : widthOf(line))
+      hash = (hash + hashOfLine(text, start, end)) | 0 // A slice is slower to read than its leaf.
+    }
   })
   return tableOf({ rows, rowBytes, counted, hash: hash >>> 0, indexes: [] })
 }

@@ -2,8 +2,8 @@ import type { TimeSliced } from '../../service/timeSlices.js'
 import * as t from '../format/shape.js'
 import { type Contents, hashOfLine, type Index, isSameIndex, parseRow } from '../rows/contents.js'
 import { entriesOf, isLeftOut } from '../rows/entries.js'
-import { type LineReader, readLineOrRest, readLines, readTree } from '../rows/lineReader.js'
-import { createPacer, type Lines, linesIn, newLeafLength, noLines, textsIn } from '../rows/lines.js'
+import { type LineReader, readLineOrRest, readTree, skipTree } from '../rows/lineReader.js'
+import { createPacer, type Lines, linesIn, noLines, textsIn } from '../rows/lines.js'
 import { tableOf } from '../table/table.js'
 import { partAt, type State, tablesIn, withPartAt } from '../values/state.js'
 import { internals, isTable } from '../values/tableInternals.js'
@@ -63,7 +63,7 @@ export function* parseIndexes(reader: LineReader, state: State, initial: State):
       const { contents } = place.table[internals]
       const indexes = [...contents.indexes, { name, fields, withNull, leftOut, entries: yield* readTree(reader) }]
       indexed = { state: withPartAt(indexed.state, place.path, tableOf({ ...contents, indexes })), writer }
-    } else while ((yield* readLines(reader, newLeafLength)) !== '\n') yield
+    } else yield* skipTree(reader)
   }
   return indexed
 }

@@ -30,35 +30,40 @@ export function* readLineOrRest(reader: LineReader): TimeSliced<string> {
   return take(reader, (yield* awaitLine(reader)) || reader.data.length)
 }
 
-/** Reads the next line, and further lines that end within `maxBytes`. It never reads on into an empty line. */
-export function* readLines(reader: LineReader, maxBytes = 0): TimeSliced<string> {
+export function* readLine(reader: LineReader): TimeSliced<string> {
   const length = yield* awaitLine(reader)
   if (length === 0) throw new Error('It ends too early.')
+  return take(reader, length)
+}
+
+/** Decodes the lines of one leaf in one call. Null if the next line is empty, longer than a leaf, or still to come. */
+const takeLeaf = (reader: LineReader, maxBytes = newLeafLength): Lines | null => {
   const { data } = reader
-  const text = take(reader, length === 1 ? 1 : Math.max(length, data.lastIndexOf(lineFeed, maxBytes) + 1))
-  if (!text.includes('\n\n')) return text
+  const text = take(reader, data.lastIndexOf(lineFeed, maxBytes - 1) + 1)
+  let size = 0
+  let end = 0
+  for (; end < text.length && text[end] !== '\n'; size++) end = endOf(text, end)
+  if (size > 0 && end === text.length) return new TreeNode(text, size)
   reader.data = data
-  return take(
-    reader,
-    data.findIndex((byte, at) => byte === lineFeed && data[at - 1] === lineFeed),
-  )
+  // A character has at least one byte, so this many bytes end before the empty line.
+  return size === 0 ? null : takeLeaf(reader, end)
 }
 
 const leavesPerStep = 16
 
-/** Reads sorted lines up to an empty one. Each leaf is decoded in one call, so no line is copied. */
-export function* readTree(reader: LineReader, onLine?: (leaf: string, start: number, end: number) => void): TimeSliced<Lines> {
+/** Reads sorted lines up to an empty one. */
+export function* readTree(reader: LineReader, onLeaf?: (text: string) => void): TimeSliced<Lines> {
   const leaves: Lines[] = []
   for (;;) {
-    const text = yield* readLines(reader, newLeafLength)
-    if (text === '\n') return treeOfLeaves(leaves)
-    let size = 0
-    for (let start = 0; start < text.length; size++) {
-      const end = endOf(text, start)
-      onLine?.(text, start, end)
-      start = end
-    }
-    leaves.push(new TreeNode(text, size))
-    if (leaves.length % leavesPerStep === 0 || size === 1) yield
+    const leaf = takeLeaf(reader) ?? new TreeNode(yield* readLine(reader), 1)
+    if (leaf.text === '\n') return treeOfLeaves(leaves)
+    onLeaf?.(leaf.text)
+    leaves.push(leaf)
+    if (leaves.length % leavesPerStep === 0 || leaf.size === 1) yield
   }
+}
+
+/** Passes the same lines, and keeps none of them. */
+export function* skipTree(reader: LineReader): TimeSliced<void> {
+  while (takeLeaf(reader) !== null || (yield* readLine(reader)) !== '\n') yield
 }

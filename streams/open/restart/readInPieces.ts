@@ -1,4 +1,4 @@
-import { concatMap, defer, EMPTY, expand, from, type Observable, type ObservableInput, type SchedulerLike } from 'rxjs'
+import { concatMap, defer, EMPTY, expand, forkJoin, map, type Observable, type ObservableInput, of, type SchedulerLike } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import type { LineReader } from '../../../src/store/rows/lineReader.js'
 import { freeBytes } from '../../base/freeBytes.js'
@@ -14,11 +14,11 @@ export interface StoredBytes {
 const pieceBytes = 1 << 20
 
 /**
- * Runs a parser in time slices, and reads the next piece whenever the parser has used up its lines. Emits the result.
+ * Runs a parser in time slices, and reads the next piece while the parser works on the last one. Emits the result.
  *
- *   read     -r-----r-----r---
- *   parser   ---ppp---ppp---pp
- *   result   -----------------(x|)
+ *   read     -r-r--r------
+ *   parser   ---pppppppp--
+ *   result   -----------(x|)
  */
 export const readInPieces = <T>(
   { size, read }: StoredBytes,
@@ -27,6 +27,7 @@ export const readInPieces = <T>(
 ): Observable<T> =>
   defer(() => {
     let offset = 0
+    let nextBytes = pieceBytes
     let isWaiting = false
     let buffer = new Uint8Array(0)
     const reader: LineReader = {
@@ -46,6 +47,8 @@ export const readInPieces = <T>(
       buffer.set(piece, data.length)
       reader.data = buffer.subarray(0, length)
       offset += piece.length
+      // The pieces of a long line grow, so that its start is not copied again and again.
+      nextBytes = Math.max(pieceBytes, data.length)
       isWaiting = false
       freeBytes(piece)
     }
@@ -59,16 +62,15 @@ export const readInPieces = <T>(
       return []
     }
     const parsed$ = inTimeSlices(scheduler, () => byTime(scheduler, untilWaiting()))
-    // The pieces of a long line double, so that its start is not copied again and again.
-    const parseNextPiece = (): Observable<ReadonlyArray<T>> =>
-      from(read(offset, Math.min(size - offset, Math.max(pieceBytes, reader.data.length)))).pipe(
-        concatMap((piece) => {
-          append(piece)
-          return parsed$
-        }),
-      )
-    return parsed$.pipe(
-      expand((results) => (results.length === 0 ? parseNextPiece() : EMPTY)),
+    const piece$ = defer(() => (offset < size ? read(offset, Math.min(size - offset, nextBytes)) : of(new Uint8Array(0))))
+    const round$ = forkJoin([piece$, parsed$]).pipe(
+      map(([piece, results]) => {
+        if (results.length === 0) append(piece)
+        return results
+      }),
+    )
+    return round$.pipe(
+      expand((results) => (results.length === 0 ? round$ : EMPTY)),
       concatMap((results) => results),
     )
   })

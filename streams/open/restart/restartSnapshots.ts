@@ -8,7 +8,7 @@ import { Unarchived } from '../../../src/store/archive/progress.js'
 import * as t from '../../../src/store/format/shape.js'
 import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
 import { isRestartSnapshotDue } from '../../../src/store/log/restartPolicy.js'
-import { type LineReader, readLineOrRest, readLines } from '../../../src/store/rows/lineReader.js'
+import { type LineReader, readLineOrRest, readLine } from '../../../src/store/rows/lineReader.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import { nextPiece } from '../../raft/stateMachine/snapshotInPieces.js'
 import type { IndexedSnapshots } from './indexedSnapshots.js'
@@ -75,7 +75,7 @@ export class RestartSnapshots {
   read(server: Server, config: MachineConfig): Observable<Restart | null> {
     const { file, snapshots, warn, scheduler } = this.options
     function* parse(reader: LineReader): TimeSliced<Restart | null> {
-      const header: unknown = JSON.parse(yield* readLines(reader))
+      const header: unknown = JSON.parse(yield* readLine(reader))
       if (!Header.is(header)) throw new Error('Its first line is damaged.')
       if (header.entry !== nameOfEntry(server, header.index)) return null
       // The archive then has a gap, which should end at Raft's snapshot and no later.

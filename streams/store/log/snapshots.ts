@@ -36,7 +36,7 @@ import { firstLogFormat, supports } from '../../../src/store/format/formats.js'
 import { CodeInLogs } from '../../../src/store/versions/formerCode.js'
 import { AttemptMarker } from '../../../src/store/log/attempts.js'
 import { base64Of, bytesOfBase64 } from '../../../src/base64.js'
-import { type LineReader, readLineOrRest, readLines } from '../../../src/store/rows/lineReader.js'
+import { type LineReader, readLineOrRest, readLine } from '../../../src/store/rows/lineReader.js'
 
 const Answer = t.intersection([
   t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.nullable(t.string)) }),
@@ -248,7 +248,7 @@ export function* parseSnapshot(
   function* parseLines<T>(parse: (line: string) => T, count = 0): TimeSliced<ReadonlyArray<T>> {
     const values: T[] = []
     while (values.length < count) {
-      values.push(parse(yield* readLines(reader)))
+      values.push(parse(yield* readLine(reader)))
       yield
     }
     return values
