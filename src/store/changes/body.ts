@@ -1,7 +1,6 @@
 import { freeze } from 'immer'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { jsonOfLine } from '../rows/contents.js'
-import { createPacer } from '../rows/lines.js'
 import { headOfLine } from '../rows/order.js'
 import type { Delta } from '../values/delta.js'
 import { fromJson, stateToJson } from '../values/json.js'
@@ -73,19 +72,15 @@ const summaryOf = ({ field, isCleared, rows }: TableEdit): TableSummary => ({
 })
 
 /** Reads the result of the next command from the lines. Throws if they end too early. */
-export function* decodeResult(nextLine: () => string): TimeSliced<LoggedResult> {
+export function* decodeResult(nextLine: () => string, isPauseDue: (length: number) => boolean): TimeSliced<LoggedResult> {
   const { converted, problem = null, reply, growth = 0, delta = null, tables: summaries = [] } = fromJson(nextLine()) as ResultLine
-  const tables: TableEdit[] = []
-  const isPauseDue = createPacer()
-  for (const { field = null, isCleared = false, rows: count } of summaries) {
-    const rows: RowEdit[] = []
-    while (rows.length < count) {
+  const tables = summaries.map(({ field = null, isCleared = false, rows }) => ({ field, isCleared, rows: new Array<RowEdit>(rows) }))
+  for (const { rows } of tables)
+    for (let at = 0; at < rows.length; at++) {
       const line = nextLine()
-      rows.push({ head: headOfLine(line), next: decodeRowEdit(jsonOfLine(line)) })
+      rows[at] = { head: headOfLine(line), next: decodeRowEdit(jsonOfLine(line)) }
       if (isPauseDue(line.length)) yield
     }
-    tables.push({ field, isCleared, rows })
-  }
   return { converted, problem, reply: freeze(reply, true), growth, edit: delta === null && tables.length === 0 ? null : { delta, tables } }
 }
 

@@ -8,7 +8,7 @@ import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import { applyDelta, type Delta } from '../values/delta.js'
 import { measureIfNewSliced } from '../values/measure.js'
 import { fromJson, stateToJson } from '../values/json.js'
-import { type Edit, type TableEdit, withoutTables } from './edits.js'
+import { type Edit, type RowEdit, type TableEdit, withoutTables } from './edits.js'
 import { type LazyPatches, makeRowDiff, patchesOfRows, patchesOfSlice, replacePatch, type RowDiff, touchesTable } from './patches.js'
 
 /** A changed row that is not written to its table yet. `head` is its encoded key; without `json` it is deleted. */
@@ -17,19 +17,21 @@ interface BufferedRow {
   /** Its line in the table. */
   readonly line: string | undefined
   readonly json: string | undefined
+  /** Its last change. */
+  readonly diff: RowDiff
 }
 
 interface BufferedTable extends PlacedTable {
+  readonly key: string
   /** By their heads. */
   readonly rows: Map<string, BufferedRow>
 }
 
 /** The rows after a `TableEdit`. */
-interface EditedRows {
+interface EditedTable {
+  readonly edit: TableEdit
   readonly open: BufferedTable
   readonly rows: ReadonlyArray<BufferedRow>
-  readonly diffs: ReadonlyArray<RowDiff>
-  readonly isCleared: boolean
 }
 
 const maxCharacters = 1 << 16
@@ -39,12 +41,15 @@ const maxCharacters = 1 << 16
  * written once, however many commands change it.
  */
 export class EditBuffer {
-  /** By their paths. */
+  /** By their keys. */
   readonly #tables = new Map<string, BufferedTable>()
-
+  readonly #isPauseDue = createPacer()
   #characters = 0
+  #state: State
 
-  constructor(private state: State) {}
+  constructor(state: State) {
+    this.#state = state
+  }
 
   /** True if the caller should flush, to bound the memory of the buffer. */
   get isFull(): boolean {
@@ -53,83 +58,90 @@ export class EditBuffer {
 
   /** Applies an edit of the slice `name`. Throws if it does not fit, and has then changed nothing. */
   *apply({ delta, tables }: Edit, name: string): TimeSliced<LazyPatches> {
-    const places = delta === null ? [] : tablesOfSlice(name, this.state[name])
-    const [state, deltaPatches] = delta === null ? [this.state, []] : yield* applySliceDelta(this.state, name, places, delta)
-    const edited: EditedRows[] = []
-    for (const edit of tables) edited.push(yield* editRows(this.#openTable(state, name, edit), edit))
-    this.state = state
-    const tablePatches: LazyPatches[] = []
-    for (const { open, rows, diffs, isCleared } of edited) {
-      this.#tables.set(keyOf(open.path), open)
-      for (const row of rows) {
-        open.rows.set(row.head, row)
-        this.#characters += row.head.length + (row.json?.length ?? 0)
+    const { state, patches } = delta === null ? { state: this.#state, patches: [] } : yield* applySliceDelta(this.#state, name, delta)
+    const edited = tables.map((edit) => ({
+      edit,
+      open: this.#openTable(state, name, edit),
+      rows: new Array<BufferedRow>(edit.rows.length),
+    }))
+    for (const { edit, open, rows } of edited)
+      for (let at = 0; at < rows.length; at++) {
+        const { json } = (rows[at] = editRow(open, edit.rows[at]!))
+        if (this.#isPauseDue(json?.length ?? 0)) yield
       }
-      tablePatches.push(isCleared ? replacePatch(open.path, partAt(yield* this.flush(), open.path)) : patchesOfRows(open.path, diffs))
-    }
-    return touchesTable(deltaPatches, places)
-      ? replacePatch([name], (yield* this.flush())[name])
-      : patchesOfSlice(name, deltaPatches, tablePatches)
+    this.#state = state
+    for (const table of edited) this.#keep(table)
+    if (patches === null) return replacePatch([name], (yield* this.flush())[name])
+    if (tables.some(({ isCleared }) => isCleared)) yield* this.flush()
+    const tablePatches = edited.map((table) => patchesOfTable(table, this.#state))
+    return patchesOfSlice(name, patches, tablePatches)
   }
 
   /** Writes the buffered rows to their tables, and returns the state after all edits so far. */
   *flush(): TimeSliced<State> {
     const tables = [...this.#tables.values()]
-    const isPauseDue = createPacer()
     this.#tables.clear()
     this.#characters = 0
     for (const { path, table, rows } of tables) {
       let { contents } = table[internals]
       for (const { head, line, json } of rows.values()) {
         contents = replaceLine(contents, head, line, json)
-        if (isPauseDue(json?.length ?? 0)) yield
+        if (this.#isPauseDue(json?.length ?? 0)) yield
       }
-      this.state = withPartAt(this.state, path, table[internals].withContents(contents))
+      this.#state = withPartAt(this.#state, path, table[internals].withContents(contents))
     }
-    return this.state
+    return this.#state
+  }
+
+  #keep({ open, rows }: EditedTable): void {
+    this.#tables.set(open.key, open)
+    for (const row of rows) {
+      open.rows.set(row.head, row)
+      this.#characters += row.head.length + (row.json?.length ?? 0)
+    }
   }
 
   #openTable(state: State, name: string, { field, isCleared }: TableEdit): BufferedTable {
-    const path: PlacedTable['path'] = field === null ? [name] : [name, field]
-    const known = isCleared ? undefined : this.#tables.get(keyOf(path))
+    const key = field === null ? name : `${name}/${field}` // The name of a slice has no slash.
+    const known = isCleared ? undefined : this.#tables.get(key)
     if (known !== undefined) return known
+    const path: PlacedTable['path'] = field === null ? [name] : [name, field]
     const table = partAt(state, path)
     if (!isTable(table)) throw new Error(`${path.join('.')} is not a table.`)
-    return { path, table: isCleared ? table[internals].withContents(withoutRows(table[internals].contents)) : table, rows: new Map() }
+    return { key, path, table: isCleared ? table[internals].withContents(withoutRows(table[internals].contents)) : table, rows: new Map() }
   }
 }
 
-/** The name of a slice has no slash. */
-const keyOf = (path: PlacedTable['path']): string => path.join('/')
+/** A state in which a slice has changed outside its tables. */
+interface EditedFields {
+  readonly state: State
+  /** Null if readers need the whole slice. */
+  readonly patches: ReadonlyArray<Patch> | null
+}
 
-function* applySliceDelta(
-  before: State,
-  name: string,
-  places: ReadonlyArray<PlacedTable>,
-  delta: Delta,
-): TimeSliced<readonly [State, ReadonlyArray<Patch>]> {
+function* applySliceDelta(before: State, name: string, delta: Delta): TimeSliced<EditedFields> {
+  const places = tablesOfSlice(name, before[name])
   // Measure new values now. Otherwise the first command after this server's election would wait for all of them.
   for (const { value } of delta.patches) yield* measureIfNewSliced(value)
   const [slice, patches] = applyDelta(withoutTables(before[name], places), delta)
-  return [withField(before, name, placeTables(slice, places)), patches]
+  yield // A short delta may have copied a long list.
+  return { state: withField(before, name, placeTables(slice, places)), patches: touchesTable(patches, places) ? null : patches }
 }
 
-function* editRows(open: BufferedTable, edit: TableEdit): TimeSliced<EditedRows> {
-  const rows: BufferedRow[] = []
-  const diffs: RowDiff[] = []
-  const isPauseDue = createPacer()
-  for (const { head, next } of edit.rows) {
-    const { line, json: former } = open.rows.get(head) ?? readRow(open.table, head)
-    const [row, patches] = next === null || typeof next === 'string' ? [] : applyDelta(fromJson(former!), next)
-    const json = patches === undefined ? ((next as string | null) ?? undefined) : stateToJson(row)
-    rows.push({ head, line, json })
-    if (!edit.isCleared) diffs.push(patches === undefined ? makeRowDiff(head, former, json) : { head, patches })
-    if (isPauseDue(json?.length ?? 0)) yield
+const editRow = ({ table, rows }: BufferedTable, { head, next }: RowEdit): BufferedRow => {
+  const buffered = rows.get(head)
+  const line = buffered === undefined ? lineAt(table[internals].contents.rows, head) : buffered.line
+  const former = buffered === undefined ? line && jsonOfLine(line) : buffered.json
+  if (next === null || typeof next === 'string') {
+    const json = next ?? undefined
+    return { head, line, json, diff: makeRowDiff(head, former, json) }
   }
-  return { open, rows, diffs, isCleared: edit.isCleared }
+  const [row, patches] = applyDelta(fromJson(former!), next)
+  return { head, line, json: stateToJson(row), diff: { head, patches } }
 }
 
-const readRow = (table: AnyTable, head: string): BufferedRow => {
-  const line = lineAt(table[internals].contents.rows, head)
-  return { head, line, json: line && jsonOfLine(line) }
+const patchesOfTable = ({ edit, open: { path }, rows }: EditedTable, state: State): LazyPatches => {
+  if (edit.isCleared) return replacePatch(path, partAt(state, path))
+  const diffs = rows.map(({ diff }) => diff)
+  return patchesOfRows(path, diffs)
 }

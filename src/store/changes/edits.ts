@@ -62,7 +62,7 @@ export const computeEdit = (
 ): ComputedEdit => {
   if (produced === undefined) return noEdit
   const { delta, patches } = produced.fields === before[name] ? sameFields : computeFieldEdit(name, before[name], produced.fields, rules)
-  const computed = withoutNulls(produced.tables.map((table) => computeTableEdit(table, rules)))
+  const computed = produced.tables.map((table) => computeTableEdit(table, rules)).filter(isPresent)
   if (delta === null && computed.length === 0) return noEdit
   const tablePatches = computed.map((table) => table.patches)
   const forReaders = patches === null ? replacePatch([name], after[name]) : patchesOfSlice(name, patches, tablePatches)
@@ -102,15 +102,12 @@ const computeTableEdit = (changed: ChangedTable, rules: FormatRules): (TableEdit
     return { field, isCleared: true, rows, patches: replacePatch(path, table) }
   }
   const heads = [...formerLines.keys()].sort()
-  const rows = withoutNulls(
-    heads.map((head) => computeRowEdit(head, jsonOf(formerLines.get(head)), jsonOf(lineAt(after.rows, head)), rules)),
-  )
+  const rows = heads
+    .map((head) => computeRowEdit(head, jsonOf(formerLines.get(head)), jsonOf(lineAt(after.rows, head)), rules))
+    .filter(isPresent)
   const diffs = rows.map(({ diff }) => diff)
   return rows.length === 0 ? null : { field, isCleared: false, rows, patches: patchesOfRows(path, diffs) }
 }
-
-/** Most lists have no null, and need no copy. */
-const withoutNulls = <T>(items: ReadonlyArray<T | null>): ReadonlyArray<T> => (items.every(isPresent) ? items : items.filter(isPresent))
 
 const isPresent = <T>(item: T | null): item is T => item !== null
 

@@ -42,12 +42,15 @@ export const makeRowDiff = (head: string, before: string | undefined, after: str
 }
 
 export const patchesOfRows = (path: PlacedTable['path'], rows: ReadonlyArray<RowDiff>): LazyPatches =>
-  withFootprint(rows.reduce(addRow, 0), () =>
-    rows.flatMap((row) => {
-      const place = [...(path as ReadonlyArray<string>), keyOfHead(row.head)]
-      if (!('patches' in row)) return diff(rowOf(row.before), rowOf(row.after), place)
-      return row.patches.map((patch) => ({ ...patch, path: [...place, ...patch.path] }))
-    }),
+  withFootprint(
+    rows.reduce(addRow, 0),
+    lazy(() =>
+      rows.flatMap((row) => {
+        const place = [...(path as ReadonlyArray<string>), keyOfHead(row.head)]
+        if (!('patches' in row)) return diff(rowOf(row.before), rowOf(row.after), place)
+        return row.patches.map((patch) => ({ ...patch, path: [...place, ...patch.path] }))
+      }),
+    ),
   )
 
 const addRow = (sum: number, row: RowDiff): number =>
@@ -66,10 +69,12 @@ export const touchesTable = (deltaPatches: ReadonlyArray<Patch>, places: Readonl
   deltaPatches.some(({ path: [field] }) => places.some(({ path }) => field === undefined || field === path[1]))
 
 export const patchesOfSlice = (name: string, deltaPatches: ReadonlyArray<Patch>, tablePatches: ReadonlyArray<LazyPatches>): LazyPatches =>
-  withFootprint(
-    tablePatches.reduce(addFootprint, footprintOfPatches(deltaPatches)),
-    lazy(() => [
-      ...deltaPatches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
-      ...tablePatches.flatMap((patches) => patches()),
-    ]),
-  )
+  deltaPatches.length === 0 && tablePatches.length === 1
+    ? tablePatches[0]!
+    : withFootprint(
+        tablePatches.reduce(addFootprint, footprintOfPatches(deltaPatches)),
+        lazy(() => [
+          ...deltaPatches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
+          ...tablePatches.flatMap((patches) => patches()),
+        ]),
+      )

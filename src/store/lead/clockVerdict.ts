@@ -22,7 +22,7 @@ export type ClockVerdict =
   /** No majority agrees, as when voters are down or run an older release. */
   | { readonly _tag: 'Unknown' }
 
-const isFar = (ms: number): boolean => Math.abs(ms) > maxClockSkewMs
+export const isFar = (ms: number): boolean => Math.abs(ms) > maxClockSkewMs
 
 /** `offsets` includes this server itself. While `isStarting`, the first answers of some voters may be in flight. */
 export const judgeClock = (

@@ -1,6 +1,7 @@
 import { crc32 } from '../../crc32.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { sliceOf } from '../reduce/rootReducer.js'
+import { createPacer } from '../rows/lines.js'
 import { deduplicateBatch, recordCommand, rememberBatch, splitBatch } from './batches.js'
 import { decodeResult, type LoggedResult } from '../changes/body.js'
 import { linesOfBytes } from '../rows/byteLines.js'
@@ -47,16 +48,21 @@ export function* applyChanges(
   const position = { index: msg.index, term: msg.term, checksum: crc32(msg.command), now: entry.now ?? null }
   const results: AppliedResult[] = []
   const buffer = new EditBuffer(draft.state)
+  const isPauseDue = createPacer()
   for (const command of batch.commands) {
     const at = results.length
-    const result = ownWork?.results[at] ?? (yield* applyResult(draft, buffer, command, yield* decodeResult(nextLine), msg.index))
+    const result =
+      ownWork?.results[at] ?? (yield* applyResult(draft, buffer, command, yield* decodeResult(nextLine, isPauseDue), msg.index))
     if (result.isEdit) draft.stateId = entry.id
     const isLast = at === batch.commands.length - 1
-    if (ownWork === undefined && (isLast || buffer.isFull))
-      draft.state = yield* applyOrRecordMismatch(draft, buffer.flush(), msg.index, command, draft.state)
+    try {
+      if (ownWork === undefined && (isLast || buffer.isFull)) draft.state = yield* buffer.flush()
+    } catch {
+      recordMismatch(draft, msg.index, command)
+    }
     recordCommand(config, draft, position, batch, at, result)
     results.push(result)
-    yield
+    if (isLast || isPauseDue(draft.changes.at(-1)!.footprint)) yield
   }
   if (ownWork !== undefined && draft.stateId === entry.id) draft.state = ownWork.state
   return finishBatch(draft, batch, rememberBatch(draft, msg.index, batch, results))
@@ -79,25 +85,18 @@ function* applyResult(
   index: number,
 ): TimeSliced<AppliedResult> {
   const { converted: command = given, problem, reply, growth, edit } = logged
-  const patches =
-    edit === null ? noPatches : yield* applyOrRecordMismatch(draft, buffer.apply(edit, sliceOf(command.type)), index, command, noPatches)
+  let patches = noPatches
+  try {
+    if (edit !== null) patches = yield* buffer.apply(edit, sliceOf(command.type))
+  } catch {
+    recordMismatch(draft, index, command)
+  }
   return { command, problem, reply, growth, isEdit: edit !== null, patches }
 }
 
 /** One faulty leader must not stop all its followers. So an edit that does not fit is recorded, and skipped. */
-function* applyOrRecordMismatch<T>(
-  draft: ReplicaDraft,
-  work: TimeSliced<T>,
-  index: number,
-  { type }: LoggedCommand,
-  fallback: T,
-): TimeSliced<T> {
-  try {
-    return yield* work
-  } catch {
-    draft.mismatch ??= { index, type }
-    return fallback
-  }
+const recordMismatch = (draft: ReplicaDraft, index: number, { type }: LoggedCommand): void => {
+  draft.mismatch ??= { index, type }
 }
 
 /** A retry of a batch that its session has decided. The entry has no changes, and the session gives the result. */

@@ -193,8 +193,10 @@ interface LineChange {
 /** An entry has the width of its row's line, so a wide character in any field changes the size of all. */
 const recount = ({ indexes, bytes }: CountedIndexes, { before, after, former, next }: LineChange): CountedIndexes => {
   const hasSameWidth = before !== undefined && after !== undefined && widthOf(before) === widthOf(after)
-  const touched = hasSameWidth ? indexes.filter((fields) => !isUntouched(fields, former, next)) : indexes
-  return { indexes, bytes: bytes - bytesInIndexes(touched, before, former) + bytesInIndexes(touched, after, next) }
+  for (const fields of indexes)
+    if (!hasSameWidth || !isUntouched(fields, former, next))
+      bytes += (after ? bytesOfEntries(fields, after, next) : 0) - (before ? bytesOfEntries(fields, before, former) : 0)
+  return { indexes, bytes }
 }
 
 /** Returns the same list if no entry changes. */
@@ -216,13 +218,13 @@ const updateIndex = (index: Index, { before: formerLine, after: nextLine, former
 
 /** Most rows have one entry in an index, and need no set. */
 const without = (entries: ReadonlyArray<string>, others: ReadonlyArray<string>): ReadonlyArray<string> => {
-  if (others.length <= 1) return entries.filter((entry) => entry !== others[0])
+  if (others.length <= 1 && !entries.includes(others[0]!)) return entries
   const known = new Set(others)
   return entries.filter((entry) => !known.has(entry))
 }
 
-const bytesInIndexes = (indexes: ReadonlyArray<Fields>, line: string | undefined, row: unknown): number =>
-  line === undefined ? 0 : indexes.reduce((sum, fields) => sum + bytesOfEntries(fields, line, row), 0)
+const bytesInIndexes = (indexes: ReadonlyArray<Fields>, line: string, row: unknown): number =>
+  indexes.reduce((sum, fields) => sum + bytesOfEntries(fields, line, row), 0)
 
 const bytesOfLine = (line: string | undefined): number => (line === undefined ? 0 : bytesOfText(line))
 

@@ -45,15 +45,12 @@ class Deferred implements Lines {
 
   flush(): Lines {
     if (this.write === null) return this.before
-    const lines = new Map([[this.write.head, this.write.line]])
+    const latest = new Map([[this.write.head, this.write]])
     let older = this.before
     for (; older instanceof Deferred; older = older.before)
-      if (older.write !== null && !lines.has(older.write.head)) lines.set(older.write.head, older.write.line)
-    const heads = [...lines.keys()].sort()
-    this.before = withLines(
-      older,
-      heads.map((head) => ({ head, line: lines.get(head)! })),
-    )
+      if (older.write !== null && !latest.has(older.write.head)) latest.set(older.write.head, older.write)
+    const writes = [...latest.keys()].sort().map((head) => latest.get(head)!)
+    this.before = withLines(older, writes)
     this.write = null
     return this.before
   }

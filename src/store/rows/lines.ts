@@ -65,9 +65,8 @@ export const above = (head: string): string => `${head.slice(0, -1)}\n`
 
 /** The line with this head. */
 export const searchLine = (tree: Lines, head: string): string | undefined => {
-  const bound = above(head)
   let node = tree
-  while (node.children !== null) node = node.children[childBelow(node.children, node.prefixes, bound)]!
+  while (node.children !== null) node = node.children[childBelow(node, head, true)]!
   const start = offsetOf(node.text, head)
   return node.text.startsWith(head, start) ? node.text.slice(start, endOf(node.text, start)) : undefined
 }
@@ -80,15 +79,16 @@ export interface Write {
 
 /** The tree after these writes, which are sorted and have different heads. Each node is copied at most once. */
 export const withLines = (tree: Lines, writes: ReadonlyArray<Write>): Lines => {
-  let nodes = applyWrites(tree, writes)
+  let nodes = applyWrites(tree, writes, 0, writes.length)
   while (nodes.length > 1) nodes = branchesOf(nodes)
   return nodes[0] ?? noLines
 }
 
 /** The number of lines below a text. */
-export const rankOf = ({ text, children, prefixes }: Lines, bound: string): number => {
+export const rankOf = (node: Lines, bound: string): number => {
+  const { text, children } = node
   if (children === null) return linesOf(text.slice(0, offsetOf(text, bound))).length
-  const at = childBelow(children, prefixes, bound)
+  const at = childBelow(node, bound)
   return sizeOf(children.slice(0, at)) + rankOf(children[at]!, bound)
 }
 
@@ -166,7 +166,7 @@ const offsetOf = (text: string, bound: string): number => {
   while (low < high) {
     const next = endOf(text, (low + high) >> 1)
     const start = next < high ? next : low
-    if (isBelow(text, start, bound)) low = endOf(text, start)
+    if (orderOf(text, start, bound) < 0) low = endOf(text, start)
     else high = start
   }
   return low
@@ -181,20 +181,20 @@ const compareAt = (text: string, start: number, bound: string, length: number): 
   return 0
 }
 
-/** `text.slice(start) < bound`. */
-const isBelow = (text: string, start: number, bound: string): boolean => {
+/** Negative if `text.slice(start) < bound`, and 0 if that text begins with `bound`. */
+const orderOf = (text: string, start: number, bound: string): number => {
   const length = text.length - start
-  return (compareAt(text, start, bound, length) || length - bound.length) < 0
+  return compareAt(text, start, bound, length) || Math.min(0, length - bound.length)
 }
 
-/** The last child that begins below `bound`, or else the first. */
-const childBelow = (children: ReadonlyArray<Lines>, prefixes: string, bound: string): number => {
+/** The last child that begins below `bound`, or else the first. With `isInclusive` it may also begin with `bound`. */
+const childBelow = ({ children, prefixes }: Lines, bound: string, isInclusive = false): number => {
   let low = 0
-  let high = children.length - 1
+  let high = children!.length - 1
   while (low < high) {
     const middle = (low + high + 1) >> 1
-    const order = compareAt(prefixes, middle * prefixLength, bound, prefixLength)
-    if (order === 0 ? isBelow(children[middle]!.text, 0, bound) : order < 0) low = middle
+    const order = compareAt(prefixes, middle * prefixLength, bound, prefixLength) || orderOf(children![middle]!.text, 0, bound)
+    if (order < 0 || (order === 0 && isInclusive)) low = middle
     else high = middle - 1
   }
   return low
@@ -212,17 +212,20 @@ const leafAt = (tree: Lines, rank: number): readonly [leaf: Lines, first: number
   return [node, first]
 }
 
-/** The nodes that take the place of one: several if it has grown too large, and none if it is empty. */
-const applyWrites = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
-  if (node.children === null) return applyWritesToLeaf(node, writes)
+/**
+ * Applies the writes from the position `from` on, and before `to`. Returns the nodes that take the place of this one:
+ * several if it has grown too large, and none if it is empty.
+ */
+const applyWrites = (node: Lines, writes: ReadonlyArray<Write>, from: number, to: number): ReadonlyArray<Lines> => {
+  if (node.children === null) return applyWritesToLeaf(node, writes.slice(from, to))
   const children = node.children.slice()
   let { size, prefixes } = node
-  const places = writes.map(({ head }) => childBelow(children, prefixes, above(head)))
   // From the last child to the first, so that the places stay right.
-  for (let end = writes.length; end > 0;) {
-    const at = places[end - 1]!
-    const start = places.indexOf(at)
-    const nodes = applyWrites(children[at]!, writes.slice(start, end))
+  for (let end = to; end > from;) {
+    let start = end - 1
+    const at = childBelow(node, writes[start]!.head, true)
+    while (start > from && (at === 0 || orderOf(children[at]!.text, 0, writes[start - 1]!.head) <= 0)) start--
+    const nodes = applyWrites(children[at]!, writes, start, end)
     size += sizeOf(nodes) - children[at]!.size
     prefixes = withPrefixes(prefixes, at, nodes)
     if (nodes.length === 1) children[at] = nodes[0]!
@@ -230,7 +233,7 @@ const applyWrites = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<L
     end = start
   }
   if (children.length === 0 || children.length > maxChildren) return branchesOf(children)
-  return [new TreeNode(places[0] === 0 ? children[0]!.text : node.text, size, children, prefixes)]
+  return [new TreeNode(children[0] === node.children[0] ? node.text : children[0]!.text, size, children, prefixes)]
 }
 
 /** The prefixes of a branch in which these nodes take the place of one child. */
