@@ -38,9 +38,7 @@ export type MembershipRefusal =
 export const membershipSentence = (refusal: MembershipRefusal): string => {
   switch (refusal._tag) {
     case 'NotLeader':
-      return refusal.leader === null
-        ? 'Not the leader, and no leader is known: try again soon.'
-        : `Not the leader: ask ${refusal.leader} to change the members.`
+      return refusal.leader === null ? noLeaderSentence : `Not the leader: ask ${refusal.leader} to change the members.`
     case 'ChangeInFlight':
       return `The configuration at index ${refusal.index} is not committed yet: change the members when it is.`
     case 'Transferring':
@@ -90,3 +88,5 @@ const invalid = ({ why, id }: InvalidChange): string => {
       return 'The configuration would be longer than 64 KiB: name fewer servers, or shorter addresses.'
   }
 }
+
+export const noLeaderSentence = 'Not the leader, and no leader is known: try again soon.'

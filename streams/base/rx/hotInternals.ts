@@ -84,34 +84,34 @@ export class Latest<T> extends Hot<T> {
  * The last subscriber that leaves unsubscribes from the source, unless that has ended.
  */
 export class SharedEnd extends Observable<never> {
-  private waiting: ReadonlyArray<Subscriber<never>> = []
-  private connected = false
-  private connection: Subscription | undefined
-  private end: { readonly error: unknown } | 'complete' | null = null
+  #waiting: ReadonlyArray<Subscriber<never>> = []
+  #connected = false
+  #connection: Subscription | undefined
+  #end: { readonly error: unknown } | 'complete' | null = null
 
   constructor(private readonly source$: Observable<unknown>) {
-    super((subscriber) => this.enter(subscriber))
+    super((subscriber) => this.#enter(subscriber))
   }
 
-  private enter(subscriber: Subscriber<never>): TeardownLogic {
-    if (this.end !== null) return endWith(subscriber, this.end)
-    this.waiting = [...this.waiting, subscriber]
-    if (!this.connected) {
-      this.connected = true
-      this.connection = this.source$.subscribe({
-        error: (error: unknown) => this.finish({ error }),
-        complete: () => this.finish('complete'),
+  #enter(subscriber: Subscriber<never>): TeardownLogic {
+    if (this.#end !== null) return endWith(subscriber, this.#end)
+    this.#waiting = [...this.#waiting, subscriber]
+    if (!this.#connected) {
+      this.#connected = true
+      this.#connection = this.source$.subscribe({
+        error: (error: unknown) => this.#finish({ error }),
+        complete: () => this.#finish('complete'),
       })
     }
     return () => {
-      this.waiting = this.waiting.filter((other) => other !== subscriber)
-      if (this.waiting.length === 0) this.connection?.unsubscribe()
+      this.#waiting = this.#waiting.filter((other) => other !== subscriber)
+      if (this.#waiting.length === 0) this.#connection?.unsubscribe()
     }
   }
 
-  private finish(end: { readonly error: unknown } | 'complete'): void {
-    this.end = end
-    for (const subscriber of this.waiting) endWith(subscriber, end)
+  #finish(end: { readonly error: unknown } | 'complete'): void {
+    this.#end = end
+    for (const subscriber of this.#waiting) endWith(subscriber, end)
   }
 }
 
@@ -178,35 +178,35 @@ interface Entry<T> {
  * values.
  */
 export class HotByTag<T extends { readonly _tag: string }> extends Observable<T> {
-  private entries: ReadonlyArray<Entry<T>> = []
+  #entries: ReadonlyArray<Entry<T>> = []
   /** The subscribers for each tag, found when the tag first comes. */
-  private readonly byTag = new Map<string, ReadonlyArray<Subscriber<T>>>()
+  readonly #byTag = new Map<string, ReadonlyArray<Subscriber<T>>>()
 
   constructor() {
-    super((subscriber) => this.enter({ tags: null, subscriber }))
+    super((subscriber) => this.#enter({ tags: null, subscriber }))
   }
 
   ofTag(tags: ReadonlyArray<string>): Observable<T> {
-    return new Observable((subscriber) => this.enter({ tags, subscriber }))
+    return new Observable((subscriber) => this.#enter({ tags, subscriber }))
   }
 
   next(value: T): void {
-    const subscribers = this.byTag.get(value._tag) ?? this.find(value._tag)
+    const subscribers = this.#byTag.get(value._tag) ?? this.#find(value._tag)
     for (let i = 0; i < subscribers.length; i++) subscribers[i]!.next(value)
   }
 
-  private find(tag: string): ReadonlyArray<Subscriber<T>> {
-    const found = this.entries.filter(({ tags }) => tags === null || tags.includes(tag)).map(({ subscriber }) => subscriber)
-    this.byTag.set(tag, found)
+  #find(tag: string): ReadonlyArray<Subscriber<T>> {
+    const found = this.#entries.filter(({ tags }) => tags === null || tags.includes(tag)).map(({ subscriber }) => subscriber)
+    this.#byTag.set(tag, found)
     return found
   }
 
-  private enter(entry: Entry<T>): () => void {
-    this.entries = [...this.entries, entry]
-    this.byTag.clear()
+  #enter(entry: Entry<T>): () => void {
+    this.#entries = [...this.#entries, entry]
+    this.#byTag.clear()
     return () => {
-      this.entries = this.entries.filter((other) => other !== entry)
-      this.byTag.clear()
+      this.#entries = this.#entries.filter((other) => other !== entry)
+      this.#byTag.clear()
     }
   }
 }

@@ -2,6 +2,7 @@ import { ReplaySubject } from 'rxjs'
 import { type Either, left, right } from '../../../src/either.js'
 import type { TransferRefusal } from '../../../src/raft/error.js'
 import type { NodeId, Term } from '../../../src/raft/ids.js'
+import { noLeaderSentence } from '../../../src/raft/membershipRefusal.js'
 import type { Aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
@@ -61,9 +62,7 @@ export interface NewLeader {
 export const transferSentence = (reason: TransferFailure): string => {
   switch (reason._tag) {
     case 'NotLeader':
-      return reason.leader === null
-        ? 'Not the leader, and no leader is known: try again soon.'
-        : `Not the leader: ask ${reason.leader} to hand over.`
+      return reason.leader === null ? noLeaderSentence : `Not the leader: ask ${reason.leader} to hand over.`
     case 'Transferring':
       return `The leader hands over to ${reason.to} already: wait for the end of that.`
     case 'LeadsAlready':

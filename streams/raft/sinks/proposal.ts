@@ -2,6 +2,7 @@ import type { Observable, Observer, Subscriber, Subscription } from 'rxjs'
 import { type Either, left, right } from '../../../src/either.js'
 import type { Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
+import { noLeaderSentence } from '../../../src/raft/membershipRefusal.js'
 import type { Aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { completeSafely, type Listener, Watcher } from '../../base/rx/watcher.js'
@@ -54,9 +55,7 @@ const sentence = (reason: ProposalErrorReason): string => {
     case 'Aborted':
       return 'Aborted: nothing was appended.'
     case 'NotLeader':
-      return reason.leader === null
-        ? 'Not the leader, and no leader is known: try again soon.'
-        : `Not the leader: propose to ${reason.leader}.`
+      return reason.leader === null ? noLeaderSentence : `Not the leader: propose to ${reason.leader}.`
     case 'Overloaded':
       return `Overloaded: ${reason.limit} is reached. Nothing was appended; try again when some of what is in flight is done.`
     case 'Transferring':

@@ -1,6 +1,6 @@
-import { filter, Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
+import { Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
-import { type BatchKey, encodeRequest, hashOfBatch } from '../../../src/store/log/entry.js'
+import { type BatchKey, encodeRequest, hashOfBatch, isSameBatch } from '../../../src/store/log/entry.js'
 import type { BatchResult, StoreResult } from '../../../src/store/log/replica.js'
 import type { Execute, ExecutionResult, OnAttempt, SentBatch } from './executor.js'
 
@@ -34,9 +34,9 @@ export interface SubmitOptions {
  */
 export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
   const { route$, restored$, result$ } = options
-  /** The batches without a result, by their names. Three subscriptions serve them all. */
-  const waiting = new Map<string, Set<Submission>>()
-  const all = (): ReadonlyArray<Submission> => [...waiting.values()].flatMap((same) => [...same])
+  /** The batches without a result, by their sessions. Three subscriptions serve them all. */
+  const waiting = new Map<number, ReadonlyArray<Submission>>()
+  const all = (): ReadonlyArray<Submission> => [...waiting.values()].flat()
   let route: Route | null = null
 
   route$.subscribe((next) => {
@@ -46,23 +46,25 @@ export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
   restored$.subscribe(() => {
     for (const submission of all()) submission.sendAfterSnapshot(route)
   })
-  result$.pipe(filter((result) => result._tag === 'Answered')).subscribe(({ batch, result }) => {
-    for (const submission of [...(waiting.get(nameOf(batch)) ?? [])]) submission.answer(result)
+  result$.subscribe((answered) => {
+    if (answered._tag !== 'Answered') return
+    const { batch, result } = answered
+    for (const submission of waiting.get(batch.session) ?? []) if (isSameBatch(submission.batch, batch)) submission.answer(result)
   })
 
   return (sent, onAttempt) =>
     new Observable((subscriber) => {
-      const batch = { ...sent, hash: hashOfBatch(sent) }
-      const name = nameOf(batch)
-      const submission = new Submission(batch, subscriber, onAttempt, options)
-      const same = (waiting.get(name) ?? new Set()).add(submission)
-      waiting.set(name, same)
-      subscriber.add(() => same.delete(submission) && same.size === 0 && waiting.delete(name))
+      const { session } = sent
+      const submission = new Submission({ ...sent, hash: hashOfBatch(sent) }, subscriber, onAttempt, options)
+      waiting.set(session, [...(waiting.get(session) ?? []), submission])
+      subscriber.add(() => {
+        const others = waiting.get(session)!.filter((other) => other !== submission)
+        if (others.length > 0) waiting.set(session, others)
+        else waiting.delete(session)
+      })
       submission.send(route)
     })
 }
-
-const nameOf = ({ session, serial, hash }: BatchKey): string => `${session} ${serial} ${hash}`
 
 /** One batch on its way into the log. */
 class Submission {
@@ -72,7 +74,7 @@ class Submission {
   #timer: Subscription | undefined
 
   constructor(
-    private readonly batch: SentBatch & BatchKey,
+    readonly batch: SentBatch & BatchKey,
     private readonly subscriber: Subscriber<ExecutionResult>,
     private readonly onAttempt: OnAttempt | undefined,
     private readonly options: SubmitOptions,

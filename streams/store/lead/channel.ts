@@ -1,10 +1,11 @@
-import { type Observable, Subject } from 'rxjs'
+import { type Observable } from 'rxjs'
 import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import type { ReceivedBatch } from '../../../src/store/lead/inflight.js'
 import { decodeRequest } from '../../../src/store/log/entry.js'
+import { Hot } from '../../base/rx/hotInternals.js'
 import type { Beside } from '../../raft/loop/sources.js'
 import { isMember } from '../../raft/server/asks.js'
 
@@ -23,8 +24,8 @@ export interface BatchChannel extends Beside {
 const mark = new Uint8Array(0)
 
 export const createBatchChannel = (server: () => Server | null): BatchChannel => {
-  const message$ = new Subject<Message>()
-  const request$ = new Subject<ReceivedBatch>()
+  const message$ = new Hot<Message>()
+  const request$ = new Hot<ReceivedBatch>()
   const receive = (from: NodeId, text: string): void => {
     // The text becomes one line of an entry.
     const batch = text.includes('\n') ? null : decodeRequest(text)

@@ -1,10 +1,10 @@
-import { defer, first, map, type Observable, of, type SchedulerLike, Subject } from 'rxjs'
+import { defer, first, type Observable, of, type SchedulerLike, Subject } from 'rxjs'
 import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { messageSeq, type NodeId, term } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { type ClockOffset, type ClockVerdict, isUsable, judgeClock, maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
+import { type ClockOffset, type ClockVerdict, isFar, isUsable, judgeClock, maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Beside } from '../../raft/loop/sources.js'
@@ -37,17 +37,15 @@ interface Sample {
  */
 export class ClockCheck implements Beside {
   readonly message$ = new Subject<Message>()
-  readonly #answered$ = new Subject<void>()
   /** Emits after each answer. */
-  readonly verdict$: Observable<ClockVerdict> = this.#answered$.pipe(map(() => this.verdict()))
+  readonly verdict$ = new Subject<ClockVerdict>()
   /** Emits once, as soon as reducers and jobs may act on the clock. That is usually at once. */
-  readonly usable$: Observable<unknown> = defer(() => (isUsable(this.verdict()) ? of(null) : this.until(isUsable)))
+  readonly usable$: Observable<unknown> = defer(() => (this.isUsable() ? of(null) : this.until(isUsable)))
   readonly #samples = new Map<NodeId, Sample>()
   /** The senders whose last question had a time far from this clock. */
   readonly farAskers = new Set<NodeId>()
   readonly #wallNow: () => number
-  #hasHadFarAnswer = false
-  private round = 0
+  #round = 0
   #firstRoundAt = Infinity
   #lastRoundAt = -Infinity
   #lookedAt = -Infinity
@@ -70,12 +68,11 @@ export class ClockCheck implements Beside {
     return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.#firstRoundAt + startMs)
   }
 
-  /** The wall time of the majority while that contradicts this clock, and otherwise null. */
-  correctedNow(): number | null {
-    // Each run of a query asks, and only a far answer can make the verdict `Wrong`.
-    if (!this.#hasHadFarAnswer) return null
-    const verdict = this.verdict()
-    return verdict._tag === 'Wrong' ? Math.round(this.#wallNow() - verdict.aheadMs) : null
+  /** True if reducers and jobs may act on the clock. Each batch and query asks, so it judges only far offsets. */
+  isUsable(): boolean {
+    const origin = this.#originMs()
+    for (const { aheadMs, originMs } of this.#samples.values()) if (isFar(aheadMs + origin - originMs)) return isUsable(this.verdict())
+    return true
   }
 
   /** Emits the first verdict that passes the test. */
@@ -111,11 +108,11 @@ export class ClockCheck implements Beside {
     const { _tag } = this.verdict()
     const isSettled = _tag === 'Confirmed' || _tag === 'Wrong'
     if (server === null || (isSettled && now < this.#lastRoundAt + roundMs)) return
-    this.round++
+    this.#round++
     this.#firstRoundAt = Math.min(this.#firstRoundAt, now)
     this.#lastRoundAt = now
     const voters = new Set(voterSets(server.log.configuration).flat())
-    for (const [id, { round }] of this.#samples) if (!voters.has(id) || this.round > round + maxSilentRounds) this.#samples.delete(id)
+    for (const [id, { round }] of this.#samples) if (!voters.has(id) || this.#round > round + maxSilentRounds) this.#samples.delete(id)
     for (const id of this.farAskers) if (!voters.has(id)) this.farAskers.delete(id)
     for (const id of voters) if (id !== server.id) this.#send(id, [this.#wallNow()])
   }
@@ -132,9 +129,8 @@ export class ClockCheck implements Beside {
     const roundTripMs = this.#wallNow() - askedAt
     const aheadMs = askedAt + roundTripMs / 2 - answeredAt
     if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return
-    this.#samples.set(voter, { round: this.round, aheadMs, originMs: this.#originMs() })
-    this.#hasHadFarAnswer ||= Math.abs(aheadMs) > maxClockSkewMs
-    this.#answered$.next()
+    this.#samples.set(voter, { round: this.#round, aheadMs, originMs: this.#originMs() })
+    this.verdict$.next(this.verdict())
   }
 
   /** The empty first command keeps the message from the Raft of a 0.4.0 store, as in channel.ts. */
@@ -145,9 +141,12 @@ export class ClockCheck implements Beside {
 }
 
 /** The wall clock by which rights end. A wrong one would open what has expired, so the majority's time replaces it. */
-export const checkedNowOf = (clock: Pick<ClockCheck, 'correctedNow'>, scheduler: SchedulerLike): (() => number) => {
+export const checkedNowOf = (clock: Pick<ClockCheck, 'isUsable' | 'verdict'>, scheduler: SchedulerLike): (() => number) => {
   const wallNow = wallNowOf(scheduler)
-  return () => clock.correctedNow() ?? wallNow()
+  return () => {
+    const verdict = clock.isUsable() ? null : clock.verdict()
+    return verdict?._tag === 'Wrong' ? Math.round(wallNow() - verdict.aheadMs) : wallNow()
+  }
 }
 
 /** The voters that may hand the lead back. Each asks before it judges itself, so this list is up to date. */

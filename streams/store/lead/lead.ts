@@ -16,7 +16,6 @@ import {
   mergeMap,
   type Observable,
   type SchedulerLike,
-  Subject,
   switchMap,
   tap,
   withLatestFrom,
@@ -26,10 +25,9 @@ import type { InflightEntry, ReceivedBatch, SpeculativeState } from '../../../sr
 import { type LeaderContext, type MarkedWork, reduceBatches } from '../../../src/store/lead/reduce.js'
 import { initialLeadState, type LeadEffect, type LeadEvent, stepLead } from '../../../src/store/lead/step.js'
 import { encodeEntry } from '../../../src/store/log/entry.js'
-import { isUsable } from '../../../src/store/lead/clockVerdict.js'
 import { commitNoticeMs, type MarkerEntry, resumeAttempts } from '../../../src/store/log/attempts.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
-import { changesOf, filterMap } from '../../base/rx/hotInternals.js'
+import { changesOf, filterMap, Hot } from '../../base/rx/hotInternals.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { plainSteps } from '../../raft/loop/throughImmer.js'
@@ -62,7 +60,7 @@ export interface LeadSinks {
  */
 export const lead = ({ applied$, request$, reduce, propose, maxInflightBytes }: LeadSinks): Observable<never> =>
   defer(() => {
-    const effect$ = new Subject<LeadEffect>()
+    const effect$ = new Hot<LeadEffect>()
     const reduced$ = effect$.pipe(
       filter((effect) => effect._tag !== 'Propose'),
       switchMap((effect) =>
@@ -105,22 +103,19 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   const maxInflightBytes = Math.min(4 << 20, options.maxUncommittedBytes / 4)
   const wallNow = wallNowOf(scheduler)
   const commit = (entry: Uint8Array): Observable<ExecutionResult> => proposeUntilApplied(() => raft.propose(entry), scheduler)
+  const commitChunk = (chunk: Uint8Array): Observable<boolean> => commit(chunk).pipe(map(({ result }) => result._tag === 'Stale'))
   const applied$ = combineLatest([mayReduce$, store$]).pipe(map(([mayReduce]) => (mayReduce ? store$.value : null)))
   // Parts are paced by their commits. All at once would be refused at `maxUncommittedBytes`.
   const propose = ({ id, chunks, reduced }: InflightEntry): Observable<boolean> => {
     if (reduced !== null) reducedHere.set(id, reduced)
-    const committed$ = chunks.length === 1 ? commit(chunks[0]!) : from(chunks).pipe(concatMap(commit))
-    return committed$.pipe(
-      map(({ result }) => result._tag === 'Stale'),
-      first(Boolean, false),
-      finalize(() => reducedHere.delete(id)),
-    )
+    const isStale$ = chunks.length === 1 ? commitChunk(chunks[0]!) : from(chunks).pipe(concatMap(commitChunk), first(Boolean, false))
+    return isStale$.pipe(finalize(() => reducedHere.delete(id)))
   }
   let count = 0
   const leadIn = (term: number, handedOver: ReadonlyArray<number>): Observable<never> => {
     const commitMarker = (marker: MarkerEntry): Observable<unknown> =>
       commit(encodeEntry(resumeAttempts(marker, store$.value.attemptMarkers, handedOver))).pipe(delay(commitNoticeMs, scheduler))
-    const now = (): number | null => (isUsable(clock.verdict()) ? Math.floor(wallNow()) : null)
+    const now = (): number | null => (clock.isUsable() ? Math.floor(wallNow()) : null)
     const leader: LeaderContext = {
       ...options,
       id: raft.id,
@@ -133,7 +128,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
     }
     const reduce: LeadSinks['reduce'] = (requests, base) => {
       const entries$ = runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler)
-      return now() === null ? clock.usable$.pipe(concatMap(() => entries$)) : entries$
+      return clock.isUsable() ? entries$ : clock.usable$.pipe(concatMap(() => entries$))
     }
     return lead({ applied$, request$, reduce, propose, maxInflightBytes })
   }

@@ -8,7 +8,6 @@ import {
   map,
   type Observable,
   type SchedulerLike,
-  Subject,
   switchMap,
   takeWhile,
   tap,
@@ -18,6 +17,7 @@ import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { members } from '../../../src/raft/state/configuration.js'
+import { Hot } from '../../base/rx/hotInternals.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { AppliedOptions } from '../../raft/sinks/applied.js'
@@ -129,7 +129,7 @@ export const createStoreMachine = (
   const readIndexOf: StoreMachine['readIndexOf'] = (raft) => () =>
     raft.readIndex().pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
   const countAsReplay: StoreMachine['countAsReplay'] = (reducerMs) => (appliedMs += replayPerReducerMs * reducerMs)
-  const result$ = new Subject<StoreResult>()
+  const result$ = new Hot<StoreResult>()
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
   const check: StoreMachine['check'] = (snapshot) => checkSnapshot(snapshot, scheduler)

@@ -122,7 +122,7 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
       onTrouble: (warning) => cost.warnings.push(warning),
     })
     const feeds = new ViewFeeds(
-      { replica$: new BehaviorSubject(replica), rootReducer: { initial }, clock: { correctedNow: () => null } } as never,
+      { replica$: new BehaviorSubject(replica), rootReducer: { initial }, clock: { isUsable: () => true } } as never,
       options,
       (what) => cost.warnings.push(what),
     )

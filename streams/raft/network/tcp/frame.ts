@@ -130,7 +130,7 @@ export class FrameReader {
     let at = 0
     while (at < chunk.length) {
       if (this.frame === null) {
-        this.length += chunk[at++]! * 2 ** (8 * this.lengthBytes++)
+        this.length += chunk[at++]! * (1 << (8 * this.lengthBytes++))
         if (this.lengthBytes < 4) continue
         if (this.length === 0 || this.length > this.maxBytes)
           return `a frame of ${this.length} bytes, where 1 to ${this.maxBytes} are allowed`

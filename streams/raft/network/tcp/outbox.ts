@@ -1,5 +1,5 @@
-import { Subject } from 'rxjs'
 import type { Message } from '../../../../src/raft/messages.js'
+import { Hot } from '../../../base/rx/hotInternals.js'
 import { messageByteLength, writeMessage } from '../../wire/message.js'
 import {
   frameHeaderBytes,
@@ -51,7 +51,7 @@ const shortBytes = 512
  */
 export class Outbox {
   /** Emits when the queue was empty and no longer is. */
-  readonly filled$ = new Subject<void>()
+  readonly filled$ = new Hot<void>()
   /** By group, the one whose turn is next first. Only groups with messages have one. */
   private readonly lanes = new Map<number, Lane>()
   /** False if the peer knows no group but 0. */
@@ -108,9 +108,9 @@ export class Outbox {
     }
     while (this.lanes.size > 0 && byteLength < batchBytes) {
       const [lane] = this.lanes.values()
-      this.lanes.delete(lane!.group) // Setting it again puts it at the end.
-      this.lanes.set(lane!.group, lane!)
       next(lane!, framed, messageHeaderBytes)
+      // Setting it again puts it at the end.
+      if (this.lanes.size > 1 && this.lanes.delete(lane!.group)) this.lanes.set(lane!.group, lane!)
     }
     for (const lane of this.lanes.values()) {
       lane.messages.splice(0, lane.taken)
