@@ -49,11 +49,7 @@ export const heapOf = (heapBytes: number): Heap => ({
     if (bytes > seen.bytes) throw noRoom(bytes, heapBytes)
   },
   checkRoom(tables, { state, stateBytes }) {
-    let unseen = 0
-    for (const { path } of tables) {
-      const table = partAt(state, path)
-      if (isTable(table)) unseen += uncountedLengthOf(table[internals].contents)
-    }
+    const unseen = uncountedLengths.get(state) ?? measureUncounted(tables, state)
     if (unseen > 0 && !fits(stateBytes + unseen, heapBytes)) throw noRoom(stateBytes + unseen, heapBytes)
   },
 })
@@ -65,6 +61,19 @@ const noRoom = (stateBytes: number, heapBytes: number): CannotApply =>
     `With the new indexes of this code the state has ${inMiB(stateBytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
       "Remove an index, or raise Node's --max-old-space-size. Nothing is lost.",
   )
+
+/** The commands of one entry are checked with the same state, and a store may have dozens of tables. */
+const uncountedLengths = new WeakMap<State, number>()
+
+const measureUncounted = (tables: ReadonlyArray<PlacedTable>, state: State): number => {
+  let length = 0
+  for (const { path } of tables) {
+    const table = partAt(state, path)
+    if (isTable(table)) length += uncountedLengthOf(table[internals].contents)
+  }
+  uncountedLengths.set(state, length)
+  return length
+}
 
 /** The characters of the built indexes that the log does not name. */
 const uncountedLengthOf = ({ indexes, counted }: Contents): number =>
