@@ -35,10 +35,10 @@ export const createReplicatedStore = (
   enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
   const code = { rootReducer: new RootReducer(slices), version, migrations, commandMigrations }
   const trialCache = createTrialCache()
-  const reducedHere = new Map<string, ReducedBatch>()
+  const reducedHere: Record<string, ReducedBatch> = {}
   const reduce = warnOfMissingBranches(code, onTrouble)
   const timing = timeReducers(options.codeMonitor?.watchReducers(reduce) ?? reduce, scheduler, onTrouble, (ms) => machine.countAsReplay(ms))
-  const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere.get(id) }
+  const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere[id] }
   const { createMachine = createStoreMachine } = options
   const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
   const { stateMachine, store$, take, check, readStored, isRestoring } = machine

@@ -41,7 +41,7 @@ export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electi
   /** The Raft server is made later, with the hooks. */
   readonly raft: () => Raft<Uint8Array, StoreResult>
   readonly machine: Pick<StoreMachine, 'store$' | 'result$' | 'isRestoring' | 'write'>
-  readonly reducedHere: Map<string, ReducedBatch>
+  readonly reducedHere: Record<string, ReducedBatch>
   readonly timed: TimedReducer
   readonly sessionTtlMs: number
   readonly forgetAfterMs: number

@@ -4,7 +4,7 @@ import { jsonOfLine } from '../rows/contents.js'
 import { headOfLine } from '../rows/order.js'
 import type { Delta } from '../values/delta.js'
 import { fromJson, stateToJson } from '../values/json.js'
-import type { Edit, RowEdit, TableEdit } from './edits.js'
+import { type Edit, RowEdit, type TableEdit } from './edits.js'
 import type { LoggedCommand, Reply } from '../format/command.js'
 
 /*
@@ -78,7 +78,7 @@ export function* decodeResult(nextLine: () => string, isPauseDue: (length: numbe
   for (const { rows } of tables)
     for (let at = 0; at < rows.length; at++) {
       const line = nextLine()
-      rows[at] = { head: headOfLine(line), next: decodeRowEdit(jsonOfLine(line)) }
+      rows[at] = new RowEdit(headOfLine(line), decodeRowEdit(jsonOfLine(line)))
       if (isPauseDue(line.length)) yield
     }
   return { converted, problem, reply: freeze(reply, true), growth, edit: delta === null && tables.length === 0 ? null : { delta, tables } }

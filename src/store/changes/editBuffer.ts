@@ -11,14 +11,19 @@ import { fromJson, stateToJson } from '../values/json.js'
 import { type Edit, type RowEdit, type TableEdit, withoutTables } from './edits.js'
 import { type LazyPatches, makeRowDiff, patchesOfRows, patchesOfSlice, replacePatch, type RowDiff, touchesTable } from './patches.js'
 
-/** A changed row that is not written to its table yet. `head` is its encoded key; without `json` it is deleted. */
-interface BufferedRow {
-  readonly head: string
-  /** Its line in the table. */
-  readonly line: string | undefined
-  readonly json: string | undefined
-  /** Its last change. */
-  readonly diff: RowDiff
+/**
+ * A changed row that is not written to its table yet. `head` is its encoded key; without `json` it is deleted. It is a
+ * class, to avoid pretenuring (see `TreeNode`).
+ */
+class BufferedRow {
+  constructor(
+    readonly head: string,
+    /** Its line in the table. */
+    readonly line: string | undefined,
+    readonly json: string | undefined,
+    /** Its last change. */
+    readonly diff: RowDiff,
+  ) {}
 }
 
 interface BufferedTable extends PlacedTable {
@@ -70,7 +75,13 @@ export class EditBuffer {
         if (this.#isPauseDue(json?.length ?? 0)) yield
       }
     this.#state = state
-    for (const table of edited) this.#keep(table)
+    for (const { open, rows } of edited) {
+      this.#tables.set(open.key, open)
+      for (const row of rows) {
+        open.rows.set(row.head, row)
+        this.#characters += row.head.length + (row.json?.length ?? 0)
+      }
+    }
     if (patches === null) return replacePatch([name], (yield* this.flush())[name])
     if (tables.some(({ isCleared }) => isCleared)) yield* this.flush()
     const tablePatches = edited.map((table) => patchesOfTable(table, this.#state))
@@ -91,14 +102,6 @@ export class EditBuffer {
       this.#state = withPartAt(this.#state, path, table[internals].withContents(contents))
     }
     return this.#state
-  }
-
-  #keep({ open, rows }: EditedTable): void {
-    this.#tables.set(open.key, open)
-    for (const row of rows) {
-      open.rows.set(row.head, row)
-      this.#characters += row.head.length + (row.json?.length ?? 0)
-    }
   }
 
   #openTable(state: State, name: string, { field, isCleared }: TableEdit): BufferedTable {
@@ -130,14 +133,14 @@ function* applySliceDelta(before: State, name: string, delta: Delta): TimeSliced
 
 const editRow = ({ table, rows }: BufferedTable, { head, next }: RowEdit): BufferedRow => {
   const buffered = rows.get(head)
-  const line = buffered === undefined ? lineAt(table[internals].contents.rows, head) : buffered.line
-  const former = buffered === undefined ? line && jsonOfLine(line) : buffered.json
+  const line = buffered ? buffered.line : lineAt(table[internals].contents.rows, head)
+  const former = buffered ? buffered.json : line && jsonOfLine(line)
   if (next === null || typeof next === 'string') {
     const json = next ?? undefined
-    return { head, line, json, diff: makeRowDiff(head, former, json) }
+    return new BufferedRow(head, line, json, makeRowDiff(head, former, json))
   }
   const [row, patches] = applyDelta(fromJson(former!), next)
-  return { head, line, json: stateToJson(row), diff: { head, patches } }
+  return new BufferedRow(head, line, stateToJson(row), { head, patches })
 }
 
 const patchesOfTable = ({ edit, open: { path }, rows }: EditedTable, state: State): LazyPatches => {

@@ -39,10 +39,15 @@ export interface TableEdit {
   readonly rows: ReadonlyArray<RowEdit>
 }
 
-export interface RowEdit {
-  readonly head: string
-  /** The JSON of the next row, the delta of a large one, or null for a row that is deleted. */
-  readonly next: string | Delta | null
+/** A class, to avoid pretenuring (see `TreeNode`). */
+export class RowEdit {
+  constructor(
+    readonly head: string,
+    /** The JSON of the next row, the delta of a large one, or null for a row that is deleted. */
+    readonly next: string | Delta | null,
+    /** What readers get. Only the leader has it. */
+    readonly diff?: RowDiff,
+  ) {}
 }
 
 export interface ComputedEdit {
@@ -98,14 +103,14 @@ const computeTableEdit = (changed: ChangedTable, rules: FormatRules): (TableEdit
   const field = path[1] ?? null
   const formerLines = changed.formerLines ?? findFormerLines(before, after)
   if (formerLines === null) {
-    const rows = Array.from(linesIn(after.rows), (line): RowEdit => ({ head: headOfLine(line), next: jsonOfLine(line) }))
+    const rows = Array.from(linesIn(after.rows), (line) => new RowEdit(headOfLine(line), jsonOfLine(line)))
     return { field, isCleared: true, rows, patches: replacePatch(path, table) }
   }
   const heads = [...formerLines.keys()].sort()
   const rows = heads
     .map((head) => computeRowEdit(head, jsonOf(formerLines.get(head)), jsonOf(lineAt(after.rows, head)), rules))
     .filter(isPresent)
-  const diffs = rows.map(({ diff }) => diff)
+  const diffs = rows.map(({ diff }) => diff!)
   return rows.length === 0 ? null : { field, isCleared: false, rows, patches: patchesOfRows(path, diffs) }
 }
 
@@ -118,18 +123,13 @@ const findFormerLines = (before: Contents, after: Contents): ChangedTable['forme
 }
 
 /** Null if the row is as it was. A large row is logged as a delta, if that is shorter. */
-const computeRowEdit = (
-  head: string,
-  former: string | undefined,
-  json: string | undefined,
-  rules: FormatRules,
-): (RowEdit & { readonly diff: RowDiff }) | null => {
+const computeRowEdit = (head: string, former: string | undefined, json: string | undefined, rules: FormatRules): RowEdit | null => {
   if (former === json) return null
   if (former !== undefined && json !== undefined && json.length > maxSmallRow) {
     const [delta, patches] = deltaOf(fromJson(former), fromJson(json), rules)
-    if (stateToJson(delta).length < json.length) return { head, next: delta, diff: { head, patches } }
+    if (stateToJson(delta).length < json.length) return new RowEdit(head, delta, { head, patches })
   }
-  return { head, next: json ?? null, diff: makeRowDiff(head, former, json) }
+  return new RowEdit(head, json ?? null, makeRowDiff(head, former, json))
 }
 
 const jsonOf = (line: string | undefined): string | undefined => line && jsonOfLine(line)

@@ -38,7 +38,16 @@ export type RowDiff = { readonly head: string } & (
 export const makeRowDiff = (head: string, before: string | undefined, after: string | undefined): RowDiff => {
   const isLarge = before !== undefined && before.length > maxSmallRow
   const placeholder = after === '0' ? '1' : '0'
-  return { head, before: isLarge ? placeholder : before, after }
+  return new TextDiff(head, isLarge ? placeholder : before, after)
+}
+
+/** A class, to avoid pretenuring (see `TreeNode`): `before` is a slice of a leaf, and keeps all of it in memory. */
+class TextDiff {
+  constructor(
+    readonly head: string,
+    readonly before: string | undefined,
+    readonly after: string | undefined,
+  ) {}
 }
 
 export const patchesOfRows = (path: PlacedTable['path'], rows: ReadonlyArray<RowDiff>): LazyPatches =>
@@ -68,13 +77,13 @@ export const replacePatch = (path: PlacedTable['path'] | readonly [], value: unk
 export const touchesTable = (deltaPatches: ReadonlyArray<Patch>, places: ReadonlyArray<PlacedTable>): boolean =>
   deltaPatches.some(({ path: [field] }) => places.some(({ path }) => field === undefined || field === path[1]))
 
-export const patchesOfSlice = (name: string, deltaPatches: ReadonlyArray<Patch>, tablePatches: ReadonlyArray<LazyPatches>): LazyPatches =>
-  deltaPatches.length === 0 && tablePatches.length === 1
-    ? tablePatches[0]!
-    : withFootprint(
-        tablePatches.reduce(addFootprint, footprintOfPatches(deltaPatches)),
-        lazy(() => [
-          ...deltaPatches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
-          ...tablePatches.flatMap((patches) => patches()),
-        ]),
-      )
+export const patchesOfSlice = (name: string, deltaPatches: ReadonlyArray<Patch>, tablePatches: ReadonlyArray<LazyPatches>): LazyPatches => {
+  if (deltaPatches.length === 0 && tablePatches.length === 1) return tablePatches[0]!
+  return withFootprint(
+    tablePatches.reduce(addFootprint, footprintOfPatches(deltaPatches)),
+    lazy(() => [
+      ...deltaPatches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
+      ...tablePatches.flatMap((patches) => patches()),
+    ]),
+  )
+}

@@ -1,4 +1,4 @@
-import { type Lines, searchLine, withLines } from './lines.js'
+import { type Lines, searchLine, withLines, type Write } from './lines.js'
 
 /*
  * A write buffer in front of the B+ tree of lines.ts. Each command makes a state of its own, and most of those states
@@ -14,44 +14,39 @@ const maxCharacters = 1 << 16
 /** The line with this head. */
 export const lineAt = (tree: Lines, head: string): string | undefined => {
   let older = tree
-  for (; older instanceof Deferred; older = older.before) if (older.write?.head === head) return older.write.line || undefined
+  for (; older instanceof Deferred; older = older.before) if (older.head === head) return older.line || undefined
   return searchLine(older, head)
 }
 
 /** The tree with this line in the place of the one with this head. Without a line, that one is removed. */
 export const withLine = (tree: Lines, head: string, line = ''): Lines => {
-  const last = tree instanceof Deferred ? tree.write : null
+  const last = tree instanceof Deferred ? tree : null
   const count = (last?.count ?? 0) + 1
   const characters = (last?.characters ?? 0) + head.length + line.length
-  const next = new Deferred(tree, { head, line, count, characters })
+  const next = new Deferred(tree, head, line, count, characters)
   return count < maxWrites && characters < maxCharacters ? next : next.flush()
 }
 
-interface PendingWrite {
-  readonly head: string
-  readonly line: string
-  /** These two include the writes that wait before it. */
-  readonly count: number
-  readonly characters: number
-}
-
-/** A tree, and one write on it. Its lines never change: it only remembers that it was written. */
-class Deferred implements Lines {
+/** A tree, and one write on it. Its lines never change: once `before` has the write, the other fields are empty. */
+class Deferred implements Lines, Write {
   constructor(
     public before: Lines,
-    /** Null once `before` has it. */
-    public write: PendingWrite | null,
+    public head: string,
+    public line: string,
+    /** These two include the writes that wait before it. */
+    public count: number,
+    public characters: number,
   ) {}
 
   flush(): Lines {
-    if (this.write === null) return this.before
-    const latest = new Map([[this.write.head, this.write]])
+    if (this.count === 0) return this.before
+    const latest = new Map<string, Write>([[this.head, this]])
     let older = this.before
-    for (; older instanceof Deferred; older = older.before)
-      if (older.write !== null && !latest.has(older.write.head)) latest.set(older.write.head, older.write)
+    for (; older instanceof Deferred; older = older.before) if (older.count > 0 && !latest.has(older.head)) latest.set(older.head, older)
     const writes = [...latest.keys()].sort().map((head) => latest.get(head)!)
     this.before = withLines(older, writes)
-    this.write = null
+    this.head = this.line = ''
+    this.count = this.characters = 0
     return this.before
   }
 

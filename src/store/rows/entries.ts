@@ -35,13 +35,10 @@ export const oversizedAdvice =
 
 export const isOversized = (fields: Fields, line: string, row: unknown): boolean => exceedsLimits(valuesOf(fields, row), line)
 
-/** Most indexes have one field, and most rows one value in it. That case needs no lists. */
-const onlyValueOf = (fields: Fields, row: unknown): unknown => (fields.length === 1 ? valueAt(row, fields[0]!) : undefined)
-
 export const entriesOf = ({ fields, withNull }: Indexed, line: string, row: unknown): ReadonlyArray<string> => {
-  const only = onlyValueOf(fields, row)
+  const only = fields.length === 1 ? valueAt(row, fields[0]!) : undefined
   const head = headOfLine(line)
-  if (isIndexValue(only)) return [`${headOfValue(only)}${head}\n`]
+  if (isIndexValue(only)) return [`${headOfValue(only)}${head}\n`] // The usual case needs no lists.
   const all = valuesOf(fields, row, withNull)
   if (exceedsLimits(all, line)) return [`${oversizedHead}${head}\n`]
   if (all.some(isEmpty)) return []
@@ -69,8 +66,6 @@ const isEmpty = ({ length }: ReadonlyArray<unknown>): boolean => length === 0
 
 /** The size of these entries, without making them. It is part of the log's format. */
 export const bytesOfEntries = (fields: Fields, line: string, row: unknown): number => {
-  const only = onlyValueOf(fields, row)
-  if (isIndexValue(only)) return (lengthOf(only) + headOfLine(line).length + 1) * widthOf(line)
   const all = valuesOf(fields, row)
   return bytesOf(exceedsLimits(all, line) ? [] : all, line)
 }

@@ -40,23 +40,18 @@ const maxLeafLength = 1_536
 const maxChildren = 32
 const prefixLength = 12
 
-/** Long work handles this many lines between two pauses, or fewer long ones. */
-const linesPerStep = 256
+/** Long work handles this many characters between two pauses. A shorter line counts as one of `minPacedLength`. */
 const charactersPerStep = 1 << 16
+const minPacedLength = 256
 
 /** Makes a function that gets the length of each line of long work, and says if a pause is due. */
 export const createPacer = (): ((length: number) => boolean) => {
-  let lines = 0
   let characters = 0
   return (length) => {
-    lines++
-    characters += length
-    const isDue = lines >= linesPerStep || characters >= charactersPerStep
-    if (isDue) {
-      lines = 0
-      characters = 0
-    }
-    return isDue
+    characters += Math.max(length, minPacedLength)
+    if (characters < charactersPerStep) return false
+    characters = 0
+    return true
   }
 }
 
@@ -79,7 +74,7 @@ export interface Write {
 
 /** The tree after these writes, which are sorted and have different heads. Each node is copied at most once. */
 export const withLines = (tree: Lines, writes: ReadonlyArray<Write>): Lines => {
-  let nodes = applyWrites(tree, writes, 0, writes.length)
+  let nodes = applyWrites(tree, writes)
   while (nodes.length > 1) nodes = branchesOf(nodes)
   return nodes[0] ?? noLines
 }
@@ -212,20 +207,17 @@ const leafAt = (tree: Lines, rank: number): readonly [leaf: Lines, first: number
   return [node, first]
 }
 
-/**
- * Applies the writes from the position `from` on, and before `to`. Returns the nodes that take the place of this one:
- * several if it has grown too large, and none if it is empty.
- */
-const applyWrites = (node: Lines, writes: ReadonlyArray<Write>, from: number, to: number): ReadonlyArray<Lines> => {
-  if (node.children === null) return applyWritesToLeaf(node, writes.slice(from, to))
+/** The nodes that take the place of one: several if it has grown too large, and none if it is empty. */
+const applyWrites = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
+  if (node.children === null) return applyWritesToLeaf(node, writes)
   const children = node.children.slice()
   let { size, prefixes } = node
   // From the last child to the first, so that the places stay right.
-  for (let end = to; end > from;) {
+  for (let end = writes.length; end > 0;) {
     let start = end - 1
     const at = childBelow(node, writes[start]!.head, true)
-    while (start > from && (at === 0 || orderOf(children[at]!.text, 0, writes[start - 1]!.head) <= 0)) start--
-    const nodes = applyWrites(children[at]!, writes, start, end)
+    while (start > 0 && (at === 0 || orderOf(children[at]!.text, 0, writes[start - 1]!.head) <= 0)) start--
+    const nodes = applyWrites(children[at]!, writes.slice(start, end))
     size += sizeOf(nodes) - children[at]!.size
     prefixes = withPrefixes(prefixes, at, nodes)
     if (nodes.length === 1) children[at] = nodes[0]!

@@ -90,8 +90,11 @@ export interface LeaderOptions extends Pick<LeaderContext, 'rootReducer' | 'comm
   /** True while reducers may run on the state of the replica: see `Applied` in `LeadEvent`. Replays the last. */
   readonly mayReduce$: Observable<boolean>
   readonly request$: Observable<ReceivedBatch>
-  /** The results of the entries in flight, by their ids. The state machine reuses them. */
-  readonly reducedHere: Map<string, ReducedBatch>
+  /**
+   * The results of the entries in flight, by their ids. The state machine reuses them. It is not a `Map`, because V8
+   * keeps the deleted values of a busy one until a full collection, and each value holds a state.
+   */
+  readonly reducedHere: Record<string, ReducedBatch>
   readonly clock: ClockCheck
   readonly maxUncommittedBytes: number
   readonly scheduler: SchedulerLike
@@ -107,9 +110,9 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   const applied$ = combineLatest([mayReduce$, store$]).pipe(map(([mayReduce]) => (mayReduce ? store$.value : null)))
   // Parts are paced by their commits. All at once would be refused at `maxUncommittedBytes`.
   const propose = ({ id, chunks, reduced }: InflightEntry): Observable<boolean> => {
-    if (reduced !== null) reducedHere.set(id, reduced)
+    if (reduced !== null) reducedHere[id] = reduced
     const isStale$ = chunks.length === 1 ? commitChunk(chunks[0]!) : from(chunks).pipe(concatMap(commitChunk), first(Boolean, false))
-    return isStale$.pipe(finalize(() => reducedHere.delete(id)))
+    return isStale$.pipe(finalize(() => delete reducedHere[id]))
   }
   let count = 0
   const leadIn = (term: number, handedOver: ReadonlyArray<number>): Observable<never> => {
