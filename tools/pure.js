@@ -13,7 +13,7 @@ const mayRunCode = (node) => {
   return isCall || isRead || ts.isSpreadElement(node) || ts.isSpreadAssignment(node) || ts.forEachChild(node, mayRunCode) === true
 }
 
-/** Bundlers know that the read of this well-known symbol runs no code. */
+/** The read of this well-known symbol runs no code, so esbuild and Rolldown drop such a class without a mark. */
 const isComputed = (name) => ts.isComputedPropertyName(name) && name.getText() !== '[Symbol.asyncIterator]'
 
 const isMadeAtLoad = (member) =>

@@ -85,3 +85,5 @@ export class InvariantViolation extends Error {
     super(`${firstLine}\n${step}`)
   }
 }
+
+export const noLeaderSentence = 'Not the leader, and no leader is known: try again soon.'

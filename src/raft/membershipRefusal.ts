@@ -1,4 +1,4 @@
-import type { LimitName, Transferring } from './error.js'
+import { noLeaderSentence, type LimitName, type Transferring } from './error.js'
 import type { LogIndex, NodeId } from './ids.js'
 import type { InvalidChange } from './state/membershipChange.js'
 
@@ -88,5 +88,3 @@ const invalid = ({ why, id }: InvalidChange): string => {
       return 'The configuration would be longer than 64 KiB: name fewer servers, or shorter addresses.'
   }
 }
-
-export const noLeaderSentence = 'Not the leader, and no leader is known: try again soon.'

@@ -35,7 +35,7 @@ export const createReplicatedStore = (
   enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
   const code = { rootReducer: new RootReducer(slices), version, migrations, commandMigrations }
   const trialCache = createTrialCache()
-  const reducedHere: Record<string, ReducedBatch> = {}
+  const reducedHere = Object.create(null) as Record<string, ReducedBatch>
   const reduce = warnOfMissingBranches(code, onTrouble)
   const timing = timeReducers(options.codeMonitor?.watchReducers(reduce) ?? reduce, scheduler, onTrouble, (ms) => machine.countAsReplay(ms))
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere[id] }

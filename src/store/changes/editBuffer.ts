@@ -4,7 +4,7 @@ import { partAt, type PlacedTable, placeTables, type State, tablesOfSlice, withF
 import { jsonOfLine, replaceLine, withoutRows } from '../rows/contents.js'
 import { lineAt } from '../rows/deferred.js'
 import { createPacer } from '../rows/lines.js'
-import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
+import { internals, isTable } from '../values/tableInternals.js'
 import { applyDelta, type Delta } from '../values/delta.js'
 import { measureIfNewSliced } from '../values/measure.js'
 import { fromJson, stateToJson } from '../values/json.js'
@@ -26,7 +26,11 @@ class BufferedRow {
   ) {}
 }
 
+/** The former line is parsed and hashed too, so a long row that is deleted takes long. */
+const lengthOf = ({ line = '', json = '' }: BufferedRow): number => line.length + json.length
+
 interface BufferedTable extends PlacedTable {
+  /** Its path as one text. */
   readonly key: string
   /** By their heads. */
   readonly rows: Map<string, BufferedRow>
@@ -46,7 +50,7 @@ const maxCharacters = 1 << 16
  * written once, however many commands change it.
  */
 export class EditBuffer {
-  /** By their keys. */
+  /** By their paths. */
   readonly #tables = new Map<string, BufferedTable>()
   readonly #isPauseDue = createPacer()
   #characters = 0
@@ -71,8 +75,9 @@ export class EditBuffer {
     }))
     for (const { edit, open, rows } of edited)
       for (let at = 0; at < rows.length; at++) {
-        const { json } = (rows[at] = editRow(open, edit.rows[at]!))
-        if (this.#isPauseDue(json?.length ?? 0)) yield
+        const row = editRow(open, edit.rows[at]!)
+        rows[at] = row
+        if (this.#isPauseDue(lengthOf(row))) yield
       }
     this.#state = state
     for (const { open, rows } of edited) {
@@ -95,9 +100,9 @@ export class EditBuffer {
     this.#characters = 0
     for (const { path, table, rows } of tables) {
       let { contents } = table[internals]
-      for (const { head, line, json } of rows.values()) {
-        contents = replaceLine(contents, head, line, json)
-        if (this.#isPauseDue(json?.length ?? 0)) yield
+      for (const row of rows.values()) {
+        contents = replaceLine(contents, row.head, row.line, row.json)
+        if (this.#isPauseDue(lengthOf(row))) yield
       }
       this.#state = withPartAt(this.#state, path, table[internals].withContents(contents))
     }

@@ -45,7 +45,7 @@ export class RowEdit {
     readonly head: string,
     /** The JSON of the next row, the delta of a large one, or null for a row that is deleted. */
     readonly next: string | Delta | null,
-    /** What readers get. Only the leader has it. */
+    /** What readers get. Only `computeRowEdit` sets it. */
     readonly diff?: RowDiff,
   ) {}
 }

@@ -62,6 +62,7 @@ export function* applyChanges(
     }
     recordCommand(config, draft, position, batch, at, result)
     results.push(result)
+    // The size of its recorded change stands for the work of a command. The next entry begins with a new pacer.
     if (isLast || isPauseDue(draft.changes.at(-1)!.footprint)) yield
   }
   if (ownWork !== undefined && draft.stateId === entry.id) draft.state = ownWork.state

@@ -49,7 +49,7 @@ export const heapOf = (heapBytes: number): Heap => ({
     if (bytes > seen.bytes) throw noRoom(bytes, heapBytes)
   },
   checkRoom(tables, { state, stateBytes }) {
-    const unseen = uncountedLengths.get(state) ?? measureUncounted(tables, state)
+    const unseen = measureUncounted(tables, state)
     if (unseen > 0 && !fits(stateBytes + unseen, heapBytes)) throw noRoom(stateBytes + unseen, heapBytes)
   },
 })
@@ -63,15 +63,17 @@ const noRoom = (stateBytes: number, heapBytes: number): CannotApply =>
   )
 
 /** The commands of one entry are checked with the same state, and a store may have dozens of tables. */
-const uncountedLengths = new WeakMap<State, number>()
+const uncountedLengths = new WeakMap<State, { readonly tables: ReadonlyArray<PlacedTable>; readonly length: number }>()
 
 const measureUncounted = (tables: ReadonlyArray<PlacedTable>, state: State): number => {
+  const known = uncountedLengths.get(state)
+  if (known?.tables === tables) return known.length
   let length = 0
   for (const { path } of tables) {
     const table = partAt(state, path)
     if (isTable(table)) length += uncountedLengthOf(table[internals].contents)
   }
-  uncountedLengths.set(state, length)
+  uncountedLengths.set(state, { tables, length })
   return length
 }
 

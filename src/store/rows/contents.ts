@@ -218,7 +218,7 @@ const updateIndex = (index: Index, { before: formerLine, after: nextLine, former
 
 /** Most rows have one entry in an index, and need no set. */
 const without = (entries: ReadonlyArray<string>, others: ReadonlyArray<string>): ReadonlyArray<string> => {
-  if (others.length <= 1 && !entries.includes(others[0]!)) return entries
+  if (others.length <= 1) return entries.filter((entry) => entry !== others[0])
   const known = new Set(others)
   return entries.filter((entry) => !known.has(entry))
 }

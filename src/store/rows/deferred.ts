@@ -40,7 +40,7 @@ class Deferred implements Lines, Write {
 
   flush(): Lines {
     if (this.count === 0) return this.before
-    const latest = new Map<string, Write>([[this.head, this]])
+    const latest = new Map<string, Write>().set(this.head, this)
     let older = this.before
     for (; older instanceof Deferred; older = older.before) if (older.count > 0 && !latest.has(older.head)) latest.set(older.head, older)
     const writes = [...latest.keys()].sort().map((head) => latest.get(head)!)

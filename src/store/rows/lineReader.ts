@@ -36,7 +36,7 @@ export function* readLine(reader: LineReader): TimeSliced<string> {
   return take(reader, length)
 }
 
-/** Decodes the lines of one leaf in one call. Null if the next line is empty, longer than a leaf, or still to come. */
+/** Decodes the lines of one leaf in one call. Null if the next line is empty, or does not end within `maxBytes`. */
 const takeLeaf = (reader: LineReader, maxBytes = newLeafLength): Lines | null => {
   const { data } = reader
   const text = take(reader, data.lastIndexOf(lineFeed, maxBytes - 1) + 1)

@@ -183,7 +183,7 @@ const orderOf = (text: string, start: number, bound: string): number => {
 }
 
 /** The last child that begins below `bound`, or else the first. With `isInclusive` it may also begin with `bound`. */
-const childBelow = ({ children, prefixes }: Lines, bound: string, isInclusive = false): number => {
+const childBelow = ({ children, prefixes }: Lines, bound: string, isInclusive?: boolean): number => {
   let low = 0
   let high = children!.length - 1
   while (low < high) {
@@ -216,6 +216,7 @@ const applyWrites = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<L
   for (let end = writes.length; end > 0;) {
     let start = end - 1
     const at = childBelow(node, writes[start]!.head, true)
+    // That child also takes the earlier writes that are not below its first line. The first child takes all the rest.
     while (start > 0 && (at === 0 || orderOf(children[at]!.text, 0, writes[start - 1]!.head) <= 0)) start--
     const nodes = applyWrites(children[at]!, writes.slice(start, end))
     size += sizeOf(nodes) - children[at]!.size

@@ -114,12 +114,12 @@ export class DraftedTable extends Searchable {
   }
 
   /** Asks for another run if a search may have missed a change. */
-  static checkSearches(this: void, table: DraftedTable): void {
+  static checkSearches(table: DraftedTable): void {
     table.#loose?.checkAll()
   }
 
   /** Writes all open rows, at the end of the reducer. */
-  static finish(this: void, table: DraftedTable): void {
+  static finish(table: DraftedTable): void {
     table.#open.forEach((open, head) => table.#writeOpen(head, open, table.#isPlain))
     for (const draft of table.#dropped) draft.changed(true)
     if (table.#heavyGrowth > 0 && table.#growth() > table.#room()) throw new Error(stateIsFull)
@@ -132,7 +132,7 @@ export class DraftedTable extends Searchable {
   }
 
   /** Hands over the objects that the reducer has put into rows, to be frozen. */
-  static release(this: void, table: DraftedTable): void {
+  static release(table: DraftedTable): void {
     for (const open of table.#open.values()) {
       if (open._tag === 'Given') table.#runs.openGiven().store(open.row)
       if (open._tag === 'Drafted' && (open.source !== undefined || open.draft.given.length > 0))

@@ -26,13 +26,13 @@ const produceOnce = (slice: unknown, run: TableRun, runs: Runs): ProducedSlice =
     try {
       returned = run.recipe(draft)
       // A row may have parts of the slice's draft, which ends with this function.
-      visitOpened(tables, DraftedTable.finish)
+      visitOpened(tables, (table) => DraftedTable.finish(table))
       runs.given?.collectChanges()
     } finally {
       runs.given?.unlink()
-      visitOpened(tables, DraftedTable.checkSearches)
+      visitOpened(tables, (table) => DraftedTable.checkSearches(table))
     }
-    visitOpened(tables, DraftedTable.release)
+    visitOpened(tables, (table) => DraftedTable.release(table))
     return returned
   }
   const produced = isTable(slice) ? orElse(reduce(base), base) : run.immer.produce(base, reduce)

@@ -1,4 +1,4 @@
-import { concatMap, defer, EMPTY, expand, forkJoin, map, type Observable, type ObservableInput, of, type SchedulerLike } from 'rxjs'
+import { concatMap, defer, EMPTY, expand, forkJoin, map, type Observable, type ObservableInput, of, type SchedulerLike, take } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import type { LineReader } from '../../../src/store/rows/lineReader.js'
 import { freeBytes } from '../../base/freeBytes.js'
@@ -14,7 +14,7 @@ export interface StoredBytes {
 const pieceBytes = 1 << 20
 
 /**
- * Runs a parser in time slices, and reads the next piece while the parser works on the last one. Emits the result.
+ * Runs a parser in time slices, and reads the next piece while the parser works on the previous one. Emits the result.
  *
  *   read     -r-r--r------
  *   parser   ---pppppppp--
@@ -63,7 +63,7 @@ export const readInPieces = <T>(
     }
     const parsed$ = inTimeSlices(scheduler, () => byTime(scheduler, untilWaiting()))
     const piece$ = defer(() => (offset < size ? read(offset, Math.min(size - offset, nextBytes)) : of(new Uint8Array(0))))
-    const round$ = forkJoin([piece$, parsed$]).pipe(
+    const round$ = forkJoin([piece$.pipe(take(1)), parsed$]).pipe(
       map(([piece, results]) => {
         if (results.length === 0) append(piece)
         return results

@@ -68,7 +68,7 @@ export class ClockCheck implements Beside {
     return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.#firstRoundAt + startMs)
   }
 
-  /** True if reducers and jobs may act on the clock. Each batch and query asks, so it judges only far offsets. */
+  /** True if reducers and jobs may act on the clock. That needs a verdict only if an offset is far. */
   isUsable(): boolean {
     const origin = this.#originMs()
     for (const { aheadMs, originMs } of this.#samples.values()) if (isFar(aheadMs + origin - originMs)) return isUsable(this.verdict())

@@ -112,19 +112,18 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   const propose = ({ id, chunks, reduced }: InflightEntry): Observable<boolean> => {
     if (reduced !== null) reducedHere[id] = reduced
     const isStale$ = chunks.length === 1 ? commitChunk(chunks[0]!) : from(chunks).pipe(concatMap(commitChunk), first(Boolean, false))
-    return isStale$.pipe(finalize(() => delete reducedHere[id]))
+    return isStale$.pipe(finalize(() => Reflect.deleteProperty(reducedHere, id)))
   }
   let count = 0
   const leadIn = (term: number, handedOver: ReadonlyArray<number>): Observable<never> => {
     const commitMarker = (marker: MarkerEntry): Observable<unknown> =>
       commit(encodeEntry(resumeAttempts(marker, store$.value.attemptMarkers, handedOver))).pipe(delay(commitNoticeMs, scheduler))
-    const now = (): number | null => (clock.isUsable() ? Math.floor(wallNow()) : null)
     const leader: LeaderContext = {
       ...options,
       id: raft.id,
       term,
       replica: () => store$.value,
-      now,
+      now: () => (clock.isUsable() ? Math.floor(wallNow()) : null),
       nextNumber: () => ++count,
       maxInflightBytes,
       maySplit: true,

@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { of, VirtualTimeScheduler } from 'rxjs'
+import { BehaviorSubject, of, VirtualTimeScheduler } from 'rxjs'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { parseState, serializeState } from '../../../src/store/log/stateLines.js'
 import { findWrongIndex, parseIndexes, serializeIndexes } from '../../../src/store/log/storedIndexes.js'
-import type { LineReader } from '../../../src/store/rows/lineReader.js'
+import { type LineReader, readLine } from '../../../src/store/rows/lineReader.js'
 import { linesIn } from '../../../src/store/rows/lines.js'
 import { type State, tablesIn } from '../../../src/store/values/state.js'
 import { internals } from '../../../src/store/values/tableInternals.js'
@@ -59,4 +59,19 @@ it.each([
 ])('the comparison of an index with its rows finds %s', (_, right, wrong, name) => {
   const data = Buffer.from(storedTextOf(stateOf({}, { k: { tags: ['a', 'b'] } })).replace(right, wrong))
   expect(atOnce(findWrongIndex(atOnce(parse({ data }))))).toBe(`${name} of box.inner`)
+})
+
+it('asks for the next piece before it parses the previous one, and for no more than that', () => {
+  const events: string[] = []
+  const read = (offset: number) => {
+    events.push(`read ${offset / 2}`)
+    return new BehaviorSubject(new TextEncoder().encode(`${offset / 2}\n`)) // A read need not complete.
+  }
+  function* parseThree(reader: LineReader) {
+    for (let count = 0; count < 3; count++) events.push(`parse ${Number(yield* readLine(reader))}`)
+  }
+  const scheduler = new VirtualTimeScheduler()
+  readInPieces({ size: 6, read }, parseThree, scheduler).subscribe()
+  scheduler.flush()
+  expect(events).toEqual(['read 0', 'read 1', 'parse 0', 'read 2', 'parse 1', 'parse 2'])
 })

@@ -109,7 +109,7 @@ export class Outbox {
     while (this.lanes.size > 0 && byteLength < batchBytes) {
       const [lane] = this.lanes.values()
       next(lane!, framed, messageHeaderBytes)
-      // Setting it again puts it at the end.
+      // `next` removes a lane that it has emptied. Any other goes to the end, by being set again.
       if (this.lanes.size > 1 && this.lanes.delete(lane!.group)) this.lanes.set(lane!.group, lane!)
     }
     for (const lane of this.lanes.values()) {

@@ -1,0 +1,21 @@
+import { expect, it } from '@jest/globals'
+import { NEVER, of, Subject, VirtualTimeScheduler } from 'rxjs'
+import { nodeId } from '../../../src/raft/ids.js'
+import type { StoreResult } from '../../../src/store/log/replica.js'
+import { createSubmitter } from '../../../streams/store/dispatch/submit.js'
+
+it('a result answers each waiting try of its batch, and no other batch of its session', () => {
+  const result$ = new Subject<StoreResult>()
+  const route$ = of({ leader: nodeId('n1'), term: 1 })
+  const scheduler = new VirtualTimeScheduler()
+  const submit = createSubmitter({ route$, restored$: NEVER, result$, send: () => undefined, resendMs: 100, scheduler })
+  const batch = { session: 1, serial: 0, hash: 7 }
+  const batches = { first: batch, retry: batch, otherHash: { ...batch, hash: 8 }, next: { ...batch, serial: 1 } }
+  const answered: string[] = []
+  for (const [name, key] of Object.entries(batches)) submit({ _tag: 'Reduce', ...key, commands: [] }).subscribe(() => answered.push(name))
+
+  result$.next({ _tag: 'Answered', batch, result: { _tag: 'DifferentCommand' } })
+  expect(answered).toEqual(['first', 'retry'])
+  result$.next({ _tag: 'Answered', batch: batches.next, result: { _tag: 'DifferentCommand' } })
+  expect(answered).toEqual(['first', 'retry', 'next'])
+})
