@@ -68,6 +68,17 @@ export function* parseIndexes(reader: LineReader, state: State, initial: State):
   return indexed
 }
 
+/** The size of the rows of all tables that lack an index which `initial` defines. */
+export const countUnindexedBytes = (state: State, initial: State): number => {
+  let bytes = 0
+  for (const { path, table } of tablesIn(state)) {
+    const own = partAt(initial, path)
+    const { indexes, rowBytes } = table[internals].contents
+    if (isTable(own) && indexes.length < own[internals].contents.indexes.length) bytes += rowBytes
+  }
+  return bytes
+}
+
 /** Compares each built index with its rows. Returns the name and the place of one that differs, or null. */
 export function* findWrongIndex(state: State): TimeSliced<string | null> {
   for (const { path, table } of tablesIn(state))

@@ -18,7 +18,8 @@ import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { CannotApply } from '../../../src/store/format/cannotApply.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
-import { findWrongIndex, parseIndexes, serializeIndexes } from '../../../src/store/log/storedIndexes.js'
+import type { UnindexedRows } from '../../../src/store/log/restartPolicy.js'
+import { countUnindexedBytes, findWrongIndex, parseIndexes, serializeIndexes } from '../../../src/store/log/storedIndexes.js'
 import type { LineReader } from '../../../src/store/rows/lineReader.js'
 import type { State } from '../../../src/store/values/state.js'
 import { describeThrown } from '../../base/text/thrown.js'
@@ -49,6 +50,7 @@ export interface IndexedSnapshots {
   readonly open: () => Observable<never>
   readonly inPieces: (replica: ReplicaState) => StateInPieces
   readonly restore: (reader: LineReader, index: number, config: MachineConfig) => TimeSliced<ReplicaState>
+  readonly unindexed: () => UnindexedRows
   /** Reports that the state machine has begun with a result of `restore`. */
   readonly onUsed: (replica: ReplicaState) => void
   /** Runs the comparisons in the background, and fails for a wrong index. */
@@ -62,10 +64,11 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
   const unchecked = new WeakSet<ReplicaState>()
   const used$ = new Subject<ReplicaState>()
   let wrongUpTo = 0
+  let unindexed: UnindexedRows = { index: 0, bytes: 0 }
 
   function* restore(reader: LineReader, index: number, config: MachineConfig): TimeSliced<ReplicaState> {
     const writers = new Set<string | null>()
-    function* addIndexes(rows: State): TimeSliced<State> {
+    function* withStoredIndexes(rows: State): TimeSliced<State> {
       try {
         const { state, writer } = yield* parseIndexes(reader, rows, config.rootReducer.initial)
         const wrong = writer === id && index > wrongUpTo ? null : yield* findWrongIndex(state)
@@ -76,6 +79,11 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
         warn(`${id} builds its indexes anew, because it cannot use the stored ones. ${describeThrown(error)}`)
         return rows
       }
+    }
+    function* addIndexes(rows: State): TimeSliced<State> {
+      const state = yield* withStoredIndexes(rows)
+      unindexed = { index, bytes: countUnindexedBytes(state, config.rootReducer.initial) }
+      return state
     }
     const replica = yield* restoreReplica({ index: logIndex(index), data: reader.data }, config, reader, addIndexes)
     if (writers.has(id)) unchecked.add(replica)
@@ -95,6 +103,7 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
 
   return {
     restore,
+    unindexed: () => unindexed,
     open: () =>
       wrongIndexesFile.read().pipe(
         tap((text) => (wrongUpTo = Number(text))),

@@ -111,7 +111,8 @@ export class RestartSnapshots {
   isDue({ log }: Server, replica: ReplicaState, isClosing: boolean): boolean {
     const savedIndex = this.saved._tag === 'UpTo' ? this.saved.index : 0
     const restedMs = this.options.scheduler.now() - this.restsSince
-    return !this.isUnread && !this.isPaused && isRestartSnapshotDue({ replica, log, savedIndex, restedMs, isClosing })
+    const unindexed = this.options.snapshots.unindexed()
+    return !this.isUnread && !this.isPaused && isRestartSnapshotDue({ replica, log, savedIndex, unindexed, restedMs, isClosing })
   }
 
   write(server: Server, { replica, unarchived }: Restart): Observable<never> {

@@ -211,3 +211,20 @@ describe('a stored index', () => {
     expect([(await read()).by('owner', 'é😀'.repeat(200)).size, machine.warnings]).toEqual([20, []])
   })
 })
+
+it('a quiet store saves an index that a deployment has added, and saves it only once', async () => {
+  const machine = new Machine()
+  const first = await machine.open()
+  await first.write(10, 'x'.repeat(50_000))
+  await first.close()
+  const slices = { notes: notesWith(table<Note>().index('owner').index('author', ['owner'])) }
+  const savedAfterOneCommand = async () => {
+    const replica = await machine.open({ slices })
+    await replica.write(1, 'short')
+    await replica.close()
+    return machine.bytesOf(restartFile)
+  }
+  const saved = await savedAfterOneCommand()
+  expect(saved.includes('"name":"author"')).toBe(true)
+  expect(saved.equals(await savedAfterOneCommand())).toBe(true)
+})
