@@ -10,7 +10,7 @@ const box = slice({
   name: 'box',
   initial: { list: [0], rows: table<number>() },
   reducers: (reducer) => ({
-    counted: reducer(({ rows }) => void rows.set('a', (rows.get('a') ?? 0) + 1)),
+    counted: reducer(({ rows }) => rows.set('a', (rows.get('a') ?? 0) + 1)),
     listed: reducer(({ list }) => void list.push(0)),
     asked: reducer(() => answer('x'.repeat(40_000))),
   }),
