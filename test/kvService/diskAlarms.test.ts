@@ -96,8 +96,10 @@ it('a store on the disk makes space as fast: the log and the old versions go', a
   await run(2_000)
   // The database opens in real time.
   while (cluster.servers().some((server) => server.store().historyId === null)) await run(100)
-  for (let i = 1; i <= 10; i++) submit(cluster, put(`k${i}`, 20_000))
+  // The puts go together. One by one, an alarm could refuse the last ones, and end once the log is compacted.
+  const puts = Array.from({ length: 10 }, (_, i) => record(cluster.leader().submit({ caller: anonymous, command: put(`k${i}`, 20_000) })))
   await run(30_000)
+  for (const { values } of puts) expect(values).toMatchObject([{ _tag: 'Written' }])
   expect(submit(cluster, put('a'))).toEqual({ _tag: 'DiskAlarm', servers: ['n3'] })
   expect(submit(cluster, { _tag: 'Delete', range: everything, prevKv: false })).toMatchObject({ _tag: 'Deleted' })
   // The copy of the file takes real time, and none of the 30 seconds.

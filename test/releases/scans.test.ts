@@ -39,8 +39,11 @@ it.each(['n1', 'restored'])('the scan of 0.5.0 in %s takes a mended reducer, and
   await firstValueFrom(upgraded.close())
 
   const mended = await open(name, { sum: 0 }, { everyEntries: 1 })
-  expect(await mended.propose(500).result()).toEqual({ sum: 514 })
-  await firstValueFrom(mended.state$.pipe(filter(({ log }) => log.base.index === log.lastIndex)))
+  const proposal = mended.propose(500)
+  expect(await proposal.result()).toEqual({ sum: 514 })
+  // A snapshot ends at a command, and the leader may append a configuration after it.
+  const { index } = await firstValueFrom(proposal.pipe(filter((event) => event._tag === 'Appended')))
+  await firstValueFrom(mended.state$.pipe(filter(({ log }) => log.base.index >= index)))
   await restoreReplica(mended.backup(), { id: 'n1', data: join(root, 'again') })
   await firstValueFrom(mended.close())
 
