@@ -84,8 +84,9 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    */
   readonly maxStateBytes?: number
   /**
-   * With five or more commands pending, the store waits up to this long to collect a larger batch. A single command
-   * after a burst may wait all of it, so keep it at a few milliseconds. At most 1,000. Default 0, and 2 in `openStore`.
+   * With five or more commands pending, the store waits up to this long to collect a larger batch. The wait begins
+   * when the callers of the last batch have their outcomes. A single command after a burst may wait all of it, so keep
+   * it at a few milliseconds. At most 1,000. Default 0, and 2 in `openStore`.
    */
   readonly lingerMs?: number
   /** Gets warnings, such as that of a slow reducer or of a state that is nearly full. Default: the console. */

@@ -31,6 +31,7 @@ import {
 } from '../../../src/store/dispatch/outbox.js'
 import { aborted, type Signal } from '../../base/abort.js'
 import { transitions } from '../../base/rx/transitions.js'
+import { endTimeSlice } from '../../base/time/clock.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 import { utf8Length } from '../../../src/platform.js'
 import { Dispatched } from './dispatch.js'
@@ -185,7 +186,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   #performRequest(request: OutboxRequest<PendingCommand>): Observable<Response | 0> {
     const { replica$, execute, scheduler } = this.options
     if (request._tag === 'Gather') {
-      const gathered$ = timer(request.afterMs ?? 0, scheduler)
+      const gathered$ = request.afterMs === undefined ? timer(0, scheduler) : linger(request.afterMs, scheduler)
       return hasBegun(replica$.value)
         ? gathered$
         : replica$.pipe(
@@ -211,6 +212,15 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
       whyNoUsers: null,
     }
   }
+}
+
+/**
+ * Waits for callers to come back, counted from when they have their outcomes. Their promises resolve only after the
+ * running time slice, and under load their callbacks take longer than the whole wait.
+ */
+const linger = (forMs: number, scheduler: SchedulerLike): Observable<0> => {
+  endTimeSlice(scheduler)
+  return timer(0, scheduler).pipe(switchMap(() => timer(forMs, scheduler)))
 }
 
 const hasBegun = ({ version }: { readonly version: number }): boolean => version > 0

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { BehaviorSubject, defer, Subject, take } from 'rxjs'
+import { BehaviorSubject, defer, type SchedulerLike, Subject, take } from 'rxjs'
 import { sessionId } from '../../../src/service/ids.js'
 import type { StoreEntry } from '../../../src/store/log/entry.js'
 import type { ExecutionResult } from '../../../streams/store/dispatch/executor.js'
@@ -10,6 +10,7 @@ import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { StoreResult } from '../../../src/store/log/replica.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
+import { createClock } from '../../../streams/base/time/clock.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { record } from '../../kvService/cluster.js'
 
@@ -29,7 +30,13 @@ const envelopeBytes = 128
 const bytesOf = (command: unknown): number => JSON.stringify(command).length
 
 /** An outbox over a log that answers when `answer` is called. `sent` has the entries that reached it. */
-const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100, lingerMs = 0 } = {}) => {
+const outboxWith = ({
+  version = 1,
+  maxCommandBytes = 10_000,
+  maxPending = 100,
+  lingerMs = 0,
+  clock = null as SchedulerLike | null,
+} = {}) => {
   const scheduler = new VirtualScheduler()
   const replica$ = new BehaviorSubject({ version, reduced: -1 })
   const sent: StoreEntry[] = []
@@ -44,7 +51,7 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100, l
     replica$,
     hasAppliedBatch: ({ reduced }, _, first) => reduced >= first,
     rootReducer,
-    scheduler,
+    scheduler: clock ?? scheduler,
     maxPending,
     lingerMs,
     maxCommandBytes: () => maxCommandBytes,
@@ -73,7 +80,50 @@ const batch = (session: number, serial: number, ...texts: ReadonlyArray<string>)
   commands: texts.map((text) => list.added(text)),
 })
 
+/** The real clock on an event loop that a test turns by hand. As in Node, promises resolve after each task. */
+const loopByHand = () => {
+  const host = { nowMs: 0, tasks: [] as Array<() => void>, timers: new Map<() => void, number>() }
+  const clock = createClock({
+    now: () => host.nowMs,
+    soon: (task) => void host.tasks.push(task),
+    startTimer: (task, delayMs) => {
+      host.timers.set(task, host.nowMs + delayMs)
+      return () => void host.timers.delete(task)
+    },
+  })
+  const turn = async (): Promise<void> => {
+    for (const [task, dueMs] of [...host.timers]) if (dueMs <= host.nowMs && host.timers.delete(task)) task()
+    for (const task of host.tasks.splice(0)) {
+      task()
+      for (let i = 0; i < 10; i++) await Promise.resolve()
+    }
+  }
+  return { clock, turn, pass: (ms: number): void => void (host.nowMs += ms) }
+}
+
 describe('the batch after one with several callers', () => {
+  it('waits for them after their slow callbacks, and no longer than it may', async () => {
+    const { clock, turn, pass } = loopByHand()
+    const { outbox, add, answer, sent } = outboxWith({ lingerMs: 2, clock })
+    for (let i = 0; i < 5; i++)
+      void outbox
+        .add(rootReducer.validate(list.added('a')))
+        .outcome()
+        .then(() => pass(1))
+    await turn()
+    answer(registered(7))
+    clock.schedule(() => answer(reduced(8, null, null, null, null, null)))
+    await turn()
+    for (const text of ['b', 'c']) {
+      add(text)
+      await turn()
+      expect(sent).toHaveLength(2)
+      pass(1)
+    }
+    await turn()
+    expect(sent.slice(2)).toEqual([batch(7, 5, 'b', 'c')])
+  })
+
   it.each([
     { lingerMs: 9, callers: 5, returning: 2, waitsMs: 9, why: 'some callers may still come' },
     { lingerMs: 9, callers: 5, returning: 5, waitsMs: 2, why: 'all callers are back' },
