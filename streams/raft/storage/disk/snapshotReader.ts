@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { catchError, concat, defer, EMPTY, expand, ignoreElements, map, mergeMap, type Observable, of, tap, throwError } from 'rxjs'
+import { catchError, concat, defer, EMPTY, ignoreElements, map, mergeMap, type Observable, of, range, tap, throwError } from 'rxjs'
 import type { LogBase } from '../../../../src/raft/state/log.js'
 import type { StoredSnapshot } from '../../../../src/raft/state/snapshots.js'
 import { freeBytes } from '../../../base/freeBytes.js'
@@ -101,20 +101,24 @@ const readHead = (handles: Handles, fd: number, bytes: number): Observable<Buffe
 /** More than any configuration needs. */
 const maxHeaderBytes = 1 << 24
 
+/** The disk reads one run of blocks while the processor checks another. */
+const runsInFlight = 2
+
 /**
- * Reads and checks the blocks from `first` to `last`, some at a time, so that other work gets a turn. All calls share a
- * buffer, since new memory costs more than a read.
+ * Reads and checks the blocks from `first` to `last` in runs, so that other work gets a turn. The runs may end in any
+ * order. They reuse their buffers, since new memory costs more than a read.
  */
 const readBlocks = (handles: Handles, file: SnapshotFile, first: number, last: number, onBlock?: OnBlock): Observable<never> =>
   defer(() => {
     const { path, fd, origin, headerBytes, size } = file
     const startOf = (number: number): number => Math.min(blockOffset(headerBytes, number), fileBytes(headerBytes, size))
-    const runAfter = (number: number): number => Math.min(number + blocksAtOnce, last + 1)
-    const buffer = Buffer.allocUnsafeSlow(startOf(runAfter(first)) - startOf(first))
-    /** Emits the number of the next block. */
-    const readRun = (from: number): Observable<number> => {
-      const next = runAfter(from)
-      const run = buffer.subarray(0, startOf(next) - startOf(from))
+    const spareBuffers: Buffer[] = []
+    const readRun = (from: number): Observable<never> => {
+      const next = Math.min(from + blocksAtOnce, last + 1)
+      const length = startOf(next) - startOf(from)
+      // Only the last run is shorter, so a spare buffer is always long enough.
+      const buffer = spareBuffers.pop() ?? Buffer.allocUnsafeSlow(length)
+      const run = buffer.subarray(0, length)
       const checked$ = defer(() => {
         for (let number = from; number < next; number++) {
           const [fileAt, offset] = [startOf(number), (number - 1) * blockBytes]
@@ -123,14 +127,14 @@ const readBlocks = (handles: Handles, file: SnapshotFile, first: number, last: n
           if (block === null) return refuse(corrupt(path, fileAt, `block ${number} of the snapshot is not what was written`))
           onBlock?.(block, offset)
         }
-        return of(next)
+        spareBuffers.push(buffer)
+        return EMPTY
       })
       return concat(handles.read(fd, run, startOf(from)).pipe(ignoreElements()), checked$)
     }
-    return of(first).pipe(
-      expand((number) => (number > last ? EMPTY : readRun(number))),
-      ignoreElements(),
-      tap({ complete: () => freeBytes(buffer) }),
+    return range(0, Math.ceil((last + 1 - first) / blocksAtOnce)).pipe(
+      mergeMap((count) => readRun(first + count * blocksAtOnce), runsInFlight),
+      tap({ complete: () => spareBuffers.forEach(freeBytes) }),
       whileReading(path),
     )
   })
