@@ -106,7 +106,9 @@ export const recordCommand = (
   draft.stateBytes += growth
   heap?.checkRoom(rootReducer.tables, draft)
   const footprint = itemBytes + footprintOfValue(command.payload) + footprintOfValue(reply?.value) + patches.footprint
-  draft.changes.push({ index, part, term, checksum, now, command, session, serial: first + at, patches, problem, footprint })
+  const change = { index, part, term, checksum, now, command, session, serial: first + at, patches, problem, footprint }
+  // V8 pretenures a literal, and never a copy (see `TreeNode`). The patches keep the former leaves of their rows alive.
+  draft.changes.push({ ...change })
 }
 
 /** The answers of all sessions may take an eighth of `maxStateBytes`. This rule is part of the format. */

@@ -306,7 +306,7 @@ const whyNotReplicable = (value: unknown, path: string, asJson = true): string |
 const copyCommand = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
   const flaw = whyNotReplicable(payload, 'payload')
   if (flaw !== null) throw new InvalidCommand(type, flaw)
-  return minJsonLength(payload, maxBytes) > maxBytes ? null : clonePlain(normalizeCommand({ type, payload }))
+  return minJsonLength(payload, maxBytes) > maxBytes ? null : normalizeCommand({ type, payload: clonePlain(payload) })
 }
 
 /** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */

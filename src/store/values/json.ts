@@ -40,7 +40,7 @@ export const fromJson = (text: string): unknown => {
 }
 
 /** A deep copy of a plain value, as it would come out of the log. */
-export const clonePlain = <T extends object>(value: T): T => fromJson(toJson(value)) as T
+export const clonePlain = <T>(value: T): T => (value === undefined ? value : (fromJson(toJson(value)) as T))
 
 /** A value that is written in pieces, down to `depth` levels below it. */
 interface Subtree {

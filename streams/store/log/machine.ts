@@ -18,10 +18,10 @@ import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import { Hot } from '../../base/rx/hotInternals.js'
-import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { AppliedOptions } from '../../raft/sinks/applied.js'
 import { shrinking } from '../../service/shrinking.js'
+import { currentServer } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { partOf } from '../../raft/sinks/snapshotPolicy.js'
@@ -110,18 +110,14 @@ export const createStoreMachine = (
   })
   const boundReplay: StoreMachine['boundReplay'] = (raft) => {
     // All members apply the same entries. Each has its own bound, so that they do not all write at the same time.
-    const share = (): number => 1 - (Math.max(0, members(present(raft.state$)!.log.configuration).indexOf(raft.id)) % 4) / 10
+    const share = (): number => 1 - (Math.max(0, members(currentServer(raft.state$)!.log.configuration).indexOf(raft.id)) % 4) / 10
     const isLong = ({ stateBytes }: ReplicaState): boolean =>
       appliedMs >= replayMs / 2 && appliedMs >= share() * Math.max(replayMs, stateBytes / bytesPerReplayMs)
-    // Most replicas come while the log has no such entry, so the log is asked only until it begins after the last one.
-    let base = 0
     const needsCode = (replica: ReplicaState): boolean =>
-      supports(replica, 'changes') &&
-      replica.codeIndex > base &&
-      replica.codeIndex > (base = present(raft.state$)?.log.base.index ?? Infinity)
+      supports(replica, 'changes') && replica.codeIndex > (currentServer(raft.state$)?.log.base.index ?? Infinity)
     const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
     return machine.store$.pipe(
-      filter((replica) => (isLong(replica) && !feedsLateFollower(present(raft.state$)!)) || needsCode(replica)),
+      filter((replica) => (isLong(replica) && !feedsLateFollower(currentServer(raft.state$)!)) || needsCode(replica)),
       exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), snapshotRetryMs, scheduler))),
       ignoreElements(),
     )
@@ -163,7 +159,7 @@ export const compactAfterSweeps = (
   const wallNow = wallNowOf(scheduler)
   const compactUpTo = (swept: ReplicaState): Observable<unknown> =>
     timer(0, Math.min(swept.sweeps.last.graceMs || Infinity, snapshotRetryMs), scheduler).pipe(
-      map(() => present(raft.state$)),
+      map(() => currentServer(raft.state$)),
       takeWhile((server) => server !== null),
       takeWhile(({ log }) => log.base.index < swept.sweeps.last.index),
       filter((server) => mayCompact(server, swept.sweeps.last, wallNow())),
