@@ -78,7 +78,7 @@ export function* decodeResult(nextLine: () => string, isPauseDue: (length: numbe
   for (const { rows } of tables)
     for (let at = 0; at < rows.length; at++) {
       const line = nextLine()
-      rows[at] = new RowEdit(headOfLine(line), decodeRowEdit(jsonOfLine(line)))
+      rows[at] = new RowEdit(headOfLine(line), decodeRowEdit(jsonOfLine(line)), null)
       if (isPauseDue(line.length)) yield
     }
   return { converted, problem, reply: freeze(reply, true), growth, edit: delta === null && tables.length === 0 ? null : { delta, tables } }

@@ -40,13 +40,13 @@ export interface TableEdit {
 }
 
 /** A class, to avoid pretenuring (see `TreeNode`). */
-export class RowEdit {
+export class RowEdit<Diff extends RowDiff | null = RowDiff | null> {
   constructor(
     readonly head: string,
     /** The JSON of the next row, the delta of a large one, or null for a row that is deleted. */
     readonly next: string | Delta | null,
-    /** What readers get. Only `computeRowEdit` sets it. */
-    readonly diff?: RowDiff,
+    /** What readers get. Null if it was read from the log, or if the whole table is replaced. */
+    readonly diff: Diff,
   ) {}
 }
 
@@ -103,14 +103,14 @@ const computeTableEdit = (changed: ChangedTable, rules: FormatRules): (TableEdit
   const field = path[1] ?? null
   const formerLines = changed.formerLines ?? findFormerLines(before, after)
   if (formerLines === null) {
-    const rows = Array.from(linesIn(after.rows), (line) => new RowEdit(headOfLine(line), jsonOfLine(line)))
+    const rows = Array.from(linesIn(after.rows), (line) => new RowEdit(headOfLine(line), jsonOfLine(line), null))
     return { field, isCleared: true, rows, patches: replacePatch(path, table) }
   }
   const heads = [...formerLines.keys()].sort()
   const rows = heads
     .map((head) => computeRowEdit(head, jsonOf(formerLines.get(head)), jsonOf(lineAt(after.rows, head)), rules))
     .filter(isPresent)
-  const diffs = rows.map(({ diff }) => diff!)
+  const diffs = rows.map(({ diff }) => diff)
   return rows.length === 0 ? null : { field, isCleared: false, rows, patches: patchesOfRows(path, diffs) }
 }
 
@@ -123,7 +123,12 @@ const findFormerLines = (before: Contents, after: Contents): ChangedTable['forme
 }
 
 /** Null if the row is as it was. A large row is logged as a delta, if that is shorter. */
-const computeRowEdit = (head: string, former: string | undefined, json: string | undefined, rules: FormatRules): RowEdit | null => {
+const computeRowEdit = (
+  head: string,
+  former: string | undefined,
+  json: string | undefined,
+  rules: FormatRules,
+): RowEdit<RowDiff> | null => {
   if (former === json) return null
   if (former !== undefined && json !== undefined && json.length > maxSmallRow) {
     const [delta, patches] = deltaOf(fromJson(former), fromJson(json), rules)

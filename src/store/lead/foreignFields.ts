@@ -1,6 +1,7 @@
 import type { LoggedCommand } from '../format/command.js'
 import { type LogRules, sliceOf, type SliceRecipe } from '../reduce/rootReducer.js'
 import { warnOnce } from '../table/warnings.js'
+import { wholeDraft } from '../values/current.js'
 import { foreignFieldsOf, type Paths } from '../values/initialPaths.js'
 import { copyOf, isRecord, partAt, type State } from '../values/state.js'
 import { isTable } from '../values/tableInternals.js'
@@ -62,12 +63,9 @@ const keepFields =
     if (returned === watched) return draft
     if (!isRecord(returned)) return returned
     const lost = fields.filter((field) => Object.hasOwn(draft, field) && !Object.hasOwn(returned, field))
-    const kept = lost.filter((field) => survives(field, read.has(field) || read.has(immerState), returned))
+    const kept = lost.filter((field) => survives(field, read.has(field) || read.has(wholeDraft), returned))
     return kept.length === 0 ? returned : Object.assign(copyOf(returned), Object.fromEntries(kept.map((field) => [field, draft[field]])))
   }
-
-/** `current` and `original` reach all fields through this key. */
-const immerState = Symbol.for('immer-state')
 
 /** A list of the keys counts as a read of each. */
 const watchReads = (draft: State, read: Set<PropertyKey>): State =>

@@ -1,4 +1,5 @@
 import { isDraft, original } from 'immer'
+import { wholeDraft } from '../values/current.js'
 import { isKnown } from '../values/measure.js'
 import { isBytes } from '../values/plain.js'
 import { copyOfBytes } from '../values/json.js'
@@ -24,7 +25,7 @@ export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown
   const handler: ProxyHandler<MutableRecord> = {
     get: (parent, key) => {
       // Immer's `current` and `original` come this way, and give the reducer the bytes of the state itself.
-      if (key === draftKey && isRunning) backups ??= backupsOf(original(draft))
+      if (key === wholeDraft && isRunning) backups ??= backupsOf(original(draft))
       const value = parent[key]
       if (isOfState(value)) places.push([parent, key])
       return wrap(value)
@@ -69,8 +70,6 @@ export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown
   }
   return latest(returned)
 }
-
-const draftKey = Symbol.for('immer-state')
 
 /** The bytes of a slice, each with a copy. */
 type Backups = ReadonlyMap<Uint8Array, Uint8Array>

@@ -1,6 +1,7 @@
 import { isDraft, isDraftable, original } from 'immer'
 import { fromJson, stateToJson } from '../values/json.js'
-import { ProxiedParts, wholeDraft } from './proxiedParts.js'
+import { wholeDraft } from '../values/current.js'
+import { ProxiedParts } from './proxiedParts.js'
 
 /*
  * A row compares a field with its source (givenRow.ts) at each use. For a large field in a loop, that is quadratic. So

@@ -1,5 +1,4 @@
-/** Immer reads this key when it takes a whole draft, as in `current`. */
-export const wholeDraft = Symbol.for('immer-state')
+import { wholeDraft } from '../values/current.js'
 
 /** Returns the proxy that the reducer gets for a part of a draft, or the part itself. */
 export type ShowPart = (key: PropertyKey, part: unknown) => unknown

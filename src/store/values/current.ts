@@ -1,5 +1,8 @@
 import { current, isDraft, isDraftable } from 'immer'
 
+/** Immer reads this key when it takes a whole draft, as in `current` and `original`. */
+export const wholeDraft = Symbol.for('immer-state')
+
 /**
  * Immer's `current`, which would take minutes after `list[1e9] = item`. Throws for such a list. `onDraft` is called for
  * each draft inside of it.

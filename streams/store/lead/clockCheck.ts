@@ -31,6 +31,9 @@ interface Sample {
   readonly originMs: number
 }
 
+/** By how much this clock is ahead now: the measured offset, and each jump that this clock has made since. */
+const estimateAhead = ({ aheadMs, originMs }: Sample, presentOriginMs: number): number => aheadMs + presentOriginMs - originMs
+
 /**
  * Compares this server's wall clock with those of the voters, by Cristian's algorithm: a question has the time of its
  * sender, and the answer adds that of the voter. Raft's own messages start each round, so it needs no timer.
@@ -63,15 +66,14 @@ export class ClockCheck implements Beside {
     if (server === null) return { _tag: 'Unknown' }
     const offsets = new Map<string, ClockOffset>([[server.id, { measuredMs: 0, estimatedMs: 0 }]])
     const origin = this.#originMs()
-    for (const [id, { aheadMs, originMs }] of this.#samples)
-      offsets.set(id, { measuredMs: aheadMs, estimatedMs: aheadMs + origin - originMs })
+    for (const [id, sample] of this.#samples) offsets.set(id, { measuredMs: sample.aheadMs, estimatedMs: estimateAhead(sample, origin) })
     return judgeClock(voterSets(server.log.configuration), offsets, this.scheduler.now() < this.#firstRoundAt + startMs)
   }
 
   /** True if reducers and jobs may act on the clock. That needs a verdict only if an offset is far. */
   isUsable(): boolean {
     const origin = this.#originMs()
-    for (const { aheadMs, originMs } of this.#samples.values()) if (isFar(aheadMs + origin - originMs)) return isUsable(this.verdict())
+    for (const sample of this.#samples.values()) if (isFar(estimateAhead(sample, origin))) return isUsable(this.verdict())
     return true
   }
 

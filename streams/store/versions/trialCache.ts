@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { shared, type TimeSliced } from '../../../src/service/timeSlices.js'
 import type { VersionSpec } from '../../../src/store/format/versioned.js'
 import { type AppCode, buildOwnIndexes, migrateState } from '../../../src/store/versions/migration.js'
 import { runTrial, type Trial, type TrialResult } from '../../../src/store/versions/trial.js'
@@ -36,21 +36,3 @@ function* indexedRun({ rootReducer }: AppCode, trial: Trial): TimeSliced<TrialRe
 }
 
 const keyOf = ({ version, initial, tables = [], indexes = [] }: VersionSpec): string => stateToJson([version, initial, tables, indexes])
-
-/** Work that several may drive. Each gets its result, or its error. */
-const shared = <T>(work: TimeSliced<T>): (() => TimeSliced<T>) => {
-  let end: { readonly value: T } | { readonly error: unknown } | null = null
-  return function* () {
-    while (end === null) {
-      try {
-        const step = work.next()
-        if (step.done === true) end = step
-      } catch (error) {
-        end = { error }
-      }
-      yield
-    }
-    if ('error' in end) throw end.error
-    return end.value
-  }
-}

@@ -7,7 +7,7 @@ import { tableFrom } from '../../../streams/store.js'
 const state = { box: { count: 0, rows: tableFrom({ a: { n: 0 } }).index('n') } }
 const ofRows = (...rows: [string, RowEdit['next']][]): Edit => ({
   delta: null,
-  tables: [{ field: 'rows', isCleared: false, rows: rows.map(([head, next]) => new RowEdit(head, next)) }],
+  tables: [{ field: 'rows', isCleared: false, rows: rows.map(([head, next]) => new RowEdit(head, next, null)) }],
 })
 const written = (editing: EditBuffer) => (atOnce(editing.flush()) as typeof state).box
 
@@ -37,7 +37,7 @@ it('leaves out all of an edit that does not fit, and keeps those before it', () 
 
 it('gives readers a cleared table with its new rows, and without those of later commands', () => {
   const editing = new EditBuffer(state)
-  const tables = [{ field: 'rows', isCleared: true, rows: [new RowEdit('b\t', '{"n":1}')] }]
+  const tables = [{ field: 'rows', isCleared: true, rows: [new RowEdit('b\t', '{"n":1}', null)] }]
   const patches = atOnce(editing.apply({ delta: null, tables }, 'box'))
   atOnce(editing.apply(ofRows(['c\t', '{"n":2}']), 'box'))
   expect([...written(editing).rows.keys()]).toEqual(['b', 'c'])
