@@ -16,6 +16,7 @@ import {
   copyOf,
   dataDirectory,
   done,
+  edit,
   errorOf,
   found,
   hardState,
@@ -124,33 +125,19 @@ describe('a snapshot on disk', () => {
     })
   })
 
-  it('is read unchanged if later reads overtake the first one, with two reads in flight', async () => {
-    const size = 70 * blockBytes + 5
-    const inFlight = { now: 0, most: 0 }
-    let readFirst = (): void => undefined
-    const fileSystem: FileSystem = {
-      ...hasty,
-      read: (fd, target, offset, length, position, done) => {
-        const isFirst = length > blockBytes && position < blockBytes
-        const answer = (error: Error | null, read?: number): void => {
-          inFlight.now--
-          done(error, read)
-          if (position + length > size) readFirst()
-        }
-        const read = (): void => hasty.read(fd, target, offset, length, position, answer)
-        inFlight.most = Math.max(inFlight.most, ++inFlight.now)
-        if (isFirst) readFirst = read
-        else read()
-      },
-    }
+  it('is read one run ahead of its check, which names the first damaged block', async () => {
+    const { fileSystem, calls } = listening()
+    const size = 70 * blockBytes
     const directory = await dataDirectory()
     await withDisk(
       directory,
       async (disk) => {
         await store(disk, pointer(1, size, 1))
-        inFlight.most = 0
-        expect((await bytesOf(disk, 1, size)).equals(snapshotBytes(1, size))).toBe(true)
-        expect(inFlight).toEqual({ now: 0, most: 2 })
+        edit(snapshotPath(directory, 1), (bytes) => bytes.fill(0, 10.5 * blockBytes, 31 * blockBytes))
+        calls.length = 0
+        const { message } = await errorOf(disk.snapshots.read(snapshotRef(1), 0, size))
+        expect(message).toContain('block 11 of the snapshot')
+        expect(calls.filter((call) => call.endsWith(` ${2 ** 20}`))).toHaveLength(2)
       },
       { fileSystem },
     )

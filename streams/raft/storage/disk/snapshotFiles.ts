@@ -71,7 +71,7 @@ export class SnapshotFiles {
     )
   }
 
-  /** Completes when no call is in flight. */
+  /** Completes when all earlier work has ended. */
   whenIdle(): Observable<never> {
     return this.row(() => EMPTY)
   }

@@ -1,5 +1,20 @@
 import { isDeepStrictEqual } from 'node:util'
-import { catchError, concat, defer, EMPTY, ignoreElements, map, mergeMap, type Observable, of, range, tap, throwError } from 'rxjs'
+import {
+  catchError,
+  concat,
+  concatMap,
+  defer,
+  EMPTY,
+  ignoreElements,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  of,
+  range,
+  tap,
+  throwError,
+} from 'rxjs'
 import type { LogBase } from '../../../../src/raft/state/log.js'
 import type { StoredSnapshot } from '../../../../src/raft/state/snapshots.js'
 import { freeBytes } from '../../../base/freeBytes.js'
@@ -101,40 +116,38 @@ const readHead = (handles: Handles, fd: number, bytes: number): Observable<Buffe
 /** More than any configuration needs. */
 const maxHeaderBytes = 1 << 24
 
-/** The disk reads one run of blocks while the processor checks another. */
-const runsInFlight = 2
-
 /**
- * Reads and checks the blocks from `first` to `last` in runs, so that other work gets a turn. The runs may end in any
- * order. They reuse their buffers, since new memory costs more than a read.
+ * Reads and checks the blocks from `first` to `last` in runs, so that other work gets a turn. The disk reads the next
+ * run while this one is checked. The runs take two buffers in turn, since new memory costs more than a read.
  */
 const readBlocks = (handles: Handles, file: SnapshotFile, first: number, last: number, onBlock?: OnBlock): Observable<never> =>
   defer(() => {
     const { path, fd, origin, headerBytes, size } = file
     const startOf = (number: number): number => Math.min(blockOffset(headerBytes, number), fileBytes(headerBytes, size))
-    const spareBuffers: Buffer[] = []
-    const readRun = (from: number): Observable<never> => {
-      const next = Math.min(from + blocksAtOnce, last + 1)
-      const length = startOf(next) - startOf(from)
-      // Only the last run is shorter, so a spare buffer is always long enough.
-      const buffer = spareBuffers.pop() ?? Buffer.allocUnsafeSlow(length)
-      const run = buffer.subarray(0, length)
-      const checked$ = defer(() => {
-        for (let number = from; number < next; number++) {
+    const firstOf = (run: number): number => Math.min(first + run * blocksAtOnce, last + 1)
+    const runs = Math.ceil((last + 1 - first) / blocksAtOnce)
+    const buffers: Buffer[] = []
+    const bytesOf = (run: number): Buffer => {
+      const length = startOf(firstOf(run + 1)) - startOf(firstOf(run))
+      // Only the last run is shorter, so a used buffer is always long enough.
+      return (buffers[run % 2] ??= Buffer.allocUnsafeSlow(length)).subarray(0, length)
+    }
+    const read = (run: number): Observable<never> =>
+      run < runs ? handles.read(fd, bytesOf(run), startOf(firstOf(run))).pipe(ignoreElements()) : EMPTY
+    const check = (run: number): Observable<never> =>
+      defer(() => {
+        const [bytes, runAt] = [bytesOf(run), startOf(firstOf(run))]
+        for (let number = firstOf(run); number < firstOf(run + 1); number++) {
           const [fileAt, offset] = [startOf(number), (number - 1) * blockBytes]
           const position = { origin, number, last: number === blocksOf(size), fileAt }
-          const block = readBlock(run, fileAt - startOf(from), Math.min(blockBytes, size - offset), position)
+          const block = readBlock(bytes, fileAt - runAt, Math.min(blockBytes, size - offset), position)
           if (block === null) return refuse(corrupt(path, fileAt, `block ${number} of the snapshot is not what was written`))
           onBlock?.(block, offset)
         }
-        spareBuffers.push(buffer)
         return EMPTY
       })
-      return concat(handles.read(fd, run, startOf(from)).pipe(ignoreElements()), checked$)
-    }
-    return range(0, Math.ceil((last + 1 - first) / blocksAtOnce)).pipe(
-      mergeMap((count) => readRun(first + count * blocksAtOnce), runsInFlight),
-      tap({ complete: () => spareBuffers.forEach(freeBytes) }),
+    return concat(read(0), range(0, runs).pipe(concatMap((run) => merge(read(run + 1), check(run))))).pipe(
+      tap({ complete: () => buffers.forEach(freeBytes) }),
       whileReading(path),
     )
   })
