@@ -22,7 +22,7 @@ const acceptedReplayMs = 1_000
 /** A running replica spends at most this share of its time on restart snapshots. */
 const maxShare = 0.03
 
-/** The snapshot that was read last, and the size of those tables in it whose indexes had to be built. */
+/** The snapshot that was read last, and the size of those tables in it whose indexes had to be built or counted. */
 export interface UnindexedRows {
   readonly index: number
   readonly bytes: number
@@ -45,7 +45,7 @@ export const isRestartSnapshotDue = ({ replica, log, savedIndex, unindexed, rest
   // A migration and a sweep each need a snapshot of Raft. After a restart, only a replay would bring that about.
   if (!supports(replica, 'restarts') || Math.max(codeIndex, sweeps.last.index) > log.base.index || appliedIndex <= after) return false
   const bytes = log.bytesFrom(logIndex(after + 1)) - log.bytesFrom(logIndex(appliedIndex + 1))
-  // Until a newer snapshot has those indexes, each start builds them again before its replay.
+  // Until a newer snapshot has those indexes, each start repeats that work.
   const sortMs = after <= unindexed.index ? unindexed.bytes / sortedBytesPerMs : 0
   const replayMs = sortMs + bytes / replayedBytesPerMs + (appliedIndex - after) / replayedEntriesPerMs
   const writeMs = minWriteMs + stateBytes / writtenBytesPerMs

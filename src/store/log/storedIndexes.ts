@@ -1,6 +1,6 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import * as t from '../format/shape.js'
-import { type Contents, hashOfLine, type Index, isSameIndex, parseRow } from '../rows/contents.js'
+import { type Contents, counts, hashOfLine, type Index, isSameIndex, parseRow } from '../rows/contents.js'
 import { entriesOf, isLeftOut } from '../rows/entries.js'
 import { type LineReader, readLineOrRest, readTree, skipTree } from '../rows/lineReader.js'
 import { createPacer, type Lines, linesIn, noLines, textsIn } from '../rows/lines.js'
@@ -68,13 +68,18 @@ export function* parseIndexes(reader: LineReader, state: State, initial: State):
   return indexed
 }
 
-/** The size of the rows of all tables that lack an index which `initial` defines. */
+/**
+ * The size of the rows that a start must parse for the indexes of `initial`. It builds an index that a table lacks. And
+ * if the log has not counted an index for the size of its table yet, the entry that does so is replayed.
+ */
 export const countUnindexedBytes = (state: State, initial: State): number => {
   let bytes = 0
   for (const { path, table } of tablesIn(state)) {
     const own = partAt(initial, path)
-    const { indexes, rowBytes } = table[internals].contents
-    if (isTable(own) && indexes.length < own[internals].contents.indexes.length) bytes += rowBytes
+    if (!isTable(own)) continue
+    const { contents } = table[internals]
+    const defined = own[internals].contents.indexes.map(({ fields }) => fields)
+    if (contents.indexes.length < defined.length || !counts(contents, defined)) bytes += contents.rowBytes
   }
   return bytes
 }

@@ -228,3 +228,22 @@ it('a quiet store saves an index that a deployment has added, and saves it only 
   expect(saved.includes('"name":"author"')).toBe(true)
   expect(saved.equals(await savedAfterOneCommand())).toBe(true)
 })
+
+it('a store that has closed before the log counted its new index saves that count at its next close', async () => {
+  const machine = new Machine()
+  const first = await machine.open({ snapshots: { everyEntries: 8 } })
+  await first.write(8, 'x'.repeat(200_000))
+  // The next start applies the last commands only after its election. Large ones would make a snapshot due.
+  await first.write(3, 'short')
+  await first.close()
+  const slices = { notes: notesWith(table<Note>().index('owner').index('author', ['text'])) }
+  const isCounted = () => machine.bytesOf(restartFile).includes('"indexes":[["owner"],["text"]]')
+  const early = await machine.open({ slices })
+  await machine.run(50)
+  await early.close()
+  expect([machine.bytesOf(restartFile).includes('"name":"author"'), isCounted()]).toEqual([true, false])
+  const later = await machine.open({ slices })
+  await machine.run(2_000)
+  await later.close()
+  expect(isCounted()).toBe(true)
+})
