@@ -8,7 +8,7 @@ export const bundles = [
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 28_900 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 35_400 },
   { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 33_000 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 139_000 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 138_900 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */

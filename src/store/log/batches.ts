@@ -107,7 +107,7 @@ export const recordCommand = (
   heap?.checkRoom(rootReducer.tables, draft)
   const footprint = itemBytes + footprintOfValue(command.payload) + footprintOfValue(reply?.value) + patches.footprint
   const change = { index, part, term, checksum, now, command, session, serial: first + at, patches, problem, footprint }
-  // V8 pretenures a literal, and never a copy (see `TreeNode`). The patches keep the former leaves of their rows alive.
+  // It is copied, because V8 may pretenure a literal (see `TreeNode`). Its patches keep former leaves alive.
   draft.changes.push({ ...change })
 }
 

@@ -1,3 +1,4 @@
+import { hasSameItems } from '../../hasSameItems.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { LoggedIndexes } from '../format/versioned.js'
 import { inMiB } from '../format/size.js'
@@ -80,7 +81,7 @@ const measureUncounted = (tables: ReadonlyArray<PlacedTable>, state: State): num
 /** The characters of the built indexes that the log does not name. */
 const uncountedLengthOf = ({ indexes, counted }: Contents): number =>
   indexes.reduce((sum, { fields, entries }) => {
-    const isCounted = counted.indexes.some((named) => named.length === fields.length && named.every((field, i) => field === fields[i]))
+    const isCounted = counted.indexes.some((named) => hasSameItems(named, fields))
     return isCounted || entries === null ? sum : sum + lengthOf(entries)
   }, 0)
 

@@ -1,3 +1,4 @@
+import { hasSameItems } from '../../hasSameItems.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText, widthOf } from '../format/size.js'
 import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
@@ -120,15 +121,11 @@ export const withIndexes = (contents: Contents, definitions: ReadonlyArray<Index
     ({ name, fields, withNull }) =>
       contents.indexes.find((index) => isSameIndex(index, { name, fields, withNull })) ?? { name, fields, withNull, entries: null },
   )
-  const isSame = indexes.length === contents.indexes.length && indexes.every((index, i) => index === contents.indexes[i])
-  return isSame ? contents : { ...contents, indexes }
+  return hasSameItems(indexes, contents.indexes) ? contents : { ...contents, indexes }
 }
 
 export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
-  a.name === b.name &&
-  a.withNull === b.withNull &&
-  a.fields.length === b.fields.length &&
-  a.fields.every((field, i) => field === b.fields[i])
+  a.name === b.name && a.withNull === b.withNull && hasSameItems(a.fields, b.fields)
 
 /** The contents with this index built, by default with all. Each row is parsed once for all of them. */
 export function* buildIndexes(contents: Contents, name?: string): TimeSliced<Contents> {
@@ -202,7 +199,7 @@ const recount = ({ indexes, bytes }: CountedIndexes, { before, after, former, ne
 /** Returns the same list if no entry changes. */
 const updateIndexes = (indexes: ReadonlyArray<Index>, change: LineChange): ReadonlyArray<Index> => {
   const updated = indexes.map((index) => updateIndex(index, change))
-  return updated.every((index, i) => index === indexes[i]) ? indexes : updated
+  return hasSameItems(updated, indexes) ? indexes : updated
 }
 
 const updateIndex = (index: Index, { before: formerLine, after: nextLine, former, next }: LineChange): Index => {

@@ -1,5 +1,6 @@
 import {
   type BehaviorSubject,
+  delay,
   filter,
   ignoreElements,
   type Observable,
@@ -220,7 +221,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
  */
 const linger = (forMs: number, scheduler: SchedulerLike): Observable<0> => {
   endTimeSlice(scheduler)
-  return timer(0, scheduler).pipe(switchMap(() => timer(forMs, scheduler)))
+  return timer(0, scheduler).pipe(delay(forMs, scheduler))
 }
 
 const hasBegun = ({ version }: { readonly version: number }): boolean => version > 0

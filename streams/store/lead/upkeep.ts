@@ -16,6 +16,7 @@ import {
   take,
   timer,
 } from 'rxjs'
+import { hasSameItems } from '../../../src/hasSameItems.js'
 import { membersOf, stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
 import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -112,10 +113,7 @@ const withTime = (entry: StoreEntry, wallNow: () => number): StoreEntry =>
 
 /** Emits when the replica may have another duty. It keeps no former state alive. */
 export const dutyTriggers = (store$: Observable<ReplicaState>): Observable<unknown> =>
-  storeMilestones(store$).pipe(
-    map(dutyInputsOf),
-    distinctUntilChanged((a, b) => a.every((cause, i) => cause === b[i])),
-  )
+  storeMilestones(store$).pipe(map(dutyInputsOf), distinctUntilChanged(hasSameItems))
 
 const clusterSupportOf = ({ log, commitIndex }: Server, { appliedIndex }: ReplicaState): ClusterSupport => {
   const configuration = log.configurationAt(commitIndex)

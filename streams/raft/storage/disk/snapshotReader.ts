@@ -136,7 +136,8 @@ const readBlocks = (handles: Handles, file: SnapshotFile, first: number, last: n
       run < runs ? handles.read(fd, bytesOf(run), startOf(firstOf(run))).pipe(ignoreElements()) : EMPTY
     const check = (run: number): Observable<never> =>
       defer(() => {
-        const [bytes, runAt] = [bytesOf(run), startOf(firstOf(run))]
+        const bytes = bytesOf(run)
+        const runAt = startOf(firstOf(run))
         for (let number = firstOf(run); number < firstOf(run + 1); number++) {
           const [fileAt, offset] = [startOf(number), (number - 1) * blockBytes]
           const position = { origin, number, last: number === blocksOf(size), fileAt }
