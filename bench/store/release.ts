@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { build } from 'esbuild'
 import { commitOf } from '../../test/releases/commits.js'
 import { inDirectory } from '../processes.js'
@@ -138,6 +138,8 @@ export const bundleReplica = async (folder: string, program: string, outfile: st
     platform: 'node',
     format: 'esm',
     packages: 'external',
+    // Like the package, it holds the few functions of fp-ts that are in use. Loading all of them would lengthen a start.
+    alias: { 'fp-ts': resolve('node_modules/fp-ts/es6/index.js') },
     logOverride: { 'import-is-undefined': 'silent' },
   })
   return outfile

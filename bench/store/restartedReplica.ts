@@ -29,15 +29,26 @@ const found = await store.read((state) => state.bank.range('owner', {}).size + s
 let seed = 1
 const score = (): Promise<unknown> => store.dispatch(bank.scored(String((seed = (seed * 48_271) % 2_147_483_647) % rows))).result()
 
-const scoreUntil = async (isDone: (commands: number) => boolean | Promise<boolean>): Promise<void> => {
-  for (let commands = 0; !(await isDone(commands)); commands += callers) await Promise.all(Array.from({ length: callers }, score))
+/** The log index at which each round of the callers has ended. */
+const rounds: number[] = []
+
+const scoreUntil = async (isDone: (snapshotIndex: number) => boolean): Promise<void> => {
+  for (;;) {
+    await Promise.all(Array.from({ length: callers }, score))
+    const { log } = await firstValueFrom(store.raft.state$)
+    rounds.push(log.lastIndex)
+    if (isDone(log.base.index)) return
+  }
 }
+
+/** These include the commands that came while the snapshot was written, because a start replays them too. */
+const commandsAfter = (snapshotIndex: number): number => callers * rounds.filter((index) => index > snapshotIndex).length
 
 /** Ends when Raft's snapshot has all rows. */
 const fill = async (): Promise<void> => {
   for (let from = 0; from < rows; from += rowsPerCommand) await store.dispatch(bank.filled(from)).result()
   const { lastApplied } = await firstValueFrom(store.raft.state$)
-  await scoreUntil(async () => (await firstValueFrom(store.raft.state$)).log.base.index >= lastApplied)
+  await scoreUntil((snapshotIndex) => snapshotIndex >= lastApplied)
 }
 
 const kill = (): unknown => process.kill(process.pid, 'SIGKILL')
@@ -47,7 +58,7 @@ if (task === 'start') {
   console.log(JSON.stringify({ seconds: process.uptime(), peakMiB: process.resourceUsage().maxRSS >> 10 }))
 } else if (found === 0) await fill()
 
-if (task === 'kill' || task === 'close') await scoreUntil((commands) => commands >= 15_000)
+if (task === 'kill' || task === 'close') await scoreUntil((snapshotIndex) => commandsAfter(snapshotIndex) >= 15_000)
 if (task === 'close') await firstValueFrom(store.close())
 if (task === 'worst') {
   // The replay is longest when the next snapshot of either kind begins.
