@@ -1,4 +1,5 @@
 import { freeze } from 'immer'
+import { hasSameItems } from '../../hasSameItems.js'
 import type { Search } from '../query/tracking.js'
 import type { RootReducer } from '../reduce/rootReducer.js'
 import { isRecord, partAt, type PlacedTable, type State, withField, withPartAt } from '../values/state.js'
@@ -43,8 +44,8 @@ export const emptyJoin = ({ tables, initial }: Pick<RootReducer, 'tables' | 'ini
  */
 export const joinResults = (before: JoinedState, received: State, results: ReadonlyArray<PackedResult>, initial: State): JoinedState => {
   const slices = Object.freeze(slicesIn(received))
-  const tables = isSameList(results, before.results) ? before.tables : before.tables.map((table) => withRowsOf(results, table))
-  const hasSameSlices = before.slices !== null && isSameList(Object.entries(slices).flat(), Object.entries(before.slices).flat())
+  const tables = hasSameItems(results, before.results) ? before.tables : before.tables.map((table) => withRowsOf(results, table))
+  const hasSameSlices = before.slices !== null && hasSameItems(Object.entries(slices).flat(), Object.entries(before.slices).flat())
   const hasSameTables = tables.every(({ table }, i) => table === before.tables[i]!.table)
   const join = (state: State, { path, table }: PlacedTable): State => {
     const [name] = path
@@ -55,9 +56,6 @@ export const joinResults = (before: JoinedState, received: State, results: Reado
   return { state: hasSameSlices && hasSameTables ? before.state : tables.reduce(join, slices), slices, results, tables }
 }
 
-export const isSameList = (a: ReadonlyArray<unknown>, b: ReadonlyArray<unknown>): boolean =>
-  a.length === b.length && a.every((item, i) => item === b[i])
-
 const withRowsOf = (results: ReadonlyArray<PackedResult>, { path, table, rows: before }: JoinedTable): JoinedTable => {
   const rows = new Map(results.flatMap((result) => rowsOf(result, path)))
   const changed = [...new Set([...before.keys(), ...rows.keys()])].filter((key) => before.get(key) !== rows.get(key))
@@ -67,7 +65,7 @@ const withRowsOf = (results: ReadonlyArray<PackedResult>, { path, table, rows: b
 const rowsOf = (result: PackedResult, path: PlacedTable['path']): ReadonlyArray<readonly [string, unknown]> =>
   result.sources.flatMap((source) => {
     const { search } = source
-    if (search === null || !isSameList(search.table, path)) return []
+    if (search === null || !hasSameItems(search.table, path)) return []
     return search.method === 'get'
       ? [[search.args[0] as string, partOf(result, source)] as const]
       : pairsOf(partOf(result, source) as PackedRows)
@@ -147,7 +145,7 @@ export const createSourceSelector = (result: PackedResult, source: RowSource): (
       const row = rowAt(key, sent.get(key))
       edited.rows.set(key, row)
       edited.table = table[internals].withRow(key, row)
-      if (!isSameList(orderOf(table), orderOf(edited.table))) delete edited.found
+      if (!hasSameItems(orderOf(table), orderOf(edited.table))) delete edited.found
       if (edited.found?.has(key) === true) edited.found.set(key, row)
     }
     edited.optimistic = optimistic

@@ -1,3 +1,4 @@
+import { hasSameItems } from '../../hasSameItems.js'
 import { type AnyRecord, shapeOf } from '../values/diff.js'
 import { gapsBetween } from '../values/gaps.js'
 import type { IndexDefinition } from '../rows/contents.js'
@@ -85,11 +86,7 @@ export class DependencyIndex<Dependent> {
 
 type Bounds<Dependent> = Map<string | null, DependencyIndex<Dependent>>
 
-const hasSameKeys = (a: AnyRecord, b: AnyRecord): boolean => {
-  const former = Object.keys(a)
-  const next = Object.keys(b)
-  return former.length === next.length && former.every((key, i) => key === next[i])
-}
+const hasSameKeys = (a: AnyRecord, b: AnyRecord): boolean => hasSameItems(Object.keys(a), Object.keys(b))
 
 const own = (parts: AnyRecord, key: string): unknown => (Object.hasOwn(parts, key) ? parts[key] : undefined)
 

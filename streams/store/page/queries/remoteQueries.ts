@@ -15,6 +15,7 @@ import {
   Subject,
   takeUntil,
 } from 'rxjs'
+import { hasSameItems } from '../../../../src/hasSameItems.js'
 import {
   currentResult,
   lastResult,
@@ -25,14 +26,7 @@ import {
   type SubscriptionsEvent,
   type SubscriptionsState,
 } from '../../../../src/store/page/subscriptions.js'
-import {
-  addsRows,
-  emptyJoin,
-  isSameList,
-  type JoinedState,
-  joinResults,
-  type StateLayers,
-} from '../../../../src/store/page/optimisticRows.js'
+import { addsRows, emptyJoin, type JoinedState, joinResults, type StateLayers } from '../../../../src/store/page/optimisticRows.js'
 import { maxStoredResults, type PageMessage, type QueryLimits } from '../../../../src/store/page/messages.js'
 import {
   hasValue,
@@ -222,6 +216,6 @@ class QueryClient implements PageQueries {
   #keep(): void {
     const kept = new Map([...this.#state.results].flatMap(([key, result]) => (hasValue(result) ? [[key, result] as const] : [])))
     for (const key of this.live()) if (!hasValue(liveResult(this.#state, key)!)) this.refusals++
-    if (!isSameList([...kept].flat(), [...this.kept$.value].flat())) this.kept$.next(kept)
+    if (!hasSameItems([...kept].flat(), [...this.kept$.value].flat())) this.kept$.next(kept)
   }
 }

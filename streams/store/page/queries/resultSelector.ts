@@ -1,5 +1,6 @@
 import type { Patch } from 'immer'
-import { createSourceSelector, isSameList, SelectedRows, type StateLayers } from '../../../../src/store/page/optimisticRows.js'
+import { hasSameItems } from '../../../../src/hasSameItems.js'
+import { createSourceSelector, SelectedRows, type StateLayers } from '../../../../src/store/page/optimisticRows.js'
 import { hasValue, loadingResult, type PackedResult, type QueryResult, type WireResult } from '../../../../src/store/query/results.js'
 import { applyPatches } from '../../../../src/store/values/applyPatches.js'
 import { shallow } from '../../read/shallow.js'
@@ -47,7 +48,7 @@ const unpack = (result: PackedResult, layers: StateLayers, last: Unpacked | unde
   const selectors = last?.result === result ? last.selectors : result.sources.map((source) => createSourceSelector(result, source))
   const parts = selectors.map((select, i) => reuseIfEqual(select(layers), last?.parts[i]))
   const patches = result.sources.map(({ at }, i): Patch => ({ op: 'replace', path: [...at], value: parts[i] }))
-  const isSame = last !== undefined && last.result.value === result.value && isSameList(parts, last.parts)
+  const isSame = last !== undefined && last.result.value === result.value && hasSameItems(parts, last.parts)
   return { result, layers, selectors, parts, value: isSame ? last.value : applyPatches(result.value, patches) }
 }
 
@@ -58,4 +59,4 @@ const reuseIfEqual = (part: unknown, former: unknown): unknown =>
   part !== former && part instanceof SelectedRows && former instanceof SelectedRows && isSameSelection(part, former) ? former : part
 
 const isSameSelection = (a: SelectedRows, b: SelectedRows): boolean =>
-  a.next === b.next && isSameList([...a.values()], [...b.values()]) && isSameList([...a.keys()], [...b.keys()])
+  a.next === b.next && hasSameItems([...a.values()], [...b.values()]) && hasSameItems([...a.keys()], [...b.keys()])
