@@ -7,11 +7,14 @@ import { createPacer, type Lines, linesIn, noLines, textsIn } from '../rows/line
 import { tableOf } from '../table/table.js'
 import { partAt, type State, tablesIn, withPartAt } from '../values/state.js'
 import { internals, isTable } from '../values/tableInternals.js'
-import { indexesMark } from './stateLines.js'
+import { indexesMark, serializeState, type StoredHashOf } from './stateLines.js'
 
 /*
- * The indexes that follow the state in a snapshot, so that a start need not sort them again. A reader may ignore them.
+ * The hashes and the indexes of the tables in a snapshot, so that a start need not compute and sort them again. A hash
+ * is in the heading of its table, and the indexes follow the state. A reader may ignore both.
  *
+ *   bookings→table {"indexes":[["owner"]],"bytes":10,"writer":"n1","hash":3054}
+ *   (the rest of the state)
  *   indexes
  *   {"encoding":1,"writer":"n1","path":["box","bookings"],"name":"owner","fields":["owner"],"leftOut":0}
  *   tann→b17→
@@ -31,8 +34,9 @@ const Heading = t.type({
   leftOut: t.number,
 })
 
-/** The lines of all built indexes, some at a time. `writer` is the id of this server. */
-export function* serializeIndexes(state: State, writer: string): Generator<string, void> {
+/** The lines of a state, with its hashes and all its built indexes. `writer` is the id of this server. */
+export function* serializeWithIndexes(state: State, writer: string): Generator<string | null, void> {
+  yield* serializeState(state, ({ counted, hash }) => ({ ...counted, writer, hash }))
   yield indexesMark
   for (const { path, table } of tablesIn(state))
     for (const { name, fields, withNull, leftOut = 0, entries } of table[internals].contents.indexes) {
@@ -42,6 +46,14 @@ export function* serializeIndexes(state: State, writer: string): Generator<strin
       yield '\n'
     }
 }
+
+const StoredHash = t.type({ writer: t.string, hash: t.number })
+
+/** Takes the stored hashes of the servers for which `isTrusted` returns true. */
+export const storedHashesOf =
+  (isTrusted: (writer: string) => boolean): StoredHashOf =>
+  (heading) =>
+    StoredHash.is(heading) && isTrusted(heading.writer) ? heading.hash : undefined
 
 export interface IndexedState {
   readonly state: State
@@ -94,6 +106,15 @@ export function* findWrongIndex(state: State): TimeSliced<string | null> {
   return null
 }
 
+/** Compares the hash of each table with its rows. Returns the place of a table where they differ, or null. */
+export function* findWrongHash(state: State): TimeSliced<string | null> {
+  for (const { path, table } of tablesIn(state)) {
+    const { rows, hash } = table[internals].contents
+    if ((hash | 0) !== (yield* hashIfSorted(rows))) return path.join('.')
+  }
+  return null
+}
+
 /** What the rows demand of an index. A sum of hashes does not depend on the order, so nothing has to be sorted. */
 interface IndexSummary {
   readonly index: Index
@@ -117,17 +138,17 @@ function* summarizeRows({ rows, indexes }: Contents): TimeSliced<ReadonlyArray<I
   return summaries
 }
 
-function* hashIfSorted(entries: Lines): TimeSliced<number | null> {
+function* hashIfSorted(lines: Lines): TimeSliced<number | null> {
   const isPauseDue = createPacer()
   let hash = 0
   let last = ''
-  for (const entry of linesIn(entries)) {
-    if (entry <= last) return null
-    last = entry
-    hash = addHash(hash, entry)
-    if (isPauseDue(entry.length)) yield
+  for (const line of linesIn(lines)) {
+    if (line <= last) return null
+    last = line
+    hash = addHash(hash, line)
+    if (isPauseDue(line.length)) yield
   }
   return hash
 }
 
-const addHash = (sum: number, entry: string): number => (sum + hashOfLine(entry)) | 0
+const addHash = (sum: number, line: string): number => (sum + hashOfLine(line)) | 0

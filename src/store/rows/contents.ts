@@ -83,9 +83,10 @@ export function* buildContents(sorted: Iterable<string | null>): TimeSliced<Cont
   let hash = 0
   function* summed(): Generator<string | null, void> {
     for (const line of sorted) {
-      rowBytes += bytesOfLine(line ?? undefined)
-      hash = (hash + hashOfLine(line ?? undefined)) >>> 0
       yield line
+      if (line === null) continue
+      rowBytes += bytesOfText(line)
+      hash = (hash + hashOfLine(line)) >>> 0
     }
   }
   const rows = yield* buildTree(summed())

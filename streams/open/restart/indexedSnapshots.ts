@@ -19,7 +19,14 @@ import { CannotApply } from '../../../src/store/format/cannotApply.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
 import type { UnindexedRows } from '../../../src/store/log/restartPolicy.js'
-import { countUnindexedBytes, findWrongIndex, parseIndexes, serializeIndexes } from '../../../src/store/log/storedIndexes.js'
+import {
+  countUnindexedBytes,
+  findWrongHash,
+  findWrongIndex,
+  parseIndexes,
+  serializeWithIndexes,
+  storedHashesOf,
+} from '../../../src/store/log/storedIndexes.js'
 import type { LineReader } from '../../../src/store/rows/lineReader.js'
 import type { State } from '../../../src/store/values/state.js'
 import { describeThrown } from '../../base/text/thrown.js'
@@ -27,7 +34,7 @@ import type { StateInPieces } from '../../raft/stateMachine/snapshotInPieces.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import type { TextFile } from '../../raft/storage/disk/textFile.js'
 import { paced } from '../../service/hashCheck/paced.js'
-import { encodeInPieces, inPieces, restoreReplica } from '../../store/log/snapshots.js'
+import { inPieces, restoreReplica } from '../../store/log/snapshots.js'
 
 /*
  * Snapshots with their indexes. A wrong index must neither spread nor last, so each one is compared with its rows:
@@ -35,11 +42,13 @@ import { encodeInPieces, inPieces, restoreReplica } from '../../store/log/snapsh
  *   built by another server   before it is used. A wrong one is built anew.
  *   built by this server      in the background. A wrong one stops the server, because reducers and live queries
  *                             already hold it. The next start builds it anew.
+ *
+ * The stored hash of a table is treated like an index of this server. That of another server is ignored.
  */
 
 export interface IndexedSnapshotsOptions {
   readonly id: string
-  /** Holds the log index up to which the snapshots of this server may have a wrong index. */
+  /** Holds the log index up to which the snapshots of this server may have a wrong index or hash. */
   readonly wrongIndexesFile: TextFile
   readonly warn: (message: string) => void
   readonly scheduler: SchedulerLike
@@ -53,7 +62,7 @@ export interface IndexedSnapshots {
   readonly unindexed: () => UnindexedRows
   /** Reports that the state machine has begun with a result of `restore`. */
   readonly onUsed: (replica: ReplicaState) => void
-  /** Runs the comparisons in the background, and fails for a wrong index. */
+  /** Runs the comparisons in the background, and fails for a wrong index or hash. */
   readonly compare: (present: () => ReplicaState) => Observable<never>
 }
 
@@ -67,13 +76,17 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
   let unindexed: UnindexedRows = { index: 0, bytes: 0 }
 
   function* restore(reader: LineReader, index: number, config: MachineConfig): TimeSliced<ReplicaState> {
-    const writers = new Set<string | null>()
+    let needsComparison = false
+    const trusts = (writer: string | null): boolean => {
+      const isTrusted = writer === id && index > wrongUpTo
+      needsComparison ||= isTrusted
+      return isTrusted
+    }
     function* withStoredIndexes(rows: State): TimeSliced<State> {
       try {
         const { state, writer } = yield* parseIndexes(reader, rows, config.rootReducer.initial)
-        const wrong = writer === id && index > wrongUpTo ? null : yield* findWrongIndex(state)
+        const wrong = trusts(writer) ? null : yield* findWrongIndex(state)
         if (wrong !== null) throw new Error(`The index ${wrong} differs from its rows.`)
-        writers.add(writer)
         return state
       } catch (error) {
         warn(`${id} builds its indexes anew, because it cannot use the stored ones. ${describeThrown(error)}`)
@@ -85,20 +98,15 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
       unindexed = { index, bytes: countUnindexedBytes(state, config.rootReducer.initial) }
       return state
     }
-    const replica = yield* restoreReplica({ index: logIndex(index), data: reader.data }, config, reader, addIndexes)
-    if (writers.has(id)) unchecked.add(replica)
+    const replica = yield* restoreReplica({ index: logIndex(index), data: reader.data }, config, reader, storedHashesOf(trusts), addIndexes)
+    if (needsComparison) unchecked.add(replica)
     return replica
   }
 
-  const stop = (wrong: string, appliedIndex: number): Observable<never> =>
+  const stop = (problem: string, appliedIndex: number): Observable<never> =>
     concat(
       wrongIndexesFile.write(`${appliedIndex}\n`),
-      throwError(
-        () =>
-          new CannotApply(
-            `The stored index ${wrong} differs from its rows. Start this server again: it then builds the index anew. If it has led since its start, check the commands of that time.`,
-          ),
-      ),
+      throwError(() => new CannotApply(problem)),
     )
 
   return {
@@ -109,28 +117,28 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
         tap((text) => (wrongUpTo = Number(text))),
         ignoreElements(),
       ),
-    inPieces: (replica) => withIndexes(replica, id),
+    inPieces: (replica) =>
+      supports(replica, 'restarts') ? inPieces(replica, (state) => serializeWithIndexes(state, id)) : inPieces(replica),
     onUsed: (replica) => used$.next(replica),
     compare: (present) => {
-      const wrong$ = paced(scheduler, () => byTime(scheduler, findWrongIndex(present().state)))
+      const problem$ = paced(scheduler, () => byTime(scheduler, compareWithRows(present().state)))
       return used$.pipe(
         map((replica) => (unchecked.has(replica) ? Math.ceil(replica.stateBytes / bytesPerDelayMs) : null)),
-        switchMap((delayMs) => (delayMs === null ? EMPTY : wrong$.pipe(subscribeOn(scheduler, delayMs)))),
-        filter((wrong) => wrong !== null),
-        concatMap((wrong) => stop(wrong, present().appliedIndex)),
+        switchMap((delayMs) => (delayMs === null ? EMPTY : problem$.pipe(subscribeOn(scheduler, delayMs)))),
+        filter((problem) => problem !== null),
+        concatMap((problem) => stop(problem, present().appliedIndex)),
       )
     },
   }
 }
 
-const withIndexes = (replica: ReplicaState, writer: string): StateInPieces => {
-  const plain = inPieces(replica)
-  if (!supports(replica, 'restarts')) return plain
-  return {
-    ...plain,
-    *pieces() {
-      yield* { [Symbol.iterator]: plain.pieces }
-      yield* encodeInPieces(serializeIndexes(replica.state, writer))
-    },
-  }
+/** Returns the message for the first index or hash that differs from its rows, or null. */
+function* compareWithRows(state: State): TimeSliced<string | null> {
+  const index = yield* findWrongIndex(state)
+  if (index !== null)
+    return `The stored index ${index} differs from its rows. Start this server again: it then builds the index anew. If it has led since its start, check the commands of that time.`
+  const table = yield* findWrongHash(state)
+  if (table !== null)
+    return `The stored hash of ${table} differs from its rows. Start this server again: it then computes the hash anew, and the next hash check shows whether its rows differ from those of the other servers.`
+  return null
 }

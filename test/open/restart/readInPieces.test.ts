@@ -2,8 +2,8 @@ import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { BehaviorSubject, of, VirtualTimeScheduler } from 'rxjs'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { parseState, serializeState } from '../../../src/store/log/stateLines.js'
-import { findWrongIndex, parseIndexes, serializeIndexes } from '../../../src/store/log/storedIndexes.js'
+import { parseState } from '../../../src/store/log/stateLines.js'
+import { findWrongHash, findWrongIndex, parseIndexes, serializeWithIndexes, storedHashesOf } from '../../../src/store/log/storedIndexes.js'
 import { type LineReader, readLine } from '../../../src/store/rows/lineReader.js'
 import { linesIn } from '../../../src/store/rows/lines.js'
 import { type State, tablesIn } from '../../../src/store/values/state.js'
@@ -21,7 +21,7 @@ const rows = fc.dictionary(text, fc.record({ tags: fc.array(text, { maxLength: 3
 const stateOf = (alone: State, inner: State) =>
   atOnce(buildOwnIndexes({ initial }, { alone: tableFrom(alone), box: { inner: tableFrom(inner) } }))
 
-const storedTextOf = (state: State) => [...serializeState(state), ...serializeIndexes(state, 'n1')].join('')
+const storedTextOf = (state: State) => [...serializeWithIndexes(state, 'n1')].join('')
 
 const contentsOf = (state: State) =>
   tablesIn(state).map((placed) => {
@@ -30,22 +30,25 @@ const contentsOf = (state: State) =>
     return { ...contents, rows: [...linesIn(contents.rows)], indexes }
   })
 
-function* parse(reader: LineReader) {
-  return (yield* parseIndexes(reader, yield* parseState(reader), initial)).state
+function* parse(reader: LineReader, isTrusted = false) {
+  const storedHashOf = storedHashesOf(() => isTrusted)
+  return (yield* parseIndexes(reader, yield* parseState(reader, storedHashOf), initial)).state
 }
 
 it('pieces of any length give the rows, sizes, hashes and indexes that were built from the values', () => {
   fc.assert(
-    fc.property(rows, rows, fc.integer({ min: 20, max: 5_000 }), (alone, inner, pieceBytes) => {
+    fc.property(rows, rows, fc.integer({ min: 20, max: 5_000 }), fc.boolean(), (alone, inner, pieceBytes, isTrusted) => {
       const state = stateOf(alone, inner)
       const bytes = new TextEncoder().encode(storedTextOf(state))
       const scheduler = new VirtualTimeScheduler()
       const results: State[] = []
       const read = (offset: number) => of(bytes.slice(offset, offset + pieceBytes))
-      readInPieces({ size: bytes.length, read }, parse, scheduler).subscribe((result) => results.push(result))
+      readInPieces({ size: bytes.length, read }, (reader) => parse(reader, isTrusted), scheduler).subscribe((result) =>
+        results.push(result),
+      )
       scheduler.flush()
       expect(results.map(contentsOf)).toEqual([contentsOf(state)])
-      expect(atOnce(findWrongIndex(results[0]!))).toBeNull()
+      expect([atOnce(findWrongIndex(results[0]!)), atOnce(findWrongHash(results[0]!))]).toEqual([null, null])
     }),
     { numRuns: 40 },
   )
@@ -59,6 +62,11 @@ it.each([
 ])('the comparison of an index with its rows finds %s', (_, right, wrong, name) => {
   const data = Buffer.from(storedTextOf(stateOf({}, { k: { tags: ['a', 'b'] } })).replace(right, wrong))
   expect(atOnce(findWrongIndex(atOnce(parse({ data }))))).toBe(`${name} of box.inner`)
+})
+
+it('only a trusted hash is taken from the snapshot, and the comparison finds a row that has changed under it', () => {
+  const data = Buffer.from(storedTextOf(stateOf({}, { k: { tags: [], text: 'right' } })).replace('right', 'wrong'))
+  expect([true, false].map((isTrusted) => atOnce(findWrongHash(atOnce(parse({ data }, isTrusted)))))).toEqual(['box.inner', null])
 })
 
 it('asks for the next piece before it parses the previous one, and for no more than that', () => {

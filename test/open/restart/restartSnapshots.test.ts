@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { crc32 } from 'node:zlib'
 import { firstValueFrom } from 'rxjs'
+import { digestOf } from '../../../src/store/values/digest.js'
 import { memorySink } from '../../../streams/open/archive/memorySink.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { seeded } from '../../../streams/testing/random.js'
@@ -176,16 +177,41 @@ describe('a restart snapshot', () => {
   })
 })
 
+/** Changes the restart snapshot, under a valid checksum. */
+const editedMachine = async (edit: (text: string) => string) => {
+  const machine = await closedMachine()
+  const bytes = Buffer.from(`${edit(machine.bytesOf(restartFile).subarray(0, -4).toString())}....`)
+  bytes.writeUInt32BE(crc32(bytes.subarray(0, -4)), bytes.length - 4)
+  machine.directory.open(restartFile, 'w').write(bytes, 0)
+  return machine
+}
+
+describe('the stored hash of a table', () => {
+  const withWrongHash = (text: string) => text.replace(/("writer":"n1","hash"):\d+/, '$1:7')
+  const hashOf = async ({ read }: Awaited<ReturnType<Machine['open']>>) => digestOf({ notes: await read() })
+
+  it.each([
+    ['with its indexes', withWrongHash],
+    ['without indexes', (text: string) => withWrongHash(text).replace(/\nindexes\n[^]*/, '\n')],
+  ])('that is wrong stops its own server once, and is then computed anew: %s', async (_, edit) => {
+    const right = await hashOf(await (await closedMachine()).open())
+    const machine = await editedMachine(edit)
+    const { store } = await machine.open()
+    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('hash of notes') })
+    const again = await machine.open()
+    await machine.run(5_000)
+    expect(await hashOf(again)).toEqual(right)
+  })
+
+  it('is ignored if it comes from another server', async () => {
+    const machine = await editedMachine((text) => withWrongHash(text).replaceAll('"writer":"n1"', '"writer":"n2"'))
+    expect(await hashOf(await machine.open())).toEqual(await hashOf(await (await closedMachine()).open()))
+  })
+})
+
 describe('a stored index', () => {
-  /** Gives the first row another owner in the index, under a valid checksum. */
-  const withWrongIndex = async (edit = (text: string) => text) => {
-    const machine = await closedMachine()
-    const text = machine.bytesOf(restartFile).subarray(0, -4).toString()
-    const bytes = Buffer.from(`${edit(text.replace('tZoë\tn0\t', 'tAnn\tn0\t'))}....`)
-    bytes.writeUInt32BE(crc32(bytes.subarray(0, -4)), bytes.length - 4)
-    machine.directory.open(restartFile, 'w').write(bytes, 0)
-    return machine
-  }
+  /** Gives the first row another owner in the index. */
+  const withWrongIndex = (edit = (text: string) => text) => editedMachine((text) => edit(text.replace('tZoë\tn0\t', 'tAnn\tn0\t')))
 
   it('that is wrong stops its own server once, and is then built anew', async () => {
     const machine = await withWrongIndex()
@@ -200,7 +226,7 @@ describe('a stored index', () => {
     ['another server', '"writer":"n1"', '"writer":"n2"', 1],
     ['another encoding', '"encoding":1', '"encoding":2', 0],
   ])('that is wrong and comes from %s is never used', async (_, own, other, warnings) => {
-    const machine = await withWrongIndex((text) => text.replace(own, other))
+    const machine = await withWrongIndex((text) => text.replaceAll(own, other))
     const { read } = await machine.open()
     expect([(await read()).by('owner', 'Zoë').size, machine.warnings.length]).toEqual([10, warnings])
   })
