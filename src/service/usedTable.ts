@@ -64,13 +64,13 @@ export class UsedTable<K, V> {
   }
 
   /** These entries, one by one. */
-  *entriesAfter(index: number): Generator<readonly [name: K, used: Used<V>], void> {
-    for (const [usedAt, name] of this.byUse.copy().entries(index)) if (usedAt > index) yield [name, this.byName.get(name)!]
+  entriesAfter(index: number): Generator<readonly [name: K, used: Used<V>], void> {
+    return inOrder(this.byUse.copy(), this.byName.copy(), index)
   }
 
   /** All entries, the longest unused first. You may visit them slowly. */
   inOrderOfUse(): { readonly size: number; readonly entries: Iterable<readonly [name: K, used: Used<V>]> } {
-    return { size: this.size, entries: inOrder(this.byUse.copy(), this.byName.copy()) }
+    return { size: this.size, entries: inOrder(this.byUse.copy(), this.byName.copy(), -Infinity) }
   }
 
   /** A separate tree with the entries by name. */
@@ -100,6 +100,10 @@ export class UsedTable<K, V> {
   }
 }
 
-function* inOrder<K, V>(byUse: SortedTree<number, K>, byName: SortedTree<K, Used<V>>): Generator<readonly [K, Used<V>], void> {
-  for (const name of byUse.values()) yield [name, byName.get(name) as Used<V>]
+function* inOrder<K, V>(
+  byUse: SortedTree<number, K>,
+  byName: SortedTree<K, Used<V>>,
+  after: number,
+): Generator<readonly [K, Used<V>], void> {
+  for (const [usedAt, name] of byUse.entries(after)) if (usedAt > after) yield [name, byName.get(name)!]
 }
