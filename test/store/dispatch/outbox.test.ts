@@ -101,6 +101,21 @@ const loopByHand = () => {
   return { clock, turn, pass: (ms: number): void => void (host.nowMs += ms) }
 }
 
+it('a single caller has its outcome before the work that was scheduled after the answer', async () => {
+  const { clock, turn } = loopByHand()
+  const { outbox, answer } = outboxWith({ clock })
+  const order: string[] = []
+  const outcome = outbox.add(rootReducer.validate(list.added('a'))).outcome()
+  void outcome.then(() => order.push('caller'))
+  await turn()
+  answer(registered(7))
+  clock.schedule(() => answer(reduced(8, null)))
+  clock.schedule(() => order.push('other work'))
+  await turn()
+  await turn()
+  expect(order).toEqual(['caller', 'other work'])
+})
+
 describe('the batch after one with several callers', () => {
   it('waits for them after their slow callbacks, and no longer than it may', async () => {
     const { clock, turn, pass } = loopByHand()
