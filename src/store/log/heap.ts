@@ -7,7 +7,7 @@ import { measureSliced } from '../values/measure.js'
 import type { Contents } from '../rows/contents.js'
 import type { Lines } from '../rows/lines.js'
 import { areCounted, withCountedIndexes } from '../table/counted.js'
-import { internals, isTable } from '../values/tableInternals.js'
+import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import { partAt, type PlacedTable, type State } from '../values/state.js'
 
 /* Stops a server with a clear error before new indexes would make it run out of memory. */
@@ -72,10 +72,18 @@ const measureUncounted = (tables: ReadonlyArray<PlacedTable>, state: State): num
   let length = 0
   for (const { path } of tables) {
     const table = partAt(state, path)
-    if (isTable(table)) length += uncountedLengthOf(table[internals].contents)
+    if (isTable(table)) length += measureTable(table)
   }
   uncountedLengths.set(state, { tables, length })
   return length
+}
+
+/** A command changes few tables, so only those are measured again. */
+const measuredTables = new WeakMap<AnyTable, number>()
+
+const measureTable = (table: AnyTable): number => {
+  if (!measuredTables.has(table)) measuredTables.set(table, uncountedLengthOf(table[internals].contents))
+  return measuredTables.get(table)!
 }
 
 /** The characters of the built indexes that the log does not name. */

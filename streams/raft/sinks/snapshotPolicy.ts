@@ -274,8 +274,9 @@ class Policy {
    * nothing to add up.
    */
   #isLong(log: Server['log'], index: LogIndex, part = 1): boolean {
-    const [everyEntries, everyBytes] = [part * this.everyEntries, part * this.everyBytes]
-    return index - log.base.index >= everyEntries || (log.bytes >= everyBytes && log.bytes - log.bytesFrom(after(index)) >= everyBytes)
+    if (index - log.base.index >= part * this.everyEntries) return true
+    const everyBytes = part * this.everyBytes
+    return log.bytes >= everyBytes && log.bytes - log.bytesFrom(after(index)) >= everyBytes
   }
 
   /** By default the log must have grown in proportion to the last snapshot (thesis §5.1.2). */

@@ -66,7 +66,9 @@ const readRequestVoteReply: Read = (reader, { from, to, number: re, term }) =>
   either.right({ _tag: 'RequestVoteReply', from, to, re, term, voteGranted: reader.flag() })
 
 const readAppendEntries: Read = (reader, { from, to, number: seq, term }) => {
-  const [prevLogIndex, prevLogTerm, leaderCommit] = [reader.u64(), reader.u48(), reader.u64()]
+  const prevLogIndex = reader.u64()
+  const prevLogTerm = reader.u48()
+  const leaderCommit = reader.u64()
   const entries = readEntries(reader.rest(), maxEntriesPerMessage)
   if (entries === null) return either.left(`the bytes after leaderCommit are not a run of ${maxEntriesPerMessage} entries at most`)
   if (bytesOfConfigurations(entries) > maxConfigurationBytes)
@@ -86,7 +88,9 @@ const readAppendEntries: Read = (reader, { from, to, number: seq, term }) => {
 }
 
 const readAppendEntriesReply: Read = (reader, { from, to, number: re, term }) => {
-  const [success, matchIndex, conflicts] = [reader.flag(), reader.u64(), reader.u8()]
+  const success = reader.flag()
+  const matchIndex = reader.u64()
+  const conflicts = reader.u8()
   if (conflicts > 2) return either.left(`conflict begins with ${conflicts}, not with 0, 1 or 2`)
   const index = conflicts === 0 ? 0 : reader.u64()
   const conflict = conflicts === 0 ? null : { term: conflicts === 1 ? null : reader.u48(), index }

@@ -1,17 +1,4 @@
-import {
-  EMPTY,
-  filter,
-  map,
-  merge,
-  type Observable,
-  type SchedulerLike,
-  share,
-  skipWhile,
-  switchMap,
-  take,
-  throttleTime,
-  timer,
-} from 'rxjs'
+import { EMPTY, filter, map, merge, type Observable, type SchedulerLike, skipWhile, switchMap, take, throttleTime, timer } from 'rxjs'
 import { inMiB, stateIsFull } from '../../../src/store/format/size.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -56,9 +43,8 @@ export const sizeWarnings = (
   heap: Heap | undefined,
   scheduler: SchedulerLike,
 ): Observable<string> => {
-  const replica$ = afterReplay(raft, store$).pipe(share())
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
-    replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
+    afterReplay(raft, store$.pipe(filter(isSo))).pipe(throttleTime(repeatMs, scheduler), map(say))
   const mismatch$ = storeMilestones(store$).pipe(
     changesOf(({ mismatch }) => mismatch),
     filter((mismatch) => mismatch !== null),

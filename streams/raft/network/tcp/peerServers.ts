@@ -118,7 +118,8 @@ export class PeerServers {
 
   private hear(group: number): void {
     const { session, peer: id } = this
-    const [endpoint, server] = [session.endpointOf(group), this.servers.get(group)!]
+    const endpoint = session.endpointOf(group)
+    const server = this.servers.get(group)!
     const { incarnation, run } = server
     if (run === null || endpoint === undefined || !this.isHeard(endpoint, server)) return
     const heard = { id, incarnation, run }
