@@ -58,7 +58,11 @@ if (task === 'start') {
   console.log(JSON.stringify({ seconds: process.uptime(), peakMiB: process.resourceUsage().maxRSS >> 10 }))
 } else if (found === 0) await fill()
 
-if (task === 'kill' || task === 'close') await scoreUntil((snapshotIndex) => commandsAfter(snapshotIndex) >= 15_000)
+if (task === 'kill' || task === 'close') {
+  await scoreUntil((snapshotIndex) => commandsAfter(snapshotIndex) >= 15_000)
+  // On a fast machine, more than that may come while the snapshot is written.
+  console.log(commandsAfter((await firstValueFrom(store.raft.state$)).log.base.index))
+}
 if (task === 'close') await firstValueFrom(store.close())
 if (task === 'worst') {
   // The replay is longest when the next snapshot of either kind begins.

@@ -35,7 +35,7 @@ export const restartSpeed = ({ against, rows: most, rounds }: ReleaseBenchOption
     const former = await replicaAt(against, folder, 'restartedReplica.ts')
     const present = await bundleReplica('.', 'restartedReplica.ts', join(folder, 'present.mjs'))
     const measure = (task: string, rows: number): Record<string, Spread> => {
-      for (const program of [former, present]) run(program, task, dataOf(program, rows), rows)
+      const commands = [former, present].map((program) => run(program, task, dataOf(program, rows), rows).trim())
       const pairs = Array.from({ length: rounds }, () => [start(former, rows), start(present, rows)] as const)
       const figures = {
         formerSeconds: spreadOf(pairs.map(([{ seconds }]) => ratio(seconds, 1))),
@@ -45,6 +45,7 @@ export const restartSpeed = ({ against, rows: most, rounds }: ReleaseBenchOption
         presentMiB: spreadOf(pairs.map(([, { peakMiB }]) => peakMiB)),
       }
       sayColumns(`  ${task}, ${rows} rows`, ...Object.values(figures).map(printSpread))
+      if (task !== 'worst') say(`    after ${commands.join(' and ')} commands since the snapshot`)
       return figures
     }
     say(`\nrestarts: ${against} and the present source, ${rounds} rounds`)
