@@ -80,10 +80,7 @@ export function* parseIndexes(reader: LineReader, state: State, initial: State):
   return indexed
 }
 
-/**
- * The size of the rows that a start must parse for the indexes of `initial`. It builds an index that a table lacks. And
- * if the log has not counted an index for the size of its table yet, the entry that does so is replayed.
- */
+/** The size of the tables for which a start must build an index of `initial`, or count one for the size limit. */
 export const countUnindexedBytes = (state: State, initial: State): number => {
   let bytes = 0
   for (const { path, table } of tablesIn(state)) {

@@ -60,7 +60,9 @@ export interface IndexedSnapshots {
   readonly inPieces: (replica: ReplicaState) => StateInPieces
   readonly restore: (reader: LineReader, index: number, config: MachineConfig) => TimeSliced<ReplicaState>
   readonly unindexed: () => UnindexedRows
-  /** Reports that the state machine has begun with a result of `restore`. */
+  /** True if a snapshot of this index is from before a comparison that has stopped this server. */
+  readonly mayBeWrong: (index: number) => boolean
+  /** Reports that the state machine has begun with this replica. Only a result of `restore` changes the comparison. */
   readonly onUsed: (replica: ReplicaState) => void
   /** Runs the comparisons in the background, and fails for a wrong index or hash. */
   readonly compare: (present: () => ReplicaState) => Observable<never>
@@ -70,22 +72,25 @@ export interface IndexedSnapshots {
 const bytesPerDelayMs = 30_000
 
 export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: IndexedSnapshotsOptions): IndexedSnapshots => {
-  const unchecked = new WeakSet<ReplicaState>()
+  /** For each result of `restore`: true if it has hashes or indexes that were not compared. */
+  const needsComparison = new WeakMap<ReplicaState, boolean>()
   const used$ = new Subject<ReplicaState>()
   let wrongUpTo = 0
   let unindexed: UnindexedRows = { index: 0, bytes: 0 }
+  const mayBeWrong = (index: number): boolean => index <= wrongUpTo
 
   function* restore(reader: LineReader, index: number, config: MachineConfig): TimeSliced<ReplicaState> {
-    let needsComparison = false
-    const trusts = (writer: string | null): boolean => {
-      const isTrusted = writer === id && index > wrongUpTo
-      needsComparison ||= isTrusted
-      return isTrusted
+    let hasDeferred = false
+    /** Leaves the comparison to the background if it may, and then returns true. */
+    const deferComparison = (writer: string | null): boolean => {
+      if (writer !== id || mayBeWrong(index)) return false
+      hasDeferred = true
+      return true
     }
     function* withStoredIndexes(rows: State): TimeSliced<State> {
       try {
         const { state, writer } = yield* parseIndexes(reader, rows, config.rootReducer.initial)
-        const wrong = trusts(writer) ? null : yield* findWrongIndex(state)
+        const wrong = deferComparison(writer) ? null : yield* findWrongIndex(state)
         if (wrong !== null) throw new Error(`The index ${wrong} differs from its rows.`)
         return state
       } catch (error) {
@@ -98,8 +103,9 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
       unindexed = { index, bytes: countUnindexedBytes(state, config.rootReducer.initial) }
       return state
     }
-    const replica = yield* restoreReplica({ index: logIndex(index), data: reader.data }, config, reader, storedHashesOf(trusts), addIndexes)
-    if (needsComparison) unchecked.add(replica)
+    const snapshot = { index: logIndex(index), data: reader.data }
+    const replica = yield* restoreReplica(snapshot, config, reader, storedHashesOf(deferComparison), addIndexes)
+    needsComparison.set(replica, hasDeferred)
     return replica
   }
 
@@ -111,6 +117,7 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
 
   return {
     restore,
+    mayBeWrong,
     unindexed: () => unindexed,
     open: () =>
       wrongIndexesFile.read().pipe(
@@ -123,7 +130,8 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
     compare: (present) => {
       const problem$ = paced(scheduler, () => byTime(scheduler, compareWithRows(present().state)))
       return used$.pipe(
-        map((replica) => (unchecked.has(replica) ? Math.ceil(replica.stateBytes / bytesPerDelayMs) : null)),
+        filter((replica) => needsComparison.has(replica)),
+        map((replica) => (needsComparison.get(replica) ? Math.ceil(replica.stateBytes / bytesPerDelayMs) : null)),
         switchMap((delayMs) => (delayMs === null ? EMPTY : problem$.pipe(subscribeOn(scheduler, delayMs)))),
         filter((problem) => problem !== null),
         concatMap((problem) => stop(problem, present().appliedIndex)),
@@ -132,13 +140,18 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
   }
 }
 
-/** Returns the message for the first index or hash that differs from its rows, or null. */
+/**
+ * Returns the message for the first hash or index that differs from its rows, or null. The hashes come first, because a
+ * damaged row would be blamed on an index, and may not even be JSON.
+ */
 function* compareWithRows(state: State): TimeSliced<string | null> {
-  const index = yield* findWrongIndex(state)
-  if (index !== null)
-    return `The stored index ${index} differs from its rows. Start this server again: it then builds the index anew. If it has led since its start, check the commands of that time.`
   const table = yield* findWrongHash(state)
   if (table !== null)
-    return `The stored hash of ${table} differs from its rows. Start this server again: it then computes the hash anew, and the next hash check shows whether its rows differ from those of the other servers.`
-  return null
+    return `The rows of ${table} differ from their stored hash. Start this server again: it then replays its log. If the rows are still wrong, a hash check raises an alarm after the next change. ${adviceForLeader}`
+  const index = yield* findWrongIndex(state)
+  return (
+    index && `The stored index ${index} differs from its rows. Start this server again: it then builds the index anew. ${adviceForLeader}`
+  )
 }
+
+const adviceForLeader = 'If this server has led since its start, check the commands of that time.'

@@ -78,6 +78,8 @@ export class RestartSnapshots {
       const header: unknown = JSON.parse(yield* readLine(reader))
       if (!Header.is(header)) throw new Error('Its first line is damaged.')
       if (header.entry !== nameOfEntry(server, header.index)) return null
+      // A replay may heal its rows.
+      if (snapshots.mayBeWrong(header.index)) return null
       // The archive then has a gap, which should end at Raft's snapshot and no later.
       if (header.unarchived.some(([, index]) => index <= server.log.base.index)) return null
       const replica = yield* snapshots.restore(reader, header.index, config)

@@ -197,10 +197,22 @@ describe('the stored hash of a table', () => {
     const right = await hashOf(await (await closedMachine()).open())
     const machine = await editedMachine(edit)
     const { store } = await machine.open()
-    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('hash of notes') })
+    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
     const again = await machine.open()
     await machine.run(5_000)
     expect(await hashOf(again)).toEqual(right)
+  })
+
+  it.each([
+    ['another text', '"text":"é', '"text":"è'],
+    ['another value in an index', '"owner":"Zoë"', '"owner":"Ann"'],
+    ['no JSON', '"text":"é', '"text"?"é'],
+  ])('finds a row with %s, and the next start heals it by a replay', async (_, right, wrong) => {
+    const machine = await editedMachine((text) => text.replace(right, wrong))
+    const { store } = await machine.open()
+    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
+    const { read } = await machine.open()
+    expect([...(await read())]).toEqual([...(await (await (await closedMachine()).open()).read())])
   })
 
   it('is ignored if it comes from another server', async () => {
