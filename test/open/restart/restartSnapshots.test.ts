@@ -267,6 +267,19 @@ it('a quiet store saves an index that a deployment has added, and saves it only 
   expect(saved.equals(await savedAfterOneCommand())).toBe(true)
 })
 
+it('a close saves a new index before any further entry is applied', async () => {
+  const machine = new Machine()
+  const first = await machine.open()
+  await first.write(10, 'x'.repeat(200_000))
+  await first.close()
+  const savedIndex = () => (JSON.parse(machine.bytesOf(restartFile).toString().split('\n', 1)[0]!) as { index: number }).index
+  const before = savedIndex()
+  const early = await machine.open({ slices: { notes: notesWith(table<Note>().index('owner').index('author', ['text'])) } })
+  await machine.run(50)
+  await early.close()
+  expect([savedIndex(), machine.bytesOf(restartFile).includes('"name":"author"')]).toEqual([before, true])
+})
+
 it('a store that has closed before the log counted its new index saves that count at its next close', async () => {
   const machine = new Machine()
   const first = await machine.open({ snapshots: { everyEntries: 8 } })
