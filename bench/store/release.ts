@@ -138,7 +138,7 @@ export const bundleReplica = async (folder: string, program: string, outfile: st
     platform: 'node',
     format: 'esm',
     packages: 'external',
-    // Like the package, it holds the few functions of fp-ts that are in use. Loading all of them would lengthen a start.
+    // Like the package, the bundle holds only the used parts of fp-ts. Loading all of it would lengthen a start.
     alias: { 'fp-ts': resolve('node_modules/fp-ts/es6/index.js') },
     logOverride: { 'import-is-undefined': 'silent' },
   })
