@@ -43,7 +43,7 @@ import { inPieces, restoreReplica } from '../../store/log/snapshots.js'
  *   built by this server      in the background. A wrong one stops the server, because reducers and live queries
  *                             already hold it. The next start builds it anew.
  *
- * The stored hash of a table is treated like an index of this server. That of another server is ignored.
+ * A table's hash that this server has stored is compared in the background too. Another server's hash is ignored.
  */
 
 export interface IndexedSnapshotsOptions {
