@@ -50,6 +50,8 @@ const defaults = { build: '', maxBytes: 64 << 20, scheduler: defaultClock, failu
 /** How long steps wait in the memory of the process. A process that is killed takes them along. */
 const gatherMs = 50
 const gatherBytes = 256 << 10
+/** Steps are encoded together, which takes less time than one by one. Each step keeps its states until then. */
+const maxGatheredSteps = 128
 const maxWaitingBytes = 4 << 20
 const maxNotes = 64
 /** A new file repeats the outline of the whole log. So the failures of many reducers begin only one in this time. */
@@ -115,7 +117,7 @@ const recorded = ({ inspect$, stopped$ }: Recorded, recorder: Recorder): Observa
 /** What the recorders of a process share. */
 class Recording {
   private readonly ring: Ring
-  private readonly wallNow: () => number
+  readonly wallNow: () => number
   private readonly run: number
   private resumesAt = Number.NEGATIVE_INFINITY
   private stalls: ReadonlyArray<Stall> = []
@@ -145,11 +147,11 @@ class Recording {
   }
 
   /** Begins a file with the state before a step. Null if there is none for now. */
-  begin({ at, before }: Inspection, group: number): OpenFile | null {
+  begin({ at, before }: Inspection, group: number, wallMs: number): OpenFile | null {
     if (at < this.resumesAt) return null
     const { build } = this.options
     const { run, stalls, failures } = this
-    const head: PartHead = { id: before.id, group, build, run, at, wallMs: this.wallNow(), stalls, failures }
+    const head: PartHead = { id: before.id, group, build, run, at, wallMs, stalls, failures }
     this.stalls = []
     this.failures = []
     if (failures.length > 0) this.failuresDueAt = at + gatherFailuresMs
@@ -175,6 +177,9 @@ class Recorder {
   private file: OpenFile | null = null
   private writer = new StepWriter()
   private last: Server | null = null
+  private readonly gathered: Inspection[] = []
+  /** The wall clock minus the server's clock, at the first of the gathered steps. */
+  private wallOffsetMs = 0
   private gathering = Subscription.EMPTY
 
   constructor(
@@ -183,16 +188,13 @@ class Recorder {
   ) {}
 
   see(step: Inspection): void {
-    if (this.recording.hasDueNotes(step.at) && this.file?.isOpen === true) this.end()
-    if (this.file?.isOpen !== true) {
-      this.file = this.recording.begin(step, this.group)
-      if (this.file === null) return
-      this.writer = new StepWriter()
-    }
-    this.writer.write(step)
-    this.last = step.after
-    if (this.writer.length >= Math.min(gatherBytes, this.file.fileBytes - this.file.length)) this.flush()
-    else if (this.gathering.closed) this.gathering = this.recording.options.scheduler.schedule(() => this.flush(), gatherMs)
+    const { recording } = this
+    if (recording.hasDueNotes(step.at)) this.end()
+    if (this.gathered.length === 0) this.wallOffsetMs = recording.wallNow() - step.at
+    this.gathered.push(step)
+    // A file begins at once, so that it gets the notes of this moment.
+    if (this.file?.isOpen !== true || this.gathered.length >= maxGatheredSteps) this.encodeGathered()
+    if (this.gathering.closed) this.gathering = recording.options.scheduler.schedule(() => this.flush(), gatherMs)
   }
 
   end(): void {
@@ -200,9 +202,29 @@ class Recorder {
     this.file?.end()
   }
 
-  /** Writes the gathered steps, and the digest of the state after them. */
   private flush(): void {
     this.gathering.unsubscribe()
+    this.encodeGathered()
+    this.writeBlock()
+  }
+
+  private encodeGathered(): void {
+    for (const step of this.gathered.splice(0)) this.encode(step)
+  }
+
+  private encode(step: Inspection): void {
+    if (this.file?.isOpen !== true) {
+      this.file = this.recording.begin(step, this.group, step.at + this.wallOffsetMs)
+      if (this.file === null) return
+      this.writer = new StepWriter()
+    }
+    this.writer.write(step)
+    this.last = step.after
+    if (this.writer.length >= Math.min(gatherBytes, this.file.fileBytes - this.file.length)) this.writeBlock()
+  }
+
+  /** Writes the encoded steps, and the digest of the state after them. */
+  private writeBlock(): void {
     const { file, last, writer } = this
     if (file === null || last === null || writer.length === 0) return
     const digest = Buffer.alloc(4)

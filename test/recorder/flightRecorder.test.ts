@@ -101,6 +101,13 @@ describe('a flight recorder', () => {
     for (const { why, steps } of parts()) expect([why, steps.length > 100]).toEqual([null, true])
   })
 
+  it('gives each file the wall clock of its first step, although the steps are encoded later', async () => {
+    const scheduler = Object.assign(new VirtualScheduler(), { wallNow: (): number => 1.8e12 + scheduler.now() })
+    await run(20_000, { maxBytes: 1 << 20 }, scheduler)
+    expect(parts().length).toBeGreaterThan(2)
+    for (const { wallMs, steps } of parts()) expect(wallMs).toBe(1.8e12 + steps[0]!.at)
+  })
+
   it('goes on without a disk, and says so once', async () => {
     const file = join(directory, 'file')
     writeFileSync(file, '')
