@@ -1,12 +1,4 @@
-import {
-  type MonoTypeOperatorFunction,
-  Observable,
-  type Observer,
-  type OperatorFunction,
-  type Subscriber,
-  type Subscription,
-  type TeardownLogic,
-} from 'rxjs'
+import { type MonoTypeOperatorFunction, Observable, type Observer, type OperatorFunction, type Subscriber, type Subscription } from 'rxjs'
 import { completeSafely, type Listener, Watcher } from './watcher.js'
 
 /**
@@ -77,47 +69,6 @@ export class Latest<T> extends Hot<T> {
     if (last !== null) subscriber.next(last)
     return leave
   }
-}
-
-/**
- * `share()` for a stream that emits only its end, and replays it. It needs one object; RxJS would need a subject too.
- * The last subscriber that leaves unsubscribes from the source, unless that has ended.
- */
-export class SharedEnd extends Observable<never> {
-  #waiting: ReadonlyArray<Subscriber<never>> = []
-  #connected = false
-  #connection: Subscription | undefined
-  #end: { readonly error: unknown } | 'complete' | null = null
-
-  constructor(private readonly source$: Observable<unknown>) {
-    super((subscriber) => this.#enter(subscriber))
-  }
-
-  #enter(subscriber: Subscriber<never>): TeardownLogic {
-    if (this.#end !== null) return endWith(subscriber, this.#end)
-    this.#waiting = [...this.#waiting, subscriber]
-    if (!this.#connected) {
-      this.#connected = true
-      this.#connection = this.source$.subscribe({
-        error: (error: unknown) => this.#finish({ error }),
-        complete: () => this.#finish('complete'),
-      })
-    }
-    return () => {
-      this.#waiting = this.#waiting.filter((other) => other !== subscriber)
-      if (this.#waiting.length === 0) this.#connection?.unsubscribe()
-    }
-  }
-
-  #finish(end: { readonly error: unknown } | 'complete'): void {
-    this.#end = end
-    for (const subscriber of this.#waiting) endWith(subscriber, end)
-  }
-}
-
-const endWith = (subscriber: Subscriber<never>, end: { readonly error: unknown } | 'complete'): void => {
-  if (end === 'complete') subscriber.complete()
-  else subscriber.error(end.error)
 }
 
 /** `map`, and a `filter` that drops null, in one operator. */

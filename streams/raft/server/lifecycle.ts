@@ -1,7 +1,21 @@
-import { concat, defer, EMPTY, from, type Observable, ReplaySubject, Subject, Subscription, takeUntil, tap, throwIfEmpty } from 'rxjs'
+import {
+  AsyncSubject,
+  concat,
+  defer,
+  EMPTY,
+  from,
+  type Observable,
+  ReplaySubject,
+  share,
+  Subject,
+  Subscription,
+  takeUntil,
+  tap,
+  throwIfEmpty,
+} from 'rxjs'
 import type { Recovered } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
-import { endedBy, SharedEnd } from '../../base/rx/hotInternals.js'
+import { endedBy } from '../../base/rx/hotInternals.js'
 import { completeSafely, tearDownSafely } from '../../base/rx/watcher.js'
 import { type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
@@ -34,7 +48,7 @@ export class Lifecycle {
   readonly #releaseStorage$ = new Subject<void>()
   /** Work that goes on after the loop has ended: the write in flight, then the closing of the storage. */
   readonly #finishing = new Subscription()
-  #writing$: Observable<never> = EMPTY
+  #writing$: Observable<unknown> = EMPTY
 
   constructor(private readonly options: LifecycleOptions) {}
 
@@ -96,7 +110,8 @@ export class Lifecycle {
   readonly #write: OpenStorage['write'] = (batch) => {
     const done$ = this.storage!.write(batch)
     if (done$ === EMPTY) return EMPTY // It is done already, so there is nothing to finish.
-    this.#writing$ = new SharedEnd(from(done$))
+    // `close` waits for the write too, and must not repeat it. The `AsyncSubject` of `diskStorage` is shared already.
+    this.#writing$ = done$ instanceof AsyncSubject ? done$ : from(done$).pipe(share({ resetOnError: false, resetOnComplete: false }))
     return this.#writing$
   }
 

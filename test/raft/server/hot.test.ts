@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { config, EMPTY, Observable, Subject, take, throwError } from 'rxjs'
-import { changesOf, endedBy, Hot, HotByTag, Latest, SharedEnd } from '../../../streams/base/rx/hotInternals.js'
+import { config, Observable, Subject, take } from 'rxjs'
+import { changesOf, endedBy, Hot, HotByTag, Latest } from '../../../streams/base/rx/hotInternals.js'
 
 describe('a hot stream', () => {
   it('gives each value to the present subscribers, in the order of their subscriptions', () => {
@@ -137,56 +137,6 @@ describe('the latest of a stream', () => {
     value$.subscribe({ next: () => seen.push('a value'), complete: () => seen.push('the end') })
     expect(seen).toEqual(['the end'])
     expect(value$.value).toBe(1)
-  })
-})
-
-describe('an end with several waiting subscribers', () => {
-  const watched = () => {
-    const seen: string[] = []
-    const source$ = new Subject<never>()
-    const counted$ = new Observable((subscriber) => {
-      seen.push('begun')
-      subscriber.add(source$.subscribe(subscriber))
-      return () => seen.push('let go')
-    })
-    return { seen, source$, end$: new SharedEnd(counted$) }
-  }
-  const wait = (seen: string[], end$: SharedEnd, name: string) =>
-    end$.subscribe({ complete: () => seen.push(`${name} done`), error: (error: unknown) => seen.push(`${name} failed: ${String(error)}`) })
-
-  it('has one source, and reaches all subscribers, late ones too', () => {
-    const { seen, source$, end$ } = watched()
-    expect(seen).toEqual([])
-    wait(seen, end$, 'a')
-    wait(seen, end$, 'b')
-    source$.complete()
-    wait(seen, end$, 'late')
-    expect(seen).toEqual(['begun', 'a done', 'b done', 'let go', 'late done'])
-  })
-
-  it('a failure, too', () => {
-    const { seen, source$, end$ } = watched()
-    wait(seen, end$, 'a')
-    source$.error(new Error('no disk'))
-    wait(seen, end$, 'late')
-    expect(seen).toEqual(['begun', 'a failed: Error: no disk', 'let go', 'late failed: Error: no disk'])
-  })
-
-  it('goes on while it has a subscriber, and ends with the last one', () => {
-    const { seen, end$ } = watched()
-    const a = wait(seen, end$, 'a')
-    const b = wait(seen, end$, 'b')
-    a.unsubscribe()
-    expect(seen).toEqual(['begun'])
-    b.unsubscribe()
-    expect(seen).toEqual(['begun', 'let go'])
-  })
-
-  it('may come within the call', () => {
-    const seen: string[] = []
-    wait(seen, new SharedEnd(EMPTY), 'a')
-    wait(seen, new SharedEnd(throwError(() => new Error('full'))), 'b')
-    expect(seen).toEqual(['a done', 'b failed: Error: full'])
   })
 })
 

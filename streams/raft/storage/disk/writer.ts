@@ -1,5 +1,5 @@
 import { constants } from 'node:fs'
-import { concat, concatMap, defer, EMPTY, from, merge, mergeMap, type Observable, takeUntil, tap } from 'rxjs'
+import { concat, concatMap, defer, EMPTY, from, merge, mergeMap, type Observable, takeUntil } from 'rxjs'
 import type { HardState, Persist } from '../../../../src/raft/effect.js'
 import { type LogIndex, logIndex, maxIndex, writeSeq } from '../../../../src/raft/ids.js'
 import { type BatchSize, encodeBatch, sizeOfBatch } from './batch.js'
@@ -183,7 +183,7 @@ export class Writer {
     const target = this.bufferOf(written).subarray(0, written)
     encodeBatch(batch, size, { origin, offset: end, write }, target)
     target.fill(0, size.bytes)
-    const logged = handles.writeDurably(fd, target, end, this.options.waitForSpace(this.path)).pipe(whileWriting(this.path))
+    const logged = handles.writeDurably(fd, target, end, this.options.waitForSpace(this.path))
     const advance = (): void => {
       const { lastIndex, commitIndex, snapshot } = size
       const { currentTerm, votedFor } = size.hardState ?? this.state
@@ -196,7 +196,7 @@ export class Writer {
       this.size = Math.max(this.size, fileSize)
       this.armMarker()
     }
-    return (size.hardState === null ? logged : merge(logged, this.saveVote(size.hardState))).pipe(tap({ complete: advance }))
+    return (size.hardState === null ? logged : merge(logged, this.saveVote(size.hardState))).pipe(whileWriting(this.path, advance))
   }
 
   /**
