@@ -47,7 +47,7 @@ const namesOfRxjs = () => {
 const rareNames = Object.entries({
   'rxjsOfPages.js': 'defaultIfEmpty fromEvent timeout',
   'rareRxjs.js': `asapScheduler asyncScheduler concatAll concatWith connect delayWhen distinct distinctUntilKeyChanged every
-    find forkJoin groupBy isEmpty last mergeAll mergeScan noop range reduce retry scheduled takeLast toArray using`,
+    expand find forkJoin groupBy isEmpty last mergeAll mergeScan noop range reduce retry scheduled takeLast toArray using`,
 }).map(([file, names]) => ({ file, names: names.split(/\s+/) }))
 
 const exportOf = (names, path) => `export { ${names.join(', ')} } from '${path}'\n`

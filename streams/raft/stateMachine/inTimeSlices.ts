@@ -1,9 +1,9 @@
-import { Observable, type Subscription } from 'rxjs'
+import { isObservable, Observable, type Subscription } from 'rxjs'
 import type { Turns } from '../../base/rx/inTurn.js'
 
 /**
  * Does long work in time slices, which end where `work` yields. Other work runs between two time slices. Emits the
- * result. Unsubscribing stops the work.
+ * result. Unsubscribing stops the work. If the work yields an observable, it waits until that has completed.
  *
  *   turns  --s--s--s--
  *   result --------(r|)
@@ -19,13 +19,15 @@ export const inTimeSlices = <T>(scheduler: Turns, work: () => Iterator<unknown, 
       } catch (error) {
         return subscriber.error(error)
       }
-      if (did.done !== true) return schedule()
+      if (did.done !== true) return isObservable(did.value) ? waitFor(did.value) : schedule()
       subscriber.next(did.value)
       subscriber.complete()
     }
     const schedule = (): void => {
       turn = scheduler.schedule(runTimeSlice)
     }
+    const waitFor = (awaited$: Observable<unknown>): void =>
+      subscriber.add(awaited$.subscribe({ error: (error: unknown) => subscriber.error(error), complete: schedule }))
     subscriber.add(() => turn?.unsubscribe())
     schedule()
   })

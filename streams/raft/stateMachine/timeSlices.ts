@@ -1,17 +1,20 @@
-import type { SchedulerLike } from 'rxjs'
+import { isObservable, type SchedulerLike } from 'rxjs'
 import { wallNowOf } from '../../base/time/clock.js'
 
 const shortest = 32
 const tooSlowMs = 8
 
-/** Joins the steps of some work to time slices of a few milliseconds. In virtual time it is all one. */
+/**
+ * Joins the steps of some work to time slices of a few milliseconds. In virtual time it is all one. A step that yields
+ * an observable ends its time slice, so that `inTimeSlices` can wait for it.
+ */
 export const byTime = <T>(scheduler: SchedulerLike, work: Iterator<unknown, T>): Iterator<unknown, T> => {
   const now = wallNowOf(scheduler)
   return {
     next: () => {
       for (const begunAt = now(); ;) {
         const step = work.next()
-        if (step.done === true || now() - begunAt > tooSlowMs) return step
+        if (step.done === true || isObservable(step.value) || now() - begunAt > tooSlowMs) return step
       }
     },
   }

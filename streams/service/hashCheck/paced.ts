@@ -1,5 +1,6 @@
-import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
+import { type Observable, type SchedulerLike, timer } from 'rxjs'
 import { wallNowOf } from '../../base/time/clock.js'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 
 /** A pause is so many times as long as the work before it. */
 const pauseFactor = 9
@@ -16,29 +17,18 @@ const pausedUntil = new WeakMap<SchedulerLike, number>()
  *   result  -------------------------------(r|)
  */
 export const paced = <T>(scheduler: SchedulerLike, work: () => Iterator<unknown, T>): Observable<T> =>
-  new Observable((subscriber) => {
-    // The other time of a scheduler stands still while it works.
-    const wallNow = wallNowOf(scheduler)
-    const steps = work()
-    let turn: Subscription | undefined
-    const pauseMs = (): number => Math.max(0, (pausedUntil.get(scheduler) ?? 0) - scheduler.now())
-    const runTimeSlice = (): void => {
-      if (pauseMs() > 0) return schedule()
-      const begunAt = wallNow()
-      let did: IteratorResult<unknown, T>
-      try {
-        did = steps.next()
-      } catch (error) {
-        return subscriber.error(error)
-      }
-      pausedUntil.set(scheduler, scheduler.now() + (1 + pauseFactor) * Math.min(Math.ceil(wallNow() - begunAt), maxWorkMs))
-      if (did.done !== true) return schedule()
-      subscriber.next(did.value)
-      subscriber.complete()
-    }
-    const schedule = (): void => {
-      turn = scheduler.schedule(runTimeSlice, pauseMs())
-    }
-    subscriber.add(() => turn?.unsubscribe())
-    schedule()
-  })
+  inTimeSlices(scheduler, () => withPauses(scheduler, work()))
+
+function* withPauses<T>(scheduler: SchedulerLike, work: Iterator<unknown, T>): Generator<unknown, T> {
+  // The other time of a scheduler stands still while it works.
+  const wallNow = wallNowOf(scheduler)
+  const pauseMs = (): number => (pausedUntil.get(scheduler) ?? 0) - scheduler.now()
+  for (;;) {
+    while (pauseMs() > 0) yield timer(pauseMs(), scheduler)
+    const begunAt = wallNow()
+    const step = work.next()
+    pausedUntil.set(scheduler, scheduler.now() + (1 + pauseFactor) * Math.min(Math.ceil(wallNow() - begunAt), maxWorkMs))
+    if (step.done === true) return step.value
+    yield
+  }
+}

@@ -1,11 +1,10 @@
-import { type BehaviorSubject, concatMap, defer, first, map, type Observable, of, repeat, type SchedulerLike, take, timer } from 'rxjs'
+import { type BehaviorSubject, concatMap, first, map, Observable, of, type SchedulerLike } from 'rxjs'
 import { encodeEntry, isReduce, type LoggedReduce, reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { isPaused } from '../../../src/store/versions/rollout.js'
-import { filterMap } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import type { Proposal } from '../../raft/sinks/proposal.js'
+import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
 
 /** The result of an entry. `mayBeApplied`: an earlier try may have been executed too. */
 export interface ExecutionResult<R = StoreResult> {
@@ -31,24 +30,23 @@ export const proposeUntilApplied = (
   scheduler: SchedulerLike,
   onAttempt?: OnAttempt,
 ): Observable<ExecutionResult> =>
-  defer(() => {
+  new Observable((subscriber) => {
     let mayBeApplied = false
-    const attempt = (): Proposal<StoreResult> => {
+    const attempt = (): void => {
       onAttempt?.(true)
-      return propose()
+      subscriber.add(propose().subscribe(onEvent))
     }
-    const pause = (): Observable<unknown> => {
+    const onEvent = (event: ProposalEvent<StoreResult>): void => {
+      if (event._tag === 'Appended' || event._tag === 'Committed') return
+      if (event._tag === 'Applied') {
+        subscriber.next({ result: event.result, mayBeApplied })
+        return subscriber.complete()
+      }
+      mayBeApplied ||= event._tag === 'Indeterminate'
       onAttempt?.(mayBeApplied)
-      return timer(retryMs, scheduler)
+      subscriber.add(scheduler.schedule(attempt, retryMs))
     }
-    return defer(attempt).pipe(
-      filterMap((event) => {
-        mayBeApplied ||= event._tag === 'Indeterminate'
-        return event._tag === 'Applied' ? { result: event.result, mayBeApplied } : null
-      }),
-      repeat({ delay: pause }),
-      take(1),
-    )
+    attempt()
   })
 
 export interface ExecutorOptions {

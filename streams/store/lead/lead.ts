@@ -5,7 +5,6 @@ import {
   defer,
   delay,
   EMPTY,
-  expand,
   filter,
   finalize,
   first,
@@ -27,7 +26,7 @@ import { initialLeadState, type LeadEffect, type LeadEvent, stepLead } from '../
 import { encodeEntry } from '../../../src/store/log/entry.js'
 import { commitNoticeMs, type MarkerEntry, resumeAttempts } from '../../../src/store/log/attempts.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
-import { changesOf, filterMap, Hot } from '../../base/rx/hotInternals.js'
+import { changesOf, Hot } from '../../base/rx/hotInternals.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { plainSteps } from '../../raft/loop/throughImmer.js'
@@ -129,7 +128,8 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
       maySplit: true,
     }
     const reduce: LeadSinks['reduce'] = (requests, base) => {
-      const entries$ = runWithMarkers(reduceBatches(leader, requests, base), commitMarker, scheduler)
+      const work = committingMarkers(reduceBatches(leader, requests, base), commitMarker)
+      const entries$ = inTimeSlices(scheduler, () => byTime(scheduler, work))
       return clock.isUsable() ? entries$ : clock.usable$.pipe(concatMap(() => entries$))
     }
     return lead({ applied$, request$, reduce, propose, maxInflightBytes })
@@ -141,21 +141,10 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   )
 }
 
-/** Does the work in time slices, and commits each attempt marker (src/store/log/attempts.ts) that it yields. */
-const runWithMarkers = <T extends object>(
-  work: MarkedWork<T>,
-  commitMarker: (marker: MarkerEntry) => Observable<unknown>,
-  scheduler: SchedulerLike,
-): Observable<T> => {
-  const untilMarker: Iterator<unknown, IteratorResult<MarkerEntry | undefined, T>> = {
-    next: () => {
-      const step = work.next()
-      return step.done === true || step.value !== undefined ? { done: true, value: step } : step
-    },
-  }
-  const step$ = inTimeSlices(scheduler, () => byTime(scheduler, untilMarker))
-  return step$.pipe(
-    expand((step) => (step.done === true ? EMPTY : commitMarker(step.value!).pipe(concatMap(() => step$)))),
-    filterMap((step) => (step.done === true ? step.value : null)),
-  )
-}
+/** The same work, which waits for the commit of each attempt marker (src/store/log/attempts.ts) that it yields. */
+const committingMarkers = <T>(work: MarkedWork<T>, commitMarker: (marker: MarkerEntry) => Observable<unknown>): Iterator<unknown, T> => ({
+  next: () => {
+    const step = work.next()
+    return step.done === true || step.value === undefined ? step : { value: commitMarker(step.value) }
+  },
+})
