@@ -41,7 +41,7 @@ export const createReplicatedStore = (
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere[id] }
   const { createMachine = createStoreMachine } = options
   const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
-  const { stateMachine, store$, take, check, readStored, isRestoring } = machine
+  const { stateMachine, store$, take, check, readStored, isRestoring, mayHash$ } = machine
   store$.subscribe(keepCursorsCompatible)
   const defaultMaxStateBytes = defaultStateLimit(heap)
   const writes: WritePath = createWritePath({
@@ -65,7 +65,7 @@ export const createReplicatedStore = (
     {
       makeRaft,
       snapshot: () => machine.write(store$.value, scheduler),
-      checksOf: (service) => stateChecks({ ...options, ...service, store$, isRestoring }),
+      checksOf: (service) => stateChecks({ ...options, ...service, store$, isRestoring, mayHash$ }),
     },
   )
   return { raft, code, machine, writes, checks, trialCache }

@@ -1,11 +1,14 @@
 import {
+  BehaviorSubject,
   concat,
   concatMap,
+  distinctUntilChanged,
   EMPTY,
   filter,
   ignoreElements,
   map,
   type Observable,
+  of,
   type SchedulerLike,
   Subject,
   subscribeOn,
@@ -43,7 +46,8 @@ import { inPieces, restoreReplica } from '../../store/log/snapshots.js'
  *   built by this server      in the background. A wrong one stops the server, because reducers and live queries
  *                             already hold it. The next start builds it anew.
  *
- * A table's hash that this server has stored is compared in the background too. Another server's hash is ignored.
+ * A table's hash that this server has stored is compared in the background too, and hash checks wait for that. Another
+ * server's hash is ignored.
  */
 
 export interface IndexedSnapshotsOptions {
@@ -64,6 +68,8 @@ export interface IndexedSnapshots {
   readonly mayBeWrong: (index: number) => boolean
   /** Reports that the state machine has begun with this replica. Only a result of `restore` changes the comparison. */
   readonly onUsed: (replica: ReplicaState) => void
+  /** False while the state has stored hashes that were not compared with their rows. Replays the last. */
+  readonly areHashesCompared$: Observable<boolean>
   /** Runs the comparisons in the background, and fails for a wrong index or hash. */
   readonly compare: (present: () => ReplicaState) => Observable<never>
 }
@@ -75,6 +81,7 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
   /** For each result of `restore`: true if it has hashes or indexes that were not compared. */
   const needsComparison = new WeakMap<ReplicaState, boolean>()
   const used$ = new Subject<ReplicaState>()
+  const areHashesCompared$ = new BehaviorSubject(true)
   let wrongUpTo = 0
   let unindexed: UnindexedRows = { index: 0, bytes: 0 }
   const mayBeWrong = (index: number): boolean => index <= wrongUpTo
@@ -127,11 +134,17 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
     inPieces: (replica) =>
       supports(replica, 'restarts') ? inPieces(replica, (state) => serializeWithIndexes(state, id)) : inPieces(replica),
     onUsed: (replica) => used$.next(replica),
+    areHashesCompared$: areHashesCompared$.pipe(distinctUntilChanged()),
     compare: (present) => {
-      const problem$ = paced(scheduler, () => byTime(scheduler, compareWithRows(present().state)))
+      const problem$ = compareWithRows(
+        () => present().state,
+        () => areHashesCompared$.next(true),
+        scheduler,
+      )
       return used$.pipe(
         filter((replica) => needsComparison.has(replica)),
         map((replica) => (needsComparison.get(replica) ? Math.ceil(replica.stateBytes / bytesPerDelayMs) : null)),
+        tap((delayMs) => areHashesCompared$.next(delayMs === null)),
         switchMap((delayMs) => (delayMs === null ? EMPTY : problem$.pipe(subscribeOn(scheduler, delayMs)))),
         filter((problem) => problem !== null),
         concatMap((problem) => stop(problem, present().appliedIndex)),
@@ -141,17 +154,25 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
 }
 
 /**
- * Returns the message for the first hash or index that differs from its rows, or null. The hashes come first, because a
+ * Emits the message for the first hash or index that differs from its rows, or null. The hashes come first, because a
  * damaged row would be blamed on an index, and may not even be JSON.
  */
-function* compareWithRows(state: State): TimeSliced<string | null> {
-  const table = yield* findWrongHash(state)
-  if (table !== null)
-    return `The rows of ${table} differ from their stored hash. Start this server again: it then replays its log. If the rows are still wrong, a hash check raises an alarm after the next change. ${adviceForLeader}`
-  const index = yield* findWrongIndex(state)
-  return (
-    index && `The stored index ${index} differs from its rows. Start this server again: it then builds the index anew. ${adviceForLeader}`
+const compareWithRows = (state: () => State, onHashesRight: () => void, scheduler: SchedulerLike): Observable<string | null> => {
+  const inBackground = (find: (state: State) => TimeSliced<string | null>): Observable<string | null> =>
+    paced(scheduler, () => byTime(scheduler, find(state())))
+  return inBackground(findWrongHash).pipe(
+    concatMap((table) => {
+      if (table !== null) return of(wrongHash(table))
+      onHashesRight()
+      return inBackground(findWrongIndex).pipe(map((index) => index && wrongIndex(index)))
+    }),
   )
 }
+
+const wrongHash = (table: string): string =>
+  `The rows of ${table} differ from their stored hash. Start this server again: it then replays its log. If the rows are still wrong, a hash check raises an alarm after the next change. ${adviceForLeader}`
+
+const wrongIndex = (index: string): string =>
+  `The stored index ${index} differs from its rows. Start this server again: it then builds the index anew. ${adviceForLeader}`
 
 const adviceForLeader = 'If this server has led since its start, check the commands of that time.'

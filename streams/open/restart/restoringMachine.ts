@@ -79,6 +79,7 @@ export const restoringMachine = (config: MachineConfig, scheduler: SchedulerLike
     ...machine,
     readStored,
     isRestoring,
+    mayHash$: snapshots.areHashesCompared$,
     stateMachine: (apply$, snapshot) =>
       machine.stateMachine(apply$, snapshot ?? (restarts.isUnread ? { index: logIndex(0), data: noBytes } : null)),
     take: () => (isOnlyInRestartSnapshot(machine.store$.value, server()) ? machine.write(machine.store$.value, scheduler) : machine.take()),

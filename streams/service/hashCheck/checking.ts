@@ -40,6 +40,8 @@ export interface CheckingOptions<S extends HashChecked> {
   readonly store$: Observable<S> & { readonly value: S }
   /** True while a snapshot replaces the store. */
   readonly isRestoring: () => boolean
+  /** False while the hash might miss a wrong row. This replica then reports no hash yet. Replays the last. */
+  readonly mayHash$?: Observable<boolean> | undefined
   /** True if every member can apply the commands of a check. */
   readonly mayCheck: () => boolean
   /** True if the state is not that of the last check. */
@@ -71,7 +73,7 @@ const retryMs = 1_000
  *   log       w-w--C-RRR-------------w---C-RRR     C: CheckHashes, R: ReportHash
  */
 export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Observable<never> => {
-  const { raft, store$, isRestoring, mayCheck, hasChanged, hashing, encode, hashCheckMs, scheduler } = options
+  const { raft, store$, isRestoring, mayHash$ = of(true), mayCheck, hasChanged, hashing, encode, hashCheckMs, scheduler } = options
   let restsUntil = 0
 
   const dueCheck = (): CheckHashes | null => {
@@ -118,9 +120,10 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
   const renewed$ = merge(raft.state$.pipe(take(1)), raft.restore$.pipe(switchMap(() => timer(0, scheduler))))
   const report$ = renewed$.pipe(
     map(() => null), // `switchMap` keeps its value, and a state would keep its log.
-    switchMap(() =>
+    switchMap(() => mayHash$),
+    switchMap((mayHash) =>
       store$.pipe(
-        filter(() => !isRestoring()),
+        filter(() => mayHash && !isRestoring()),
         distinctUntilChanged(Object.is, ({ hashCheck }) => hashCheck?.index),
       ),
     ),

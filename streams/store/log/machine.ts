@@ -44,6 +44,8 @@ interface SnapshotCodec {
 }
 
 export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResult>, Pick<SnapshotCodec, 'write'> {
+  /** Set if snapshots hold the hashes of tables. It is false until those have been compared with their rows. */
+  readonly mayHash$?: Observable<boolean>
   /** Set if the state machine reads Raft's snapshots from the storage itself. */
   readonly readStored?: AppliedOptions<Uint8Array, StoreResult>['readSnapshot']
   /**
@@ -56,7 +58,7 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
   /** A leader applies its own entries without work. So it takes the time of a replay from that of its reducers. */
   readonly countAsReplay: (reducerMs: number) => void
   /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
-  readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'snapshot'>) => Observable<never>
+  readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'configuration$' | 'snapshot'>) => Observable<never>
 }
 
 /** A snapshot is taken when a restart would need this long to replay the log. */
@@ -110,14 +112,16 @@ export const createStoreMachine = (
   })
   const boundReplay: StoreMachine['boundReplay'] = (raft) => {
     // All members apply the same entries. Each has its own bound, so that they do not all write at the same time.
-    const share = (): number => 1 - (Math.max(0, members(currentServer(raft.state$)!.log.configuration).indexOf(raft.id)) % 4) / 10
-    const isLong = ({ stateBytes }: ReplicaState): boolean =>
-      appliedMs >= replayMs / 2 && appliedMs >= share() * Math.max(replayMs, stateBytes / bytesPerReplayMs)
+    const share$ = raft.configuration$.pipe(map((configuration) => 1 - (Math.max(0, members(configuration).indexOf(raft.id)) % 4) / 10))
+    const isLong = ({ stateBytes }: ReplicaState, share: number): boolean =>
+      appliedMs >= share * Math.max(replayMs, stateBytes / bytesPerReplayMs)
     const needsCode = (replica: ReplicaState): boolean =>
       supports(replica, 'changes') && replica.codeIndex > (currentServer(raft.state$)?.log.base.index ?? Infinity)
     const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
-    return machine.store$.pipe(
-      filter((replica) => (isLong(replica) && !feedsLateFollower(currentServer(raft.state$)!)) || needsCode(replica)),
+    const isDue = (replica: ReplicaState, share: number): boolean =>
+      (isLong(replica, share) && !feedsLateFollower(currentServer(raft.state$)!)) || needsCode(replica)
+    return share$.pipe(
+      switchMap((share) => machine.store$.pipe(filter((replica) => isDue(replica, share)))),
       exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), snapshotRetryMs, scheduler))),
       ignoreElements(),
     )

@@ -9,7 +9,7 @@ import { crc32 } from '../../../src/crc32.js'
 
 export interface StateChecksOptions extends Pick<
   HashChecksOptions<ReplicaState>,
-  'raft' | 'isRestoring' | 'takeSnapshot' | 'stopIfOutvoted' | 'hashCheckMs' | 'scheduler'
+  'raft' | 'isRestoring' | 'mayHash$' | 'takeSnapshot' | 'stopIfOutvoted' | 'hashCheckMs' | 'scheduler'
 > {
   readonly store$: BehaviorSubject<ReplicaState>
 }

@@ -215,6 +215,24 @@ describe('the stored hash of a table', () => {
     expect([...(await read())]).toEqual([...(await (await (await closedMachine()).open()).read())])
   })
 
+  it.each([
+    ['right', 'é', 1],
+    ['wrong', 'è', 0],
+  ])('enters a hash check only after its comparison with the rows, which are %s', async (_, text, reportCount) => {
+    // The comparison of a larger state begins later: for this size, after two seconds.
+    const enlarged = (snapshot: string) => snapshot.replace(/"bytes":\d+,"writer"/, '"bytes":60000000,"writer"')
+    const machine = await editedMachine((snapshot) => enlarged(snapshot).replace('"text":"é', `"text":"${text}`))
+    const { store, write } = await machine.open({ hashCheckMs: 100 })
+    const entries: string[] = []
+    store.raft.apply$.subscribe(({ command }) => entries.push(Buffer.from(command).toString()))
+    const count = (tag: string) => entries.filter((entry) => entry.includes(tag)).length
+    await write(1)
+    await machine.run(500)
+    expect([count('CheckHashes'), count('ReportHash')]).toEqual([1, 0])
+    await machine.run(3_000)
+    expect(count('ReportHash')).toBe(reportCount)
+  })
+
   it('is ignored if it comes from another server', async () => {
     const machine = await editedMachine((text) => withWrongHash(text).replaceAll('"writer":"n1"', '"writer":"n2"'))
     expect(await hashOf(await machine.open())).toEqual(await hashOf(await (await closedMachine()).open()))
