@@ -27,7 +27,7 @@ import { countSubscribers } from '../../raft/server/warnings.js'
 import type { OpenStorage, SnapshotStorage, Storage } from '../../raft/storage/storage.js'
 import type { Store } from '../../store/createStore.js'
 import { internalsOfStore } from '../../store/internals.js'
-import type { createStoreMachine } from '../../store/log/machine.js'
+import type { createStoreMachine, StoreMachine } from '../../store/log/machine.js'
 import { type IndexedSnapshots, indexedSnapshots, type IndexedSnapshotsOptions } from './indexedSnapshots.js'
 import type { RestartFile } from './restartFile.js'
 import { RestartSnapshots } from './restartSnapshots.js'
@@ -60,6 +60,7 @@ export class QuickRestarts {
   private readonly skipped = new WeakMap<ReplicaState, Unarchived>()
   /** Emits the snapshots of Raft's storage once that is open. */
   private readonly stored$ = new ReplaySubject<SnapshotStorage>(1)
+  private machine: StoreMachine | undefined
   private needsBytes = (): boolean => false
   private closedAt: number | undefined
 
@@ -69,8 +70,8 @@ export class QuickRestarts {
     options.diskFull$.subscribe(() => this.restarts.pause())
   }
 
-  readonly createMachine: typeof createStoreMachine = (config, scheduler) =>
-    restoringMachine(config, scheduler, {
+  readonly createMachine: typeof createStoreMachine = (config, scheduler) => {
+    this.machine = restoringMachine(config, scheduler, {
       snapshots: this.snapshots,
       restarts: this.restarts,
       server: () => this.server,
@@ -82,6 +83,8 @@ export class QuickRestarts {
       needsBytes: () => this.needsBytes(),
       onRestart: ({ replica, unarchived }) => this.skipped.set(replica, unarchived),
     })
+    return this.machine
+  }
 
   /** The entries in a restart snapshot that the archive may lack. */
   readonly unarchivedIn = (replica: ReplicaState): Unarchived | undefined => this.skipped.get(replica)
@@ -90,7 +93,8 @@ export class QuickRestarts {
   readonly storage: Storage = {
     open: () =>
       merge(
-        this.snapshots.compare(() => this.replica),
+        // The store's own `replica$` stands still while this server is outvoted, and may not have the rows.
+        this.snapshots.compare(() => this.machine!.store$.value),
         this.upkeep$,
         defer(() => this.options.storage.open()).pipe(
           concatMap((opened) => concat(this.snapshots.open(), this.restarts.open()).pipe(endWith(this.withLastSnapshot(opened)))),

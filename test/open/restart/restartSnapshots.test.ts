@@ -10,11 +10,12 @@ import { erasureAfterRestart, restartInOutage } from '../../mutations/scenarios/
 import { Machine, type Note, notesWith, restartFile } from './virtualReplica.js'
 
 /** A machine whose replica has closed with twenty rows. Raft's snapshot has the first of them, unless `isYoung`. */
-const closedMachine = async (isYoung = false) => {
+const closedMachine = async (isYoung = false, shared = {}) => {
   const machine = new Machine()
   for (const options of [isYoung ? {} : { snapshots: { everyEntries: 8 } }, {}]) {
-    const replica = await machine.open(options)
+    const replica = await machine.open({ ...shared, ...options })
     await replica.write()
+    await machine.run(100) // A hash check ends in this time.
     await replica.close()
   }
   return machine
@@ -178,8 +179,8 @@ describe('a restart snapshot', () => {
 })
 
 /** Changes the restart snapshot, under a valid checksum. */
-const editedMachine = async (edit: (text: string) => string) => {
-  const machine = await closedMachine()
+const editedMachine = async (edit: (text: string) => string, options = {}) => {
+  const machine = await closedMachine(false, options)
   const bytes = Buffer.from(`${edit(machine.bytesOf(restartFile).subarray(0, -4).toString())}....`)
   bytes.writeUInt32BE(crc32(bytes.subarray(0, -4)), bytes.length - 4)
   machine.directory.open(restartFile, 'w').write(bytes, 0)
@@ -216,21 +217,34 @@ describe('the stored hash of a table', () => {
   })
 
   it.each([
-    ['right', 'é', 1],
-    ['wrong', 'è', 0],
-  ])('enters a hash check only after its comparison with the rows, which are %s', async (_, text, reportCount) => {
+    ['right', 'é', true],
+    ['wrong', 'è', false],
+  ])('enters a hash check only after its comparison with the rows, which are %s', async (_, text, isReported) => {
     // The comparison of a larger state begins later: for this size, after two seconds.
     const enlarged = (snapshot: string) => snapshot.replace(/"bytes":\d+,"writer"/, '"bytes":60000000,"writer"')
     const machine = await editedMachine((snapshot) => enlarged(snapshot).replace('"text":"é', `"text":"${text}`))
-    const { store, write } = await machine.open({ hashCheckMs: 100 })
-    const entries: string[] = []
-    store.raft.apply$.subscribe(({ command }) => entries.push(Buffer.from(command).toString()))
-    const count = (tag: string) => entries.filter((entry) => entry.includes(tag)).length
+    let log = ''
+    const { write } = await machine.open({ hashCheckMs: 100 }, ({ raft }) =>
+      raft.apply$.subscribe(({ command }) => (log += Buffer.from(command).toString())),
+    )
     await write(1)
     await machine.run(500)
-    expect([count('CheckHashes'), count('ReportHash')]).toEqual([1, 0])
+    expect([log.includes('CheckHashes'), log.includes('ReportHash')]).toEqual([true, false])
     await machine.run(3_000)
-    expect(count('ReportHash')).toBe(reportCount)
+    expect(log.includes('ReportHash')).toBe(isReported)
+  })
+
+  it('is compared too while an outvoted replica serves no state', async () => {
+    const outvoted = (text: string) => text.replace(/"hash":\d+,"standing":"Sound"/, '"hash":7,"standing":"Outvoted"')
+    const machine = await editedMachine(
+      (text) => {
+        expect(outvoted(text)).not.toBe(text)
+        return outvoted(text).replace('"text":"é', '"text":"è')
+      },
+      { hashCheckMs: 10 },
+    )
+    const { store } = await machine.open({ stopIfOutvoted: true })
+    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
   })
 
   it('is ignored if it comes from another server', async () => {
