@@ -19,6 +19,7 @@ export const inTimeSlices = <T>(scheduler: Turns, work: () => Iterator<unknown, 
       } catch (error) {
         return subscriber.error(error)
       }
+      if (subscriber.closed) return
       if (did.done !== true) return isObservable(did.value) ? waitFor(did.value) : schedule()
       subscriber.next(did.value)
       subscriber.complete()

@@ -1,4 +1,4 @@
-import { type BehaviorSubject, concatMap, first, map, Observable, of, type SchedulerLike } from 'rxjs'
+import { type BehaviorSubject, concatMap, first, map, Observable, of, type SchedulerLike, timer } from 'rxjs'
 import { encodeEntry, isReduce, type LoggedReduce, reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { supports } from '../../../src/store/format/formats.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
@@ -44,7 +44,8 @@ export const proposeUntilApplied = (
       }
       mayBeApplied ||= event._tag === 'Indeterminate'
       onAttempt?.(mayBeApplied)
-      subscriber.add(scheduler.schedule(attempt, retryMs))
+      const retried$ = timer(retryMs, scheduler).pipe(map(attempt))
+      subscriber.add(retried$.subscribe({ error: (error: unknown) => subscriber.error(error) }))
     }
     attempt()
   })

@@ -199,6 +199,18 @@ describe('an entry', () => {
     scheduler.runUntil(answerAt)
     expect(values).toEqual([{ result: registered, mayBeApplied }])
   })
+
+  it('fails with what a later try throws, which does not reach the scheduler', () => {
+    const scheduler = new VirtualScheduler()
+    const errors: unknown[] = []
+    const propose = () => {
+      if (scheduler.now() > 0) throw new Error('too long')
+      return of(notLeader) as never
+    }
+    proposeUntilApplied(propose, scheduler).subscribe({ error: (error: unknown) => errors.push(error) })
+    scheduler.runUntil(1_000)
+    expect(errors).toEqual([new Error('too long')])
+  })
 })
 
 it.each([

@@ -41,7 +41,11 @@ const naming =
         next: (value) => subscriber.next(value),
         error: (error: unknown) => subscriber.error(codeOf(error) === null ? error : name(error)),
         complete: () => {
-          onComplete?.()
+          try {
+            onComplete?.()
+          } catch (error) {
+            return subscriber.error(error)
+          }
           subscriber.complete()
         },
       }),
