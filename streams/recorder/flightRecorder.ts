@@ -50,7 +50,7 @@ const defaults = { build: '', maxBytes: 64 << 20, scheduler: defaultClock, failu
 /** How long steps wait in the memory of the process. A process that is killed takes them along. */
 const gatherMs = 50
 const gatherBytes = 256 << 10
-/** Steps are encoded together, which takes less time than one by one. Each step keeps its states until then. */
+/** Encoding many steps together takes less time. But a waiting step keeps its states in memory, so few may wait. */
 const maxGatheredSteps = 128
 const maxWaitingBytes = 4 << 20
 const maxNotes = 64
@@ -192,7 +192,7 @@ class Recorder {
     if (recording.hasDueNotes(step.at)) this.end()
     if (this.gathered.length === 0) this.wallOffsetMs = recording.wallNow() - step.at
     this.gathered.push(step)
-    // A file begins at once, so that it gets the notes of this moment.
+    // A file begins at once, so that a stall or a failure is noted at this step.
     if (this.file?.isOpen !== true || this.gathered.length >= maxGatheredSteps) this.encodeGathered()
     if (this.gathering.closed) this.gathering = recording.options.scheduler.schedule(() => this.flush(), gatherMs)
   }

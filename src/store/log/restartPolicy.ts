@@ -44,7 +44,7 @@ export const isRestartSnapshotDue = ({ replica, log, savedIndex, unindexed, rest
   const after = Math.max(savedIndex, log.base.index)
   // A migration and a sweep each need a snapshot of Raft. After a restart, only a replay would bring that about.
   if (!supports(replica, 'restarts') || Math.max(codeIndex, sweeps.last.index) > log.base.index) return false
-  // Without a new entry, only `close()` replaces a restart snapshot, because it may lack indexes.
+  // Without a new entry, only `close()` replaces a restart snapshot, in case the old one lacks an index.
   if (appliedIndex <= log.base.index || (appliedIndex <= savedIndex && !isClosing)) return false
   const bytes = log.bytesFrom(logIndex(after + 1)) - log.bytesFrom(logIndex(appliedIndex + 1))
   // Until a newer snapshot has those indexes, each start repeats that work.

@@ -40,7 +40,7 @@ export interface CheckingOptions<S extends HashChecked> {
   readonly store$: Observable<S> & { readonly value: S }
   /** True while a snapshot replaces the store. */
   readonly isRestoring: () => boolean
-  /** False while the hash might miss a wrong row. This replica then reports no hash yet. Replays the last. */
+  /** False while stored hashes have not been compared with their rows. No hash is reported then. Replays the last. */
   readonly mayHash$?: Observable<boolean> | undefined
   /** True if every member can apply the commands of a check. */
   readonly mayCheck: () => boolean

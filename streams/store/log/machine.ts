@@ -44,7 +44,7 @@ interface SnapshotCodec {
 }
 
 export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResult>, Pick<SnapshotCodec, 'write'> {
-  /** Set if snapshots hold the hashes of tables. It is false until those have been compared with their rows. */
+  /** Emits false while hashes of tables from a snapshot have not been compared with their rows. Default: true. */
   readonly mayHash$?: Observable<boolean>
   /** Set if the state machine reads Raft's snapshots from the storage itself. */
   readonly readStored?: AppliedOptions<Uint8Array, StoreResult>['readSnapshot']
