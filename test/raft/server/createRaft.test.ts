@@ -185,6 +185,18 @@ describe('close()', () => {
     expect(disk.stored().log.lastIndex).toBe(3)
   })
 
+  it('does not repeat a write that has ended', () => {
+    const events: string[] = []
+    const { lead, run, server } = alone({ server: ({ disk, scheduler }) => ({ storage: slow(disk, scheduler, 1, events) }) })
+    lead()
+    server.propose('before')
+    run(50)
+    expect(events.splice(0).at(-1)).toMatch(/^written/)
+    const closed = seen(server.close())
+    run(50)
+    expect([closed, events]).toEqual([[{ _tag: 'Closed' }, '|'], ['closed']])
+  })
+
   it('can be called more than once, and starts nothing', () => {
     const { server, lead, run } = alone()
     lead()
