@@ -110,7 +110,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
         formerCode: server.formerCode(),
         ...(archiving && { archive: archiving.health() }),
         ...abstention.health(),
-        ...closingHealth(server),
+        ...refusingHealth(server),
       }),
       families: () => [
         ...sizeFamilies(server.size()),
@@ -124,9 +124,15 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     }
   })
 
-/** A store that refuses commands is not ready. */
-const closingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>): Partial<ReplicaHealth> =>
-  internalsOfStore(store).isClosing$.value && present(store.stopped$) === null ? { isReady: false, reason: `${store.id} is closing.` } : {}
+/** A store that refuses commands is not ready. One that has stopped keeps the reason why it has stopped. */
+const refusingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>): Partial<ReplicaHealth> => {
+  const { isClosing$, isStopped$: isOutvoted$ } = internalsOfStore(store)
+  if (present(store.stopped$) !== null) return {}
+  if (isClosing$.value) return { isReady: false, reason: `${store.id} is closing.` }
+  if (!isOutvoted$.value) return {}
+  const advice = 'Start it with an empty directory (docs/hash-checks.md).'
+  return { isReady: false, reason: `${store.id} serves nothing, because its state differs from that of the majority. ${advice}` }
+}
 
 /** The options that `openRaft` has beside those of its server. */
 interface OpenRaftOptions extends ReplicaOptions {

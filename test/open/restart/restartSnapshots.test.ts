@@ -187,6 +187,34 @@ const editedMachine = async (edit: (text: string) => string, options = {}) => {
   return machine
 }
 
+/** A machine whose restart snapshot says that the last hash check has outvoted it. */
+const outvotedMachine = (edit: (text: string) => string) =>
+  editedMachine(
+    (text) => {
+      const outvoted = text.replace(/"hash":\d+,"standing":"Sound"/, '"hash":7,"standing":"Outvoted"')
+      expect(outvoted).not.toBe(text)
+      return edit(outvoted)
+    },
+    { hashCheckMs: 10 },
+  )
+
+/** The comparison of a larger state with its stored hashes begins later: for this size, after two seconds. */
+const enlarged = (snapshot: string) => snapshot.replace(/"bytes":\d+,"writer"/, '"bytes":60000000,"writer"')
+
+it.each([
+  [true, { isReady: false, reason: expect.stringContaining('an empty directory') }],
+  [false, { isReady: true, reason: null }],
+])('an outvoted replica is ready only while it serves, with stopIfOutvoted: %s', async (stopIfOutvoted, expected) => {
+  const machine = await outvotedMachine(enlarged)
+  const { store } = await machine.open({ stopIfOutvoted })
+  const outvoted: unknown[] = []
+  store.hashAlarm$.subscribe((alarm) => outvoted.push(alarm?.outvoted))
+  await machine.run(1_800)
+  expect([outvoted.at(-1), store.health()]).toMatchObject([['n1'], { isLive: true, ...expected }])
+  await machine.run(5_000) // Its rows are right, so its next report ends the alarm.
+  expect([outvoted.at(-1), store.health()]).toMatchObject([undefined, { isReady: true, reason: null }])
+})
+
 describe('the stored hash of a table', () => {
   const withWrongHash = (text: string) => text.replace(/("writer":"n1","hash"):\d+/, '$1:7')
   const hashOf = async ({ read }: Awaited<ReturnType<Machine['open']>>) => digestOf({ notes: await read() })
@@ -220,8 +248,6 @@ describe('the stored hash of a table', () => {
     ['right', 'é', true],
     ['wrong', 'è', false],
   ])('enters a hash check only after its comparison with the rows, which are %s', async (_, text, isReported) => {
-    // The comparison of a larger state begins later: for this size, after two seconds.
-    const enlarged = (snapshot: string) => snapshot.replace(/"bytes":\d+,"writer"/, '"bytes":60000000,"writer"')
     const machine = await editedMachine((snapshot) => enlarged(snapshot).replace('"text":"é', `"text":"${text}`))
     let log = ''
     const { write } = await machine.open({ hashCheckMs: 100 }, ({ raft }) =>
@@ -235,14 +261,7 @@ describe('the stored hash of a table', () => {
   })
 
   it('is compared too while an outvoted replica serves no state', async () => {
-    const outvoted = (text: string) => text.replace(/"hash":\d+,"standing":"Sound"/, '"hash":7,"standing":"Outvoted"')
-    const machine = await editedMachine(
-      (text) => {
-        expect(outvoted(text)).not.toBe(text)
-        return outvoted(text).replace('"text":"é', '"text":"è')
-      },
-      { hashCheckMs: 10 },
-    )
+    const machine = await outvotedMachine((text) => text.replace('"text":"é', '"text":"è'))
     const { store } = await machine.open({ stopIfOutvoted: true })
     expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
   })
