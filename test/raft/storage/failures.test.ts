@@ -58,7 +58,7 @@ const first = persist({ hardState: hardState(1, 'n1'), entries: [command(1, 'a')
 const second = persist({ firstIndex: 2, entries: [command(1, 'b')] })
 const third = persist({ hardState: hardState(2), firstIndex: 3, entries: [command(2, 'c')] })
 
-it('a write fails if the work after it throws, so that nobody waits for its end', async () => {
+it('a write fails if the work after it throws, so that its caller does not hang', async () => {
   const thrown = new Error('The scheduler has no timers left.')
   const onWritten = () => {
     throw thrown
