@@ -1,5 +1,6 @@
 import {
   BehaviorSubject,
+  catchError,
   concat,
   concatMap,
   distinctUntilChanged,
@@ -15,6 +16,7 @@ import {
   switchMap,
   tap,
   throwError,
+  timeout,
 } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
@@ -35,6 +37,7 @@ import type { State } from '../../../src/store/values/state.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { StateInPieces } from '../../raft/stateMachine/snapshotInPieces.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
+import { messageOf } from '../../raft/storage/disk/errors.js'
 import type { TextFile } from '../../raft/storage/disk/textFile.js'
 import { paced } from '../../service/hashCheck/paced.js'
 import { inPieces, restoreReplica } from '../../store/log/snapshots.js'
@@ -77,7 +80,8 @@ export interface IndexedSnapshots {
 /** The comparison keeps its state in memory. So it lets the replay pass, which is longer for a larger state. */
 const bytesPerDelayMs = 30_000
 
-export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: IndexedSnapshotsOptions): IndexedSnapshots => {
+export const indexedSnapshots = (options: IndexedSnapshotsOptions): IndexedSnapshots => {
+  const { id, wrongIndexesFile, warn, scheduler } = options
   /** For each result of `restore`: true if it has hashes or indexes that were not compared. */
   const needsComparison = new WeakMap<ReplicaState, boolean>()
   const used$ = new Subject<ReplicaState>()
@@ -116,12 +120,6 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
     return replica
   }
 
-  const stop = (problem: string, appliedIndex: number): Observable<never> =>
-    concat(
-      wrongIndexesFile.write(`${appliedIndex}\n`),
-      throwError(() => new CannotApply(problem)),
-    )
-
   return {
     restore,
     mayBeWrong,
@@ -147,7 +145,7 @@ export const indexedSnapshots = ({ id, wrongIndexesFile, warn, scheduler }: Inde
         tap((delayMs) => areHashesCompared$.next(delayMs === null)),
         switchMap((delayMs) => (delayMs === null ? EMPTY : problem$.pipe(subscribeOn(scheduler, delayMs)))),
         filter((problem) => problem !== null),
-        concatMap((problem) => stop(problem, present().appliedIndex)),
+        concatMap((problem) => stop(problem, present().appliedIndex, options)),
       )
     },
   }
@@ -169,8 +167,27 @@ const compareWithRows = (state: () => State, onHashesRight: () => void, schedule
   )
 }
 
+/** A server serves wrong rows until it has stopped, so it waits no longer than this for `wrongIndexesFile`. */
+const maxWriteMs = 5_000
+
+/** Tells the next start not to trust the snapshots up to `appliedIndex`, and then fails with the problem. */
+const stop = (problem: string, appliedIndex: number, options: IndexedSnapshotsOptions): Observable<never> => {
+  const { id, wrongIndexesFile, warn, scheduler } = options
+  const written$ = wrongIndexesFile.write(`${appliedIndex}\n`).pipe(
+    timeout({ first: maxWriteMs, scheduler }),
+    catchError((error: unknown) => {
+      warn(`${id} cannot write ${wrongIndexesFile.path}, so its next start may stop for the same reason. ${messageOf(error)}`)
+      return EMPTY
+    }),
+  )
+  return concat(
+    written$,
+    throwError(() => new CannotApply(problem)),
+  )
+}
+
 const wrongHash = (table: string): string =>
-  `The rows of ${table} differ from their stored hash. Start this server again: it then replays its log. If the rows are still wrong, a hash check raises an alarm after the next change. ${adviceForLeader}`
+  `The rows of ${table} differ from their stored hash. Start this server again: it then replays its log. If its rows then differ from those of other replicas, a hash check raises an alarm after the next change. ${adviceForLeader} A backup or a base of the archive that it has written may have the wrong rows.`
 
 const wrongIndex = (index: string): string =>
   `The stored index ${index} differs from its rows. Start this server again: it then builds the index anew. ${adviceForLeader}`
