@@ -104,13 +104,13 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       wrongClocks: () => wrongClocksOf(internalsOfStore(server).clock),
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
-      condition: () => ({
+      condition: (health) => ({
         version: server.getVersion(),
         activation: server.activation(),
         formerCode: server.formerCode(),
         ...(archiving && { archive: archiving.health() }),
         ...abstention.health(),
-        ...refusingHealth(server),
+        ...refusingHealth(server, health),
       }),
       families: () => [
         ...sizeFamilies(server.size()),
@@ -124,13 +124,12 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     }
   })
 
-/** A store that refuses commands is not ready. One that has stopped keeps the reason why it has stopped. */
-const refusingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>): Partial<ReplicaHealth> => {
+/** A store that refuses commands is not ready. An outvoted one names any other trouble first, such as a lost leader. */
+const refusingHealth = (store: Pick<Store<unknown>, 'id'>, { isLive, isReady }: ReplicaHealth): Partial<ReplicaHealth> => {
   const { isClosing$, isStopped$: isOutvoted$ } = internalsOfStore(store)
-  if (present(store.stopped$) !== null) return {}
-  if (isClosing$.value) return { isReady: false, reason: `${store.id} is closing.` }
-  if (!isOutvoted$.value) return {}
-  const advice = 'Start it with an empty directory (docs/hash-checks.md).'
+  if (isLive && isClosing$.value) return { isReady: false, reason: `${store.id} is closing.` }
+  if (!isReady || !isOutvoted$.value) return {}
+  const advice = 'See docs/hash-checks.md, "End an alarm".'
   return { isReady: false, reason: `${store.id} serves nothing, because its state differs from that of the majority. ${advice}` }
 }
 

@@ -104,8 +104,8 @@ interface Made<S> {
   readonly missingSlices?: Piloted['missingSlices']
   /** The voters whose clocks keep them from leading. */
   readonly wrongClocks?: Piloted['wrongClocks']
-  /** The part of its health that its state machine knows. */
-  readonly condition?: () => Partial<ReplicaHealth>
+  /** The part of its health that its state machine knows. It gets the part that Raft knows. */
+  readonly condition?: (ofRaft: ReplicaHealth) => Partial<ReplicaHealth>
   /** Sentences about code that has failed, for its flight recorder. */
   readonly failure$?: Observable<string>
   /** The metrics of its state machine. */
@@ -140,7 +140,10 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   recorded(raft, { ...recordingIn(data, recorderBytes), failure$: made.failure$ }).subscribe(events.notice)
-  const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
+  const health = (): ReplicaHealth => {
+    const ofRaft = healthOf(autopilot, raft)
+    return { ...ofRaft, ...condition?.(ofRaft) }
+  }
   const backups = countedBackups((how) => backupStream(withOrigin(contents, tuned, autopilot), signalIn(how)))
   const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
   const admitAdmin: AdmitAdmin = serveAdmin({

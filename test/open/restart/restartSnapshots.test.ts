@@ -202,7 +202,7 @@ const outvotedMachine = (edit: (text: string) => string) =>
 const enlarged = (snapshot: string) => snapshot.replace(/"bytes":\d+,"writer"/, '"bytes":60000000,"writer"')
 
 it.each([
-  [true, { isReady: false, reason: expect.stringContaining('an empty directory') }],
+  [true, { isReady: false, reason: expect.stringContaining('differs from that of the majority') }],
   [false, { isReady: true, reason: null }],
 ])('an outvoted replica is ready only while it serves, with stopIfOutvoted: %s', async (stopIfOutvoted, expected) => {
   const machine = await outvotedMachine(enlarged)
@@ -213,6 +213,13 @@ it.each([
   expect([outvoted.at(-1), store.health()]).toMatchObject([['n1'], { isLive: true, ...expected }])
   await machine.run(5_000) // Its rows are right, so its next report ends the alarm.
   expect([outvoted.at(-1), store.health()]).toMatchObject([undefined, { isReady: true, reason: null }])
+})
+
+it('an outvoted replica that hears no leader says that first', async () => {
+  const machine = await outvotedMachine(enlarged)
+  const { store } = await machine.open({ stopIfOutvoted: true })
+  await machine.runUntil(() => internalsOfStore(store).isStopped$.value)
+  expect(store.health()).toMatchObject({ isReady: false, leader: null, reason: expect.stringContaining('no leader') })
 })
 
 describe('the stored hash of a table', () => {
@@ -258,6 +265,18 @@ describe('the stored hash of a table', () => {
     expect([log.includes('CheckHashes'), log.includes('ReportHash')]).toEqual([true, false])
     await machine.run(3_000)
     expect(log.includes('ReportHash')).toBe(isReported)
+  })
+
+  it.each<[string, (machine: Machine) => unknown]>([
+    ['is full', (machine) => (machine.fateOf = () => 'full')],
+    ['hangs', (machine) => (machine.hangsAt = 'wrong-indexes')],
+  ])('that is wrong stops its server with that reason, even if the disk %s', async (_, damageDisk) => {
+    const machine = await editedMachine((text) => withWrongHash(enlarged(text)))
+    const { store } = await machine.open()
+    await machine.run(1_500)
+    damageDisk(machine)
+    expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
+    expect(machine.warnings).toContainEqual(expect.stringMatching(/cannot write .*wrong-indexes, so its next start may stop/))
   })
 
   it('is compared too while an outvoted replica serves no state', async () => {
