@@ -125,9 +125,9 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
   })
 
 /** A store that refuses commands is not ready. An outvoted one names any other trouble first, such as a lost leader. */
-const refusingHealth = (store: Pick<Store<unknown>, 'id'>, { isLive, isReady }: ReplicaHealth): Partial<ReplicaHealth> => {
+const refusingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>, { isReady }: ReplicaHealth): Partial<ReplicaHealth> => {
   const { isClosing$, isStopped$: isOutvoted$ } = internalsOfStore(store)
-  if (isLive && isClosing$.value) return { isReady: false, reason: `${store.id} is closing.` }
+  if (isClosing$.value && present(store.stopped$) === null) return { isReady: false, reason: `${store.id} is closing.` }
   if (!isReady || !isOutvoted$.value) return {}
   const advice = 'See docs/hash-checks.md, "End an alarm".'
   return { isReady: false, reason: `${store.id} serves nothing, because its state differs from that of the majority. ${advice}` }
