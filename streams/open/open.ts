@@ -130,7 +130,7 @@ const refusingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>, { isRead
   if (isClosing$.value && present(store.stopped$) === null) return { isReady: false, reason: `${store.id} is closing.` }
   if (!isReady || !isOutvoted$.value) return {}
   const advice = 'See docs/hash-checks.md, "End an alarm".'
-  return { isReady: false, reason: `${store.id} serves nothing, because its state differs from that of the majority. ${advice}` }
+  return { isReady: false, reason: `${store.id} serves nothing, because the majority has another state. ${advice}` }
 }
 
 /** The options that `openRaft` has beside those of its server. */

@@ -187,7 +187,7 @@ const stop = (problem: string, appliedIndex: number, options: IndexedSnapshotsOp
 }
 
 const wrongHash = (table: string): string =>
-  `The rows of ${table} differ from their stored hash. Start this server again: it then replays its log. If its rows then differ from those of other replicas, a hash check raises an alarm after the next change. ${adviceForLeader} A backup or a base of the archive that it has written may have the wrong rows.`
+  `The rows of ${table} differ from their stored hash. Start this server again: it then replays its log. If other replicas then have different rows, a hash check raises an alarm after the next change. ${adviceForLeader} A backup or a base of the archive that it has written may have the wrong rows.`
 
 const wrongIndex = (index: string): string =>
   `The stored index ${index} differs from its rows. Start this server again: it then builds the index anew. ${adviceForLeader}`

@@ -202,7 +202,7 @@ const outvotedMachine = (edit: (text: string) => string) =>
 const enlarged = (snapshot: string) => snapshot.replace(/"bytes":\d+,"writer"/, '"bytes":60000000,"writer"')
 
 it.each([
-  [true, { isReady: false, reason: expect.stringContaining('differs from that of the majority') }],
+  [true, { isReady: false, reason: expect.stringContaining('the majority has another state') }],
   [false, { isReady: true, reason: null }],
 ])('an outvoted replica is ready only while it serves, with stopIfOutvoted: %s', async (stopIfOutvoted, expected) => {
   const machine = await outvotedMachine(enlarged)
@@ -220,6 +220,20 @@ it('an outvoted replica that hears no leader says that first', async () => {
   const { store } = await machine.open({ stopIfOutvoted: true })
   await machine.runUntil(() => internalsOfStore(store).isStopped$.value)
   expect(store.health()).toMatchObject({ isReady: false, leader: null, reason: expect.stringContaining('no leader') })
+})
+
+it('a replica says that it is closing until its last upload has ended', async () => {
+  const machine = new Machine()
+  const sink = memorySink()
+  const { store, write } = await machine.open({ archive: { sink, everyMs: 1_000 } })
+  await machine.run(5_000)
+  sink.put = () => new Promise(() => undefined)
+  await write(1)
+  const closed = firstValueFrom(store.close())
+  await machine.settle(firstValueFrom(store.raft.stopped$))
+  expect(store.health()).toMatchObject({ isReady: false, reason: 'n1 is closing.' })
+  await machine.settle(closed)
+  expect(store.health()).toMatchObject({ isReady: false, reason: 'n1 has stopped.' })
 })
 
 describe('the stored hash of a table', () => {
