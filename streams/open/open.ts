@@ -169,7 +169,12 @@ export function openRaft<C = Uint8Array, R = undefined, Input = C>(
   options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own>,
 ): Promise<Raft<C, R, Input> & Replica>
 export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<unknown> {
-  return openReplica({}, options, (parts, events) => {
+  return openRaftOn({}, options)
+}
+
+/** The same on a given platform, such as a simulated one. */
+export const openRaftOn = (platform: Platform, options: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> =>
+  openReplica(platform, options, (parts, events) => {
     const handOver = createHandOver({ drainsFollowers: options.forwardProposals !== false })
     const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver, linger }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
@@ -182,7 +187,6 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
       condition: () => scanHealth(server),
     }
   })
-}
 
 /** A server that cannot decode the state of its `scanMachine` is not ready. */
 const scanHealth = ({ whyUnreadable }: Pick<ScanRaft<never, never>, 'id' | 'whyUnreadable'>): Partial<ReplicaHealth> => {
