@@ -1,7 +1,8 @@
 import { describe, it } from '@jest/globals'
 import { BehaviorSubject, defer, filter, ignoreElements, map, merge, NEVER, type Observable, of, Subject, tap } from 'rxjs'
 import { noCluster } from '../src/raft/autopilot/clusterRecord.js'
-import { whyNotReady } from '../src/raft/autopilot/diagnosis.js'
+import { reasonAmong } from '../src/raft/conditions.js'
+import { conditionsOf } from '../src/raft/autopilot/diagnosis.js'
 import { initialState } from '../src/raft/autopilot/start.js'
 import type { Sample } from '../src/raft/autopilot/state.js'
 import type { Status } from '../src/raft/autopilot/status.js'
@@ -44,7 +45,6 @@ const autopilot = ({ scheduler, expectObservable }: MarbleHelpers, forMs: number
       leader$: of(null),
       configuration$: NEVER,
       readIndex: () => called('read', read$.pipe(tagged)),
-      transferLeadership: () => NEVER,
       changeMembership: () => called('repair', repair$.pipe(tagged)),
     },
     port: {
@@ -61,7 +61,7 @@ const autopilot = ({ scheduler, expectObservable }: MarbleHelpers, forMs: number
   expectObservable(autopilotLoop(state$, drivers, NEVER), `^ ${forMs}ms !`).toBe(end?.[0] ?? '', {}, end?.[1])
   return {
     phase$: state$.pipe(changesOf(({ phase }) => phase._tag[0])),
-    ready$: state$.pipe(changesOf((state) => (whyNotReady(state) === null ? 'y' : 'n'))),
+    ready$: state$.pipe(changesOf((state) => (reasonAmong(conditionsOf(state)) === null ? 'y' : 'n'))),
     step$: state$.pipe(
       changesOf(({ now }) => now),
       map(() => 'x'),

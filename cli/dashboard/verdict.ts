@@ -1,6 +1,7 @@
+import { meaningOf, ranks } from '../../src/raft/conditions.js'
 import type { Activity, Figures, Verdict } from '../../streams/open/admin/dashboard.js'
 import { twoClusters, whyNoLeader } from '../replicas/advice.js'
-import { newestFirst } from '../replicas/status.js'
+import { conditionNotes, newestFirst } from '../replicas/status.js'
 import { count, counted, duration, size } from '../view/format.js'
 import { sum } from './samples.js'
 import type { Surveyed } from './survey.js'
@@ -16,21 +17,34 @@ export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): V
   if (answers.length === 0) return { health: 'Unknown', summary: 'No replica answers the dashboard.', findings: ofMembers }
   const findings = [...ofMembers, ...failuresOf(figures.activities), ...backlogsOf(figures)]
   const witness = answers.find(({ role }) => role === 'Leader') ?? answers.find(({ leader, reason }) => leader !== null && reason === null)
-  if (witness === undefined)
-    return { health: 'Unavailable', summary: 'The cluster takes no commands.', findings: [whyNoLeader(answers), ...findings] }
+  if (witness === undefined) return unavailable(whyNoLeader(answers), findings)
+  const { conditions = [] } = witness
+  const noCommits = conditions.find(({ _tag }) => _tag === 'NoCommits')
+  if (noCommits !== undefined) return unavailable(noCommits.message, findings)
+  if (witness.role === 'Leader' && (witness.reason !== null || meaningOf(conditions).rank >= ranks.yielding))
+    return { health: 'Degraded', summary: `The leader ${witness.id} is unwell, so commands may wait or fail.`, findings }
+
   const voters = figures.members.filter(({ votes }) => votes)
-  const spare = voters.filter((one) => one.figures !== null).length - Math.floor(voters.length / 2) - 1
+  // A leader of an older release counts each voter that answers.
+  const storing = voters.filter(({ id }) => answers.some((one) => one.id === id && meaningOf(one.conditions ?? []).stores))
+  const spare = storing.length - Math.floor(voters.length / 2) - 1
   const tolerance = Math.min(spare, witness.failureTolerance ?? spare)
   const summary = `The cluster takes commands. ${tolerance > 0 ? counted(tolerance, 'replica') : 'No replica'} may fail.`
   return { health: findings.length === 0 ? 'Healthy' : 'Degraded', summary, findings }
 }
 
+const unavailable = (cause: string, findings: ReadonlyArray<string>): Verdict => ({
+  health: 'Unavailable',
+  summary: 'The cluster takes no commands.',
+  findings: [...new Set([cause, ...findings])],
+})
+
 const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
   const { name, samples, isFormer } = member
   if (member.status === null) return [`${name} does not answer. ${member.message}`]
-  const { reason, store, archive } = member.status
+  const { store, archive } = member.status
   const noMetrics = samples === null && !isFormer ? `${name} has not sent its metrics, so failures may be missing here.` : null
-  return [store?.hashAlarm, reason && `${name} is not ready. ${reason}`, archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
+  return [store?.hashAlarm, ...conditionNotes(member.status), archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
 }
 
 /** A dashboard is often started after the failures, so code that mostly fails counts even without a recent run. */

@@ -4,12 +4,15 @@ import type { Status } from '../../streams/open/admin/protocol.js'
 
 /* What the answers of the replicas mean for their operator. Each function takes the answers, with the newest first. */
 
-type Answers = ReadonlyArray<Pick<Status, 'id' | 'term' | 'leader' | 'voters' | 'options'> & Partial<Pick<Status, 'activation'>>>
+type Answers = ReadonlyArray<
+  Pick<Status, 'id' | 'term' | 'leader' | 'voters' | 'options'> & Partial<Pick<Status, 'activation' | 'learners'>>
+>
 
 export const adviceOn = (answers: Answers): ReadonlyArray<string> => [
   ...twoClusters(answers),
   ...mayFoundAgain(answers),
   ...silentAnchors(answers),
+  ...silentLearners(answers),
   ...delayingNonVoters(answers),
 ]
 
@@ -42,6 +45,14 @@ const silentAnchors = (answers: Answers): ReadonlyArray<string> => {
     `No answer comes from ${namesText(silent)}. The first three names of \`peers\` in alphabetical order (${namesText(anchors)}) ` +
       'are never demoted: to shrink the cluster, keep these running, and stop others one at a time.',
   ]
+}
+
+/** Healing waits a day before it removes a learner, because that may only be restarting. */
+const silentLearners = (answers: Answers): ReadonlyArray<string> => {
+  const { learners = [] } = answers.find(({ leader, id }) => leader === id) ?? {}
+  return learners
+    .filter((name) => !answers.some(({ id }) => id === name))
+    .map((name) => `The learner ${name} does not answer. If it is gone for good, remove it: \`rxraft member remove ${name}\`.`)
 }
 
 /** A second service is deployed apart from the application, so its operator may not think of it. */

@@ -93,11 +93,19 @@ const cellsOf = (one: Asked): ReadonlyArray<string> =>
     (text) => text ?? '–',
   )
 
+/** A sentence for each condition of a replica. One about the whole cluster is the same at each, and so is shown once. */
+export const conditionNotes = ({ id, reason, conditions = [] }: Status): ReadonlyArray<string> => [
+  ...(reason === null ? [] : [`${id} is not ready. ${reason}`]),
+  ...conditions
+    .filter(({ message }) => reason?.includes(message) !== true)
+    .map(({ _tag, message }) => (_tag === 'NoCommits' || message.startsWith(`${id} `) ? message : `${id}: ${message}`)),
+]
+
 export const notesOf = (one: Asked): ReadonlyArray<string> => {
   if (one.status === null) return [`${addressText(one.address)}: ${one.message}`]
-  const { id, reason, activation, formerCode, store, archive } = one.status
+  const { id, activation, formerCode, store, archive } = one.status
   return [
-    reason && `${id} is not ready. ${reason}`,
+    ...conditionNotes(one.status),
     activation?.message,
     formerCode?.message,
     store?.hashAlarm,

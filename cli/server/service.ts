@@ -1,12 +1,14 @@
-import { defer, filter, last, map, merge, mergeMap, type Observable, of, tap } from 'rxjs'
+import { defer, filter, last, map, merge, mergeMap, type Observable, of, takeUntil, tap } from 'rxjs'
+import { meaningOf } from '../../src/raft/conditions.js'
 import { members } from '../../src/raft/state/configuration.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { createHost, type Group, type HostOptions } from '../../streams/raft/host/host.js'
-import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
+import { type KvServer, kvServerOver } from '../../streams/kv/server/kvServer.js'
 import { alarmEvents, eventsOfGroups } from '../../streams/api/eventLog/alarms.js'
 import { present } from '../../streams/base/rx/present.js'
-import type { Raft } from '../../streams/raft/server/createRaft.js'
+import type { Conditions } from '../../streams/raft/server/conditions.js'
+import { createRaft, type Raft } from '../../streams/raft/server/createRaft.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import type { DiskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
@@ -33,8 +35,6 @@ export interface KvService extends Pick<KvServer, 'start' | 'kill'> {
   readonly view$: Observable<ViewEvent>
   /** Subscribe once it has started: that also makes the shards that were asked for. */
   readonly warning$: Observable<string>
-  /** Another machine leads from now on, where that is possible. */
-  handOver(): void
   close(): Observable<unknown>
 }
 
@@ -43,6 +43,8 @@ export interface ServiceOptions extends HostOptions {
   /** What it has for all its groups. */
   readonly memory: Memory
   readonly storage: DiskStorage & HostStorage
+  /** The disk adds its own. */
+  readonly conditions: Conditions
   /** The beginnings of keys that get a group of their own. Undefined: as the data directory is. */
   readonly shards: ReadonlyArray<string> | undefined
 }
@@ -50,7 +52,7 @@ export interface ServiceOptions extends HostOptions {
 /** A store that has shards keeps them: the data directory then has the group of the map. */
 export const serviceIn = (options: ServiceOptions): Observable<KvService> => {
   const { id, network, storage, shards } = options
-  const unsharded = (): KvService => unshardedService(createHost({ id, network, storage }).group(0), options)
+  const unsharded = (): KvService => unshardedService(createHost({ id, network, storage }).group(0), options, options.conditions)
   return defer(() => storage.groups()).pipe(
     mergeMap((groups) => {
       const sharded = { ...options, tuning: forGroups(options, Math.max(groups.length - 1, new Set(shards).size + 1)) }
@@ -84,14 +86,15 @@ const forGroups = ({ tuning, memory }: Sizing, count: number): ServerTuning => {
 /** True for a map that began here and never had a leader, as if the other servers were not given --shards. */
 const hasNotBegun = ({ lastIndex, configuration }: Holdings): boolean => lastIndex === 0 && members(configuration).length > 0
 
-export const unshardedService = (parts: Pick<Group, 'network' | 'storage'> & Pick<HostOptions, 'id'>, sizing: Sizing): KvService => {
+export const unshardedService = (
+  parts: Pick<Group, 'network' | 'storage'> & Pick<HostOptions, 'id'>,
+  sizing: Sizing,
+  conditions: Conditions,
+): KvService => {
   const { memory } = sizing
   const tuning = forGroups(sizing, 1)
-  const server = createKvServer({
-    ...parts,
-    ...tuning,
-    storage: { open: () => defer(() => parts.storage.open()).pipe(tap(refuseForeignLog)) },
-  })
+  const storage = { open: () => defer(() => parts.storage.open()).pipe(tap(refuseForeignLog)) }
+  const server = kvServerOver(createRaft, { ...parts, ...tuning, storage }, { conditions })
   return {
     server,
     groups: null,
@@ -99,14 +102,16 @@ export const unshardedService = (parts: Pick<Group, 'network' | 'storage'> & Pic
     // Deferred, because an autopilot rewords `rejected$` once the server is made.
     view$: defer(() => merge(viewEventsOf(server.raft, Date.now), alarmEvents(server, Date.now))),
     warning$: memoryWarnings(of([server]), memory, tuning),
-    handOver: () => void server.raft.transferLeadership().subscribe(),
     start: () => server.start(),
     close: () => server.close(),
     kill: () => server.kill(),
   }
 }
 
-const shardedService = ({ id, network, storage, tuning, memory, shards = [] }: ServiceOptions, machines: Founders): KvService => {
+const shardedService = (
+  { id, network, storage, tuning, memory, conditions, shards = [] }: ServiceOptions,
+  machines: Founders,
+): KvService => {
   const groups = createShardedServer({ ...tuning, host: createHost({ id, network, storage }), machines })
   // Each step is reported once: by the machine that it is about, or by the leader of the map.
   const isOwn = (step: ShardStep): boolean => ('machine' in step ? step.machine === id : present(groups.raft.role$) === 'Leader')
@@ -114,6 +119,15 @@ const shardedService = ({ id, network, storage, tuning, memory, shards = [] }: S
   const servers$ = groups.servers$.pipe(map((servers) => [...servers.values()]))
   // The outer boundaries come first. Those that are there already change nothing.
   const dividing = shards.toSorted((a, b) => a.length - b.length).map((prefix) => firstShard(groups, prefix))
+  // The map decides which machine leads a group, so a machine only steps aside once for each wait of its disk.
+  conditions.all$
+    .pipe(
+      filter((all) => !meaningOf(all).stores),
+      takeUntil(groups.raft.stopped$),
+    )
+    .subscribe(() => {
+      for (const server of [groups, ...present(servers$)!]) server.raft.transferLeadership()
+    })
   return {
     server: groups.server(0)!,
     groups,
@@ -124,9 +138,6 @@ const shardedService = ({ id, network, storage, tuning, memory, shards = [] }: S
       own$.pipe(map((step) => happened(id, 'Plain', stepText(step)))),
     ),
     warning$: merge(...dividing, memoryWarnings(servers$, memory, tuning), usersWarnings(groups)),
-    handOver: () => {
-      for (const server of [groups, ...present(groups.servers$)!.values()]) server.raft.transferLeadership().subscribe()
-    },
     start: () => groups.start(),
     close: () => groups.close(),
     kill: () => groups.kill(),

@@ -13,7 +13,6 @@ import {
   type Observable,
   of,
   shareReplay,
-  Subject,
   switchMap,
   take,
   takeUntil,
@@ -30,10 +29,10 @@ import { tunedReplica } from '../../streams/open/options.js'
 import { recorded, type Recording, recordingIn } from '../../streams/open/recording.js'
 import { notifying, operatedRuntime, pilotedRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/open/runtime.js'
 import { Events } from '../../streams/raft/autopilot/events.js'
+import { Conditions } from '../../streams/raft/server/conditions.js'
 import { defaultClock, defaultTuning } from '../../streams/raft/server/options.js'
 import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
-import { isWaiting, type Notify } from '../../streams/raft/storage/disk/notice.js'
 import { eachServer } from '../../streams/shards/health.js'
 import { refuse } from '../commandError.js'
 import type { Settings } from '../config/settings.js'
@@ -91,24 +90,8 @@ export const serving = (setup: Setup): Observable<Serving> => {
   const exists$ = setup.autopilot?.mayBeEmpty === true ? EMPTY : readIdentity(setup.directory).pipe(ignoreElements())
   const run$ = defer(() => {
     const events = new Events(defaultClock)
-    const full$ = new Subject<void>()
-    const notify: Notify = (notice) => {
-      notifying(events)(notice)
-      if (isWaiting(notice)) full$.next()
-    }
     keepHeapSmall()
-    return assemble(setup, events, notify).pipe(
-      mergeMap((assembled) => {
-        const { service } = assembled
-        // Only a leader does this, and the others may be better off.
-        const handingOver$ = full$.pipe(
-          tap(() => service.handOver()),
-          ignoreElements(),
-          takeUntil(service.raft.stopped$),
-        )
-        return merge(handingOver$, run(setup, assembled, events))
-      }),
-    )
+    return assemble(setup, events).pipe(mergeMap((assembled) => run(setup, assembled, events)))
   })
   return concat(exists$, run$)
 }
@@ -119,9 +102,11 @@ interface Assembled {
 }
 
 /** Puts the service on its disk and its network. */
-const assemble = (setup: Setup, events: Events, notify: Notify): Observable<Assembled> => {
+const assemble = (setup: Setup, events: Events): Observable<Assembled> => {
   const { self, directory: data, cluster, autopilot, secret, shards } = setup
   const { id } = self
+  const conditions = new Conditions()
+  const notify = notifying(events, conditions)
   const state = stateIn(data, setup.state, notify)
   const tuning = { ...setup.tuning, otherBytes: recordingOf(setup).countedBytes, ...(state && { state }) }
   const sizing = { tuning, memory: shareOf(memoryHere(), setup.serversInProcess ?? 1) }
@@ -131,14 +116,14 @@ const assemble = (setup: Setup, events: Events, notify: Notify): Observable<Asse
   const tcp = networkOptions(setup, events.notice)
   if (autopilot === undefined)
     return operatedRuntime(data, { tcp, disk }).pipe(
-      mergeMap((runtime) => serviceIn({ id, ...runtime, ...sizing, shards }).pipe(map((service) => ({ runtime, service })))),
+      mergeMap((runtime) => serviceIn({ id, ...runtime, ...sizing, shards, conditions }).pipe(map((service) => ({ runtime, service })))),
     )
 
   const { address, mayFound, heal } = autopilot
   const { peers, listen, tls } = tcp
   const options = tunedReplica({ id, peers, data, cluster, listen, address, mayFound, heal, secret, tls: tls ?? undefined })
-  const runtime = pilotedRuntime(options, events, { clientPort: self.httpPort, tcp, disk })
-  const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing)
+  const runtime = pilotedRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk })
+  const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing, conditions)
   runtime.autopilot.steer(service.server.raft)
   rewordRejections(service.server.raft, runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
   return of({ runtime, service })

@@ -1,3 +1,4 @@
+import { type Meaning, ranks } from './conditions.js'
 import type { MessageSeq, NodeId } from './ids.js'
 import { isSilent } from './rules/checkQuorum.js'
 import { isCaughtUp } from './rules/membership.js'
@@ -7,8 +8,8 @@ import { leads, type Server } from './state/server.js'
 
 /* Not in the thesis: to whom a leader hands over (§3.10), and when. A log does not show whether a server can serve. */
 
-/** What a follower reports about itself. */
-export interface Fitness {
+/** What a leader knows about a follower beyond its log. */
+export interface Fitness extends Pick<Meaning, 'rank' | 'stores'> {
   /** The number of slices in the state that its code lacks. */
   readonly missingSlices: number
   /** The number of entries that were committed a heartbeat ago, and that it has not applied. */
@@ -17,26 +18,43 @@ export interface Fitness {
 }
 
 /** A follower that reports nothing counts as this. So one of a former release stays eligible. */
-export const fit: Fitness = { missingSlices: 0, unapplied: 0, electionPriority: 100 }
+export const fit: Fitness = { rank: ranks.wanted, stores: true, missingSlices: 0, unapplied: 0, electionPriority: 100 }
 
 /** Negative if `a` would be the better leader. */
 export const byFitness = (a: Fitness, b: Fitness): number =>
-  a.missingSlices - b.missingSlices || a.unapplied - b.unapplied || b.electionPriority - a.electionPriority
+  a.rank - b.rank || a.missingSlices - b.missingSlices || a.unapplied - b.unapplied || b.electionPriority - a.electionPriority
 
 const answering = (server: Server): ReadonlyArray<Progress> =>
   leads(server) ? server.role.followers.filter((follower) => !isSilent(follower) && !follower.hasLost) : []
 
-/** The fittest voter that answers, and of equal ones that with most of the log. Null if there is none. */
-export const bestSuccessor = (server: Server, fitnessOf: (id: NodeId) => Fitness): NodeId | null => {
+const answeringVoters = (server: Server): ReadonlyArray<Progress> => {
+  const voters = voterSets(server.log.configuration).flat()
+  return answering(server).filter(({ id }) => voters.includes(id))
+}
+
+/** A follower reports before it answers. So until its first answer in this term, it only seems to be fit. */
+const hasAnswered = ({ answered }: Progress): boolean => answered.seq > 0
+
+/** True while a voter of a new leader has neither answered, nor been silent for long enough to count as down. */
+export const awaitsAnswers = (server: Server): boolean => !answeringVoters(server).every(hasAnswered)
+
+/** A voter that could take over. */
+export interface Successor extends Fitness, Pick<Progress, 'id' | 'matchIndex' | 'flow'> {}
+
+/** The voters that answer and can store their vote. The fittest is first, and of equal ones that with most of the log. */
+export const successorsOf = (server: Server, fitnessOf: (id: NodeId) => Fitness): ReadonlyArray<Successor> => {
   const { log, commitIndex, settings } = server
-  const voters = voterSets(log.configuration).flat()
-  const judge = (follower: Progress): Fitness => {
-    const reported = fitnessOf(follower.id)
-    const unstored = isCaughtUp(follower, log, settings) ? 0 : commitIndex - follower.matchIndex
-    return { ...reported, unapplied: Math.max(reported.unapplied, unstored) }
+  const judge = (follower: Progress): Successor => {
+    const { id, matchIndex, flow } = follower
+    const reported = fitnessOf(id)
+    const unstored = isCaughtUp(follower, log, settings) ? 0 : commitIndex - matchIndex
+    return { ...reported, id, matchIndex, flow, unapplied: Math.max(reported.unapplied, unstored) }
   }
-  const candidates = answering(server).filter(({ id }) => voters.includes(id))
-  return candidates.sort((a, b) => byFitness(judge(a), judge(b)) || b.matchIndex - a.matchIndex)[0]?.id ?? null
+  return answeringVoters(server)
+    .filter(hasAnswered)
+    .map(judge)
+    .filter(({ stores }) => stores)
+    .sort((a, b) => byFitness(a, b) || b.matchIndex - a.matchIndex)
 }
 
 /**

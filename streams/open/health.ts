@@ -1,3 +1,5 @@
+import type { Observable } from 'rxjs'
+import { type Condition, reasonAmong } from '../../src/raft/conditions.js'
 import type { NodeId } from '../../src/raft/ids.js'
 import { members, voterSets } from '../../src/raft/state/configuration.js'
 import type { Role } from '../../src/raft/state/role.js'
@@ -9,7 +11,7 @@ import type { Activation } from '../store/versions/activation.js'
 import type { FormerCode } from '../store/versions/formerCode.js'
 import type { ArchiveHealth } from './archive/health.js'
 
-/** The condition of a replica, for probes and people. */
+/** The health of a replica, for probes and people. */
 export interface ReplicaHealth {
   /** False once it has stopped. A replica without a leader is live: a restart would not help it. */
   readonly isLive: boolean
@@ -17,6 +19,11 @@ export interface ReplicaHealth {
   readonly isReady: boolean
   /** Why it is not ready; null if it is. */
   readonly reason: string | null
+  /**
+   * What is wrong with this replica or its cluster now, each with its cause and remedy (docs/healing.md). A replica
+   * with a condition may still be ready. Later releases may add tags.
+   */
+  readonly conditions?: ReadonlyArray<{ readonly _tag: string; readonly message: string }>
   readonly role: Role['_tag'] | null
   readonly leader: NodeId | null
   readonly voters: ReadonlyArray<NodeId>
@@ -37,14 +44,31 @@ export interface ReplicaHealth {
   readonly archive?: ArchiveHealth
 }
 
-export const healthOf = (autopilot: Autopilot, raft: Pick<Raft, 'id' | 'state$' | 'stopped$'>): ReplicaHealth => {
+/** `ended$` emits when all of the replica has stopped. The last upload to an archive may outlast its Raft server. */
+export const healthOf = (
+  autopilot: Autopilot,
+  raft: Pick<Raft, 'id' | 'state$' | 'stopped$'>,
+  ended$: Observable<unknown> = raft.stopped$,
+): ReplicaHealth => {
   const stopped = present(raft.stopped$)
   const server = present(raft.state$)
+  const conditions = autopilot.conditions().map(({ _tag, message }): Condition => ({ _tag, message }))
   if (stopped !== null || server === null) {
-    const reason = stopped !== null && 'message' in stopped ? stopped.message : `${raft.id} has stopped.`
-    return { isLive: false, isReady: false, reason, role: null, leader: null, voters: [], learners: [], failureTolerance: 0 }
+    const closing = present(ended$) === null ? conditions.filter(({ _tag }) => _tag === 'Closing') : []
+    const reason = reasonAmong(closing) ?? (stopped !== null && 'message' in stopped ? stopped.message : `${raft.id} has stopped.`)
+    return {
+      isLive: false,
+      isReady: false,
+      reason,
+      conditions: closing,
+      role: null,
+      leader: null,
+      voters: [],
+      learners: [],
+      failureTolerance: 0,
+    }
   }
-  const reason = autopilot.whyNotReady()
+  const reason = reasonAmong(conditions)
   const all = members(server.log.configuration)
   const voters = all.filter((id) => voterSets(server.log.configuration).flat().includes(id))
   const learners = all.filter((id) => !voters.includes(id))
@@ -53,6 +77,7 @@ export const healthOf = (autopilot: Autopilot, raft: Pick<Raft, 'id' | 'state$' 
     isLive: true,
     isReady: reason === null,
     reason,
+    conditions,
     role: server.role._tag,
     leader: leaderOf(server),
     voters,

@@ -4,16 +4,17 @@ import type { Unarchived } from '../../src/store/archive/progress.js'
 import { clockOf, defaultClock } from '../base/time/defaultClock.js'
 import { warnOfMisspelling } from '../base/warn.js'
 import { present } from '../base/rx/present.js'
-import { createRaft, type Raft } from '../raft/server/createRaft.js'
+import { createRaft, createStoreRaft, type Raft } from '../raft/server/createRaft.js'
 import type { InputOf, ScanRaft, ScanRaftOptions } from '../raft/scan/scanServer.js'
+import { drainingFollowers } from '../raft/server/draining.js'
 import { createHandOver } from '../raft/server/handOver.js'
 import { linger } from '../raft/server/lingering.js'
+import { reporting } from '../raft/server/reports.js'
 import type { ServerHooks } from '../raft/server/hooks.js'
 import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
-import { createStore, type Store } from '../store/createStore.js'
+import { type Store, storeOver, type StoreWiring } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
-import { wrongClocksOf } from '../store/lead/clockCheck.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
 import { pageFamilies } from '../store/serve/metrics.js'
 import { defaultDrainMs, type StoreOptions } from '../store/options.js'
@@ -26,7 +27,6 @@ import { attachArchive } from './archive/attachArchive.js'
 import { archiveFamilies } from './archive/health.js'
 import { type ArchiveOptions, tunedArchive } from './archive/options.js'
 import { withGossip } from './gossip.js'
-import type { ReplicaHealth } from './health.js'
 import { warnOfIgnoredOptions, warnOfIgnoredSnapshotOptions } from './ignoredOptions.js'
 import { createMonitor } from './monitor/monitor.js'
 import { oldSpaceHere } from '../store/serve/heapLimit.js'
@@ -61,22 +61,23 @@ interface OpenStoreOptions extends ReplicaOptions {
  */
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
-): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => openStoreOn({ createStore }, options)
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
+  openStoreOn({ createStore: (given, wiring) => storeOver(createStoreRaft, given, wiring) }, options)
 
 /** The same on a given platform: `simulateStore` has its own. */
 export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
-  platform: Platform & { readonly createStore: typeof createStore<Slices> },
+  platform: Platform & { readonly createStore: (options: StoreOptions<Slices>, wiring: StoreWiring) => Store<StateOf<Slices>> },
   options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openReplica(platform, options, (parts, events, origin) => {
+  openReplica(platform, options, (parts, events, conditions, origin) => {
     warnOfMisspelling(options, ['archive'])
     const archive = options.archive === undefined ? null : tunedArchive(options.archive)
     const others = withDefaults({ onTrouble: events.notice, lingerMs: 2 }, othersIn(options))
     const heap = heapOf(oldSpaceHere())
     const missingSlices = (): ReadonlyArray<string> => missingSlicesOf(internalsOfStore(server))
     const isRestoring = (): boolean => internalsOfStore(server).isRestoring()
-    const handOver = createHandOver({ isRestoring, countMissingSlices: () => missingSlices().length })
-    const hooks: ServerHooks = { handOver, logWarning: events.notice }
+    const reports = reporting({ isRestoring, countMissingSlices: () => missingSlices().length })
+    const hooks: ServerHooks = { logWarning: events.notice }
     const raft = (): Store<unknown>['raft'] => server.raft
     const { drainMs = defaultDrainMs } = options
     const scheduler = clockOf(options.scheduler ?? defaultClock)
@@ -90,7 +91,8 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     const inform = (line: string): void => events.notice(line, 'info')
     const codeMonitor = createMonitor({ scheduler: options.scheduler, warn: others.onTrouble, inform })
     const own = { ...hooks, ...parts, storage, ...abstention.hooks, codeMonitor }
-    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own })
+    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own }, { conditions, reports })
+    conditions.follow(abstention.condition$)
     warnOfIgnoredSnapshotOptions(options.snapshots, events.notice)
     restarts.attach()
     const archiving = archive && attachArchive(server, { ...archive, ...origin, gossip, drainMs, unarchivedIn, notice: events.notice })
@@ -101,16 +103,13 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       readIndex: internalsOfStore(server).settledReadIndex,
       missingSlices,
       failure$: codeMonitor.failure$,
-      wrongClocks: () => wrongClocksOf(internalsOfStore(server).clock),
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
-      condition: (health) => ({
+      details: () => ({
         version: server.getVersion(),
         activation: server.activation(),
         formerCode: server.formerCode(),
         ...(archiving && { archive: archiving.health() }),
-        ...abstention.health(),
-        ...refusingHealth(server, health),
       }),
       families: () => [
         ...sizeFamilies(server.size()),
@@ -123,15 +122,6 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       ],
     }
   })
-
-/** A store that refuses commands is not ready. An outvoted one names any other trouble first, such as a lost leader. */
-const refusingHealth = (store: Pick<Store<unknown>, 'id' | 'stopped$'>, { isReady }: ReplicaHealth): Partial<ReplicaHealth> => {
-  const { isClosing$, isStopped$: isOutvoted$ } = internalsOfStore(store)
-  if (isClosing$.value && present(store.stopped$) === null) return { isReady: false, reason: `${store.id} is closing.` }
-  if (!isReady || !isOutvoted$.value) return {}
-  const advice = 'See docs/hash-checks.md, "End an alarm".'
-  return { isReady: false, reason: `${store.id} serves nothing, because the majority has another state. ${advice}` }
-}
 
 /** The options that `openRaft` has beside those of its server. */
 interface OpenRaftOptions extends ReplicaOptions {
@@ -174,9 +164,15 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
 
 /** The same on a given platform, such as a simulated one. */
 export const openRaftOn = (platform: Platform, options: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> =>
-  openReplica(platform, options, (parts, events) => {
-    const handOver = createHandOver({ drainsFollowers: options.forwardProposals !== false })
-    const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver, linger }
+  openReplica(platform, options, (parts, events, conditions) => {
+    const handOver = createHandOver({ conditions, reports: reporting() })
+    const hooks: ServerHooks = {
+      leaderWaitMs: leaderWaitIn(options),
+      logWarning: events.notice,
+      handOver,
+      draining: drainingFollowers,
+      linger,
+    }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
     warnOfIgnoredOptions(options, events.notice)
     return {
@@ -184,15 +180,8 @@ export const openRaftOn = (platform: Platform, options: OpenRaftOptions & Partia
       raft: server,
       contents: raftContents(server, options.scheduler),
       answers: raftAnswers,
-      condition: () => scanHealth(server),
     }
   })
-
-/** A server that cannot decode the state of its `scanMachine` is not ready. */
-const scanHealth = ({ whyUnreadable }: Pick<ScanRaft<never, never>, 'id' | 'whyUnreadable'>): Partial<ReplicaHealth> => {
-  const reason = whyUnreadable?.() ?? null
-  return reason === null ? {} : { isReady: false, reason }
-}
 
 const leaderWaitIn = (options: OpenRaftOptions & Partial<Tuning>): number => {
   warnOfMisspelling(options, ['leaderWaitMs'])

@@ -1,4 +1,5 @@
 import { firstValueFrom } from 'rxjs'
+import { conditionTags } from '../../src/raft/conditions.js'
 import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../raft/server/metricFamilies.js'
 import { prometheusText, prometheusType } from '../raft/server/prometheusText.js'
 import { processText } from '../recorder/processMetrics.js'
@@ -39,6 +40,14 @@ export const sizeFamilies = ({
   ...(maxBytes === null ? [] : [gauge('state_max_bytes', 'The limit of that size.', maxBytes)]),
 ]
 
+/** Each condition has a sample at all times, so that a graph shows when it began and ended. */
+const conditionFamily = ({ conditions = [] }: ReplicaHealth): MetricFamily =>
+  gauge(
+    'condition',
+    '1 while this replica has the condition.',
+    conditionTags.map((condition) => ({ labels: { condition }, value: Number(conditions.some(({ _tag }) => _tag === condition)) })),
+  )
+
 const versionFamilies = ({ version = null, activation = null }: ReplicaHealth): ReadonlyArray<MetricFamily> => {
   if (version === null) return []
   const stages = activation === null ? [] : [{ labels: { stage: activation._tag }, value: activation.version }]
@@ -62,6 +71,7 @@ export const probesOf = (
       gauge('ready', '1 while this replica serves a read promptly, and does not wait for its vote.', Number(isReady)),
       gauge('voters', 'Members that vote.', voters.length),
       toleranceFamily(failureTolerance),
+      conditionFamily(now),
       ...versionFamilies(now),
       ...families(),
     ])

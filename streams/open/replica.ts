@@ -10,12 +10,13 @@ import type { Autopilot, Piloted } from '../raft/autopilot/autopilot.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { Events } from '../raft/autopilot/events.js'
 import type { Network } from '../raft/network/network.js'
+import { Conditions } from '../raft/server/conditions.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
 import { describeFailure } from '../raft/server/stopReason.js'
 import type { FileSystem } from '../raft/storage/disk/fileSystem.js'
-import { isWaiting, type Notify } from '../raft/storage/disk/notice.js'
+import type { Notify } from '../raft/storage/disk/notice.js'
 import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../raft/storage/disk/layout.js'
 import { type TextFile, textFile } from '../raft/storage/disk/textFile.js'
 import type { Storage } from '../raft/storage/storage.js'
@@ -102,10 +103,8 @@ interface Made<S> {
   readonly readIndex?: Piloted['readIndex']
   /** The slices in its state that its code lacks. */
   readonly missingSlices?: Piloted['missingSlices']
-  /** The voters whose clocks keep them from leading. */
-  readonly wrongClocks?: Piloted['wrongClocks']
-  /** The part of its health that its state machine knows. It gets the part that Raft knows. */
-  readonly condition?: (ofRaft: ReplicaHealth) => Partial<ReplicaHealth>
+  /** The part of its health that only its state machine knows. */
+  readonly details?: () => Partial<ReplicaHealth>
   /** Sentences about code that has failed, for its flight recorder. */
   readonly failure$?: Observable<string>
   /** The metrics of its state machine. */
@@ -116,34 +115,31 @@ interface Made<S> {
 export const openReplica = async <S extends { start(): void; readonly stopped$: Observable<StopReason> }>(
   { stall$ = realStall$, ...platform }: Platform,
   options: ReplicaOptions & { readonly oneWayCommits?: boolean | undefined },
-  make: (parts: Parts, events: Events, origin: Origin) => Made<S>,
+  make: (parts: Parts, events: Events, conditions: Conditions, origin: Origin) => Made<S>,
 ): Promise<S & Replica> => {
   const tuned = tunedReplica(options)
   const signal = signalIn({ signal: tuned.signal })
   const { id, data, log, recorderBytes, scheduler = defaultClock } = tuned
   const events = new Events(scheduler)
+  const conditions = new Conditions()
   const diskFull$ = new Subject<void>()
   const notify: Notify = (notice) => {
-    notifying(events)(notice)
+    notifying(events, conditions)(notice)
     if (notice._tag === 'Full') diskFull$.next()
-    if (isWaiting(notice)) raft.transferLeadership() // Only a leader does this, and the others may be better off.
   }
   const disk = { notify, ...platform.disk }
-  const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
+  const runtime = pilotedRuntime(tuned, events, conditions, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { oneWayCommits = true } = options
   const { network, storage, autopilot } = runtime
   const origin = { cluster: tuned.cluster, history: () => autopilot.history(), diskFull$, ...filesIn(data, disk.fileSystem) }
-  const made = make({ id, network, storage, oneWayCommits }, events, origin)
-  const { server, raft, contents, families, answers, condition, missingSlices, wrongClocks, readIndex = () => raft.readIndex() } = made
-  autopilot.steer({ ...raft, readIndex, missingSlices, wrongClocks })
+  const made = make({ id, network, storage, oneWayCommits }, events, conditions, origin)
+  const { server, raft, contents, families, answers, details, missingSlices, readIndex = () => raft.readIndex() } = made
+  autopilot.steer({ ...raft, readIndex, missingSlices })
   rewordRejections(raft, autopilot)
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   recorded(raft, { ...recordingIn(data, recorderBytes), failure$: made.failure$ }).subscribe(events.notice)
-  const health = (): ReplicaHealth => {
-    const ofRaft = healthOf(autopilot, raft)
-    return { ...ofRaft, ...condition?.(ofRaft) }
-  }
+  const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft, server.stopped$), ...details?.() })
   const backups = countedBackups((how) => backupStream(withOrigin(contents, tuned, autopilot), signalIn(how)))
   const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
   const admitAdmin: AdmitAdmin = serveAdmin({
@@ -153,6 +149,7 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
       raft,
       readIndex,
       health,
+      isUnable: (member) => autopilot.isUnable(member),
       metrics: () => probes.metrics(),
       backup: backups.uncounted,
       countBackup: backups.count,

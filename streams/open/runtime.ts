@@ -9,12 +9,13 @@ import type { PeerPort } from '../raft/autopilot/peerPort.js'
 import type { Network } from '../raft/network/network.js'
 import { type TcpHooks, type TcpNetworkOptions, tcpSettings } from '../raft/network/tcp/options.js'
 import { type TcpNetwork, tcpNetwork } from '../raft/network/tcp/tcpNetwork.js'
+import type { Conditions } from '../raft/server/conditions.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { clusterRecordOnDisk, ensureDirectory } from '../raft/storage/disk/clusterFile.js'
 import { type DiskOptions, type DiskStorage, diskStorage } from '../raft/storage/disk/diskStorage.js'
 import { readIdentity } from '../raft/storage/disk/identity.js'
-import type { Notify } from '../raft/storage/disk/notice.js'
+import { conditionBehind, type Notify } from '../raft/storage/disk/notice.js'
 import type { HostStorage } from '../raft/storage/hostStorage.js'
 import type { OpenStorage, Storage } from '../raft/storage/storage.js'
 import type { TunedReplica } from './options.js'
@@ -62,6 +63,7 @@ export const operatedRuntime = (
 export const pilotedRuntime = (
   options: TunedReplica,
   events: Events,
+  conditions: Conditions,
   { clientPort, tcp, disk, port: given, admitAdmin }: Partial<RuntimeOptions> & Platform & Pick<TcpHooks, 'admitAdmin'> = {},
 ): Runtime & { readonly autopilot: Autopilot } => {
   const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
@@ -71,16 +73,18 @@ export const pilotedRuntime = (
       : new TcpPort({ ...tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), admitAdmin }, { ...own })
   if (tcpPort !== null) trapsIn(options, events.event$).subscribe(events.notice)
   const port = given ?? tcpPort ?? noPort(options.peers.get(id)!)
-  const files = diskStorage(data, { id, notify: notifying(events), ...disk })
-  const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, ...directoryOf(options, files, disk) }, events)
+  const files = diskStorage(data, { id, notify: notifying(events, conditions), ...disk })
+  const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, conditions, ...directoryOf(options, files, disk) }, events)
   return { network: autopilot.network, storage: autopilot.storage, autopilot, tcp$: tcpPort?.network$ ?? EMPTY }
 }
 
-/** Reports the notices of a disk. */
+/** Reports the notices of a disk. While the disk waits, that is a condition. */
 export const notifying =
-  (events: Events): Notify =>
-  ({ _tag, message }) =>
-    events.notice(message, _tag === 'Progress' ? 'info' : 'warn')
+  (events: Events, conditions: Conditions): Notify =>
+  (notice) => {
+    events.notice(notice.message, notice._tag === 'Progress' ? 'info' : 'warn')
+    conditions.follow(conditionBehind(notice))
+  }
 
 /** Starts a server. Emits once, when its disk is read and its port is open. */
 export const starting = ({ tcp$ }: Runtime, server: { start(): void }, { state$ }: Pick<Raft, 'state$'>): Observable<unknown> =>

@@ -7,6 +7,9 @@ import type { HashAlarm } from '../service/hashCheck/alarm.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import { present } from '../base/rx/present.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
+import { closingCondition } from '../raft/server/closing.js'
+import { Conditions } from '../raft/server/conditions.js'
+import type { HandOverOptions } from '../raft/server/handOver.js'
 import { type createRaft, createStoreRaft } from '../raft/server/createRaft.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
@@ -16,6 +19,7 @@ import { checkUser } from '../../src/store/format/users.js'
 import { stateChanges, type TimedChange } from './read/changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
 import { createJobs, type StoreJobs } from './jobs/jobs.js'
+import { Runs } from './jobs/runs.js'
 import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
 import { watchCatchUp } from './read/caughtUp.js'
 import { type StoreQueries, storeQueries } from './read/queries.js'
@@ -150,15 +154,21 @@ const createDispatch = (context: DispatchContext): StoreInternals['dispatchFrom'
     }
 }
 
+/** What `openStore` shares with its store. */
+export type StoreWiring = Pick<HandOverOptions, 'conditions' | 'reports'>
+
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   makeRaft: typeof createRaft<Uint8Array, StoreResult>,
   options: StoreOptions<Slices>,
+  { conditions = new Conditions(), reports }: StoreWiring = {},
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
   const { version, scheduler, onTrouble, heap, maxHistory, codeMonitor } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
-  const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes })
+  const runs = new Runs(tuned.drainMs, scheduler)
+  const forHandOver = { conditions, reports, drainJobs: runs.drain.bind(runs) }
+  const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes }, forHandOver)
   const { rootReducer } = code
   const { store$, isRestoring } = machine
   const { clock } = writes
@@ -170,8 +180,9 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const dispatch = (command: Command): Dispatched => store.dispatch(command)
   const isBusy = (): boolean => background !== undefined && outbox.size > 0
   const { isClosing$, settleCommands } = createSettling({ ...tuned, raft, isBusy })
+  conditions.follow(closingCondition(raft.id, isClosing$))
   const forJobs = { raft, rootReducer, store$, execute, clock, settled$: versions.settled$, isStopped$, dispatch, settleCommands }
-  const jobRunner = createJobs({ ...tuned, ...forJobs })
+  const jobRunner = createJobs({ ...tuned, ...forJobs, runs })
   const { jobs, dueReports } = jobRunner
   const close = (): Observable<StopReason> => jobRunner.raft.close()
   const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }

@@ -34,7 +34,7 @@ export interface StoreInternals extends CommandCode {
   /** True while the server is outvoted, and serves no page. */
   readonly isStopped$: BehaviorSubject<boolean>
   /** Says whether a majority of the voters confirms this server's wall clock. */
-  readonly clock: Pick<ClockCheck, 'verdict' | 'farAskers' | 'isUsable'>
+  readonly clock: Pick<ClockCheck, 'verdict' | 'isUsable'>
   /** True once `close()` takes no new command. */
   readonly isClosing$: BehaviorSubject<boolean>
   readonly dueReports: ReadonlySet<DueReport>

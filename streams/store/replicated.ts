@@ -2,6 +2,9 @@ import { enablePatches } from 'immer'
 import { replicatedService } from '../service/replicatedService.js'
 import type { createRaft } from '../raft/server/createRaft.js'
 import type { Raft } from '../raft/server/createRaft.js'
+import type { Conditions } from '../raft/server/conditions.js'
+import type { HandOverOptions } from '../raft/server/handOver.js'
+import { rankByClock, wrongClockCondition } from './lead/wrongClock.js'
 import { createStoreMachine, type StoreMachine } from './log/machine.js'
 import type { tunedStore } from './options.js'
 import { RootReducer } from '../../src/store/reduce/rootReducer.js'
@@ -30,6 +33,7 @@ export const createReplicatedStore = (
     readonly maxCommandBytes: number
     readonly createMachine?: typeof createStoreMachine
   },
+  forHandOver: HandOverOptions & { readonly conditions: Conditions },
 ): ReplicatedStore => {
   const { slices, version, migrations, commandMigrations, scheduler, snapshots, onTrouble, heap } = options
   enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
@@ -52,6 +56,7 @@ export const createReplicatedStore = (
     machine,
     reducedHere,
     timed: timing,
+    reduces$: forHandOver.conditions.reduces$,
   })
   const { raft, checks } = replicatedService(
     {
@@ -63,10 +68,13 @@ export const createReplicatedStore = (
       snapshots: { ...snapshots, take, check, readStored },
     },
     {
+      ...forHandOver,
+      observedRank: (id) => rankByClock(writes.clock, id),
       makeRaft,
       snapshot: () => machine.write(store$.value, scheduler),
       checksOf: (service) => stateChecks({ ...options, ...service, store$, isRestoring, mayHash$ }),
     },
   )
+  forHandOver.conditions.follow(wrongClockCondition(raft, writes.clock))
   return { raft, code, machine, writes, checks, trialCache }
 }

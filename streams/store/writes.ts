@@ -29,7 +29,7 @@ import { compactAfterSweeps, type StoreMachine } from './log/machine.js'
 import type { TimedReducer } from './log/warnings.js'
 import { createBatchChannel } from './lead/channel.js'
 import { ClockCheck } from './lead/clockCheck.js'
-import { handleWrongClock } from './lead/wrongClock.js'
+import { wrongClockWarnings } from './lead/wrongClock.js'
 import { reduceWhileLeading } from './lead/lead.js'
 import { proposeSweeps } from './lead/sweeping.js'
 import { createElectionGrace } from './lead/electionGrace.js'
@@ -42,6 +42,8 @@ export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electi
   readonly raft: () => Raft<Uint8Array, StoreResult>
   readonly machine: Pick<StoreMachine, 'store$' | 'result$' | 'isRestoring' | 'write'>
   readonly reducedHere: Record<string, ReducedBatch>
+  /** False while a condition of this replica forbids reducers. Emits at once. */
+  readonly reduces$: Observable<boolean>
   readonly timed: TimedReducer
   readonly sessionTtlMs: number
   readonly forgetAfterMs: number
@@ -84,7 +86,9 @@ export const createWritePath = (options: WriteOptions): WritePath => {
       changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
       shareReplay({ bufferSize: 1, refCount: true }),
     )
-    const mayReduce$ = combineLatest([isCurrent$, dutyTriggers(store$)]).pipe(map(([isCurrent]) => isCurrent && isReducible(store$.value)))
+    const mayReduce$ = combineLatest([isCurrent$, options.reduces$, dutyTriggers(store$)]).pipe(
+      map(([isCurrent, reduces]) => isCurrent && reduces && isReducible(store$.value)),
+    )
     const leader = { ...options, ...options.timed, raft: raft(), store$, clock }
     return merge(
       // The leader listens before its own dispatchers learn that it leads.
@@ -93,7 +97,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
       proposeSweeps({ ...leader, isCurrent$ }),
       compactAfterSweeps(raft(), machine, scheduler),
       ownFieldWarnings(options, store$, scheduler),
-      handleWrongClock(raft(), clock, scheduler),
+      wrongClockWarnings(raft(), clock, scheduler),
       routes(state$, store$).pipe(
         tap((route) => route$.next(route)),
         ignoreElements(),

@@ -6,6 +6,7 @@ import { filter, firstValueFrom, mergeMap } from 'rxjs'
 import { z } from 'zod'
 import { serviceIn } from '../../cli/server/service.js'
 import { memoryNetwork } from '../../streams/index.js'
+import { Conditions } from '../../streams/raft/server/conditions.js'
 import { diskStorage, openStore } from '../../streams/node.js'
 import { slice } from '../../streams/store.js'
 
@@ -35,6 +36,7 @@ it.each([
       network: memoryNetwork().host('n1'),
       storage: diskStorage(data),
       tuning: {},
+      conditions: new Conditions(),
       memory,
       shards,
     }).pipe(

@@ -9,6 +9,7 @@ import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
+import { Conditions } from '../../streams/raft/server/conditions.js'
 import { diskStorage, type DiskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readHoldings } from '../../streams/raft/storage/disk/holdings.js'
 
@@ -20,7 +21,9 @@ it('a server whose map never had a leader has no shards when it is started witho
   await lastValueFrom(readHoldings(storage.group(1, configuration) as DiskStorage))
   const hasShards = async (shards: ReadonlyArray<string> | undefined): Promise<boolean> => {
     const memory = { heap: 2 ** 30, total: 2 ** 32 }
-    const machine = await lastValueFrom(serviceIn({ id: 'n1', network: memoryNetwork().host('n1'), storage, tuning: {}, memory, shards }))
+    const machine = await lastValueFrom(
+      serviceIn({ id: 'n1', network: memoryNetwork().host('n1'), storage, tuning: {}, conditions: new Conditions(), memory, shards }),
+    )
     machine.kill()
     return machine.groups !== null
   }

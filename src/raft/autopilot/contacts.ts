@@ -1,10 +1,8 @@
 import type { LogIndex, NodeId } from '../ids.js'
-import { hearsLeader } from '../rules/checkQuorum.js'
 import { isCaughtUp } from '../rules/membership.js'
-import { voterSets } from '../state/configuration.js'
 import type { Progress } from '../state/progress.js'
 import { leads, type Server } from '../state/server.js'
-import { type Contact, failureTolerance } from './healing.js'
+import type { Contact } from './healing.js'
 
 /* What a leader learns about the other members by watching them over time. */
 
@@ -15,6 +13,14 @@ export interface Watched {
   readonly since: number
   /** The entry that it must store next to keep up, and the time at which that was known to be committed. */
   readonly due: { readonly index: LogIndex; readonly at: number }
+  /** What it has stored, and the last time at which that had grown or was the whole log. */
+  readonly stored: Stored & { readonly at: number }
+}
+
+interface Stored {
+  readonly matchIndex: LogIndex
+  /** The bytes of a snapshot on its way. */
+  readonly offset: number
 }
 
 /** The time within which a member answers, and stores a committed entry. */
@@ -30,9 +36,11 @@ export const answering = (server: Server, now: number): ReadonlyArray<Progress> 
 export const watch = (before: ReadonlyArray<Watched>, server: Server, now: number): ReadonlyArray<Watched> =>
   answering(server, now).map(({ id, matchIndex }) => {
     const known = before.find((other) => other.id === id)
-    return known !== undefined && matchIndex < known.due.index
-      ? known
-      : { id, since: known?.since ?? now, due: { index: server.commitIndex, at: now } }
+    const due = known !== undefined && matchIndex < known.due.index ? known.due : { index: server.commitIndex, at: now }
+    const offset = leads(server) ? (server.role.sending(id)?.offset ?? 0) : 0
+    // Not commitIndex, which stands still too when a majority stores nothing.
+    const standsStill = matchIndex < server.log.lastIndex && known?.stored.matchIndex === matchIndex && known.stored.offset === offset
+    return { id, since: known?.since ?? now, due, stored: standsStill ? known.stored : { matchIndex, offset, at: now } }
   })
 
 /** A follower whose disk hangs still answers heartbeats, and may lack only a few entries. It has not caught up. */
@@ -46,10 +54,3 @@ export const contactsOf = (watched: ReadonlyArray<Watched>, server: Server, now:
       isCaughtUp: known !== undefined && now - known.due.at < patienceMs(server) && isCaughtUp(follower, server.log, server.settings),
     }
   })
-
-/** The number of further voters that may fail. Null unless this server leads and hears a majority. */
-export const toleranceAt = (server: Server, now: number): number | null => {
-  if (!leads(server) || !hearsLeader(server, now)) return null
-  const ids = [server.id, ...answering(server, now).map(({ id }) => id)]
-  return failureTolerance(voterSets(server.log.configuration), (id) => ids.includes(id))
-}

@@ -1,35 +1,60 @@
+import { type Condition, inTableOrder, meanings, withStalledDisk } from '../conditions.js'
 import type { NodeId } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { type Address, addressText } from '../state/address.js'
 import { type Member, membersOf, type Simple, voterSets } from '../state/configuration.js'
 import { type BootstrapDecision, decideBootstrap } from './bootstrap.js'
-import { toleranceAt } from './contacts.js'
 import { heardInCluster, heardWithin, probeOf, statusOfLeader } from './discovery.js'
 import { prospectOf } from './healing.js'
 import { nextVote, notDue, type Vote, whyNotServing } from './readiness.js'
 import { addressOf, type AutopilotState, hasData, heals, statusOf } from './state.js'
 import { namesText, type Prospect } from './status.js'
 import { keptMs, recentMs } from './timing.js'
+import { followerConditions, toleranceAt, whyNoCommits } from './tolerance.js'
 
-/* What a replica can say about its own condition. Asking changes nothing. */
+/* What a replica can say about its own conditions. Asking changes nothing. */
 
-/** Why this replica does not serve; null if it does. */
-export const whyNotReady = (state: AutopilotState): string | null => {
+/** All conditions of this replica: those that its parts have noticed, and those that show in its server and cluster. */
+export const conditionsOf = (state: AutopilotState): ReadonlyArray<Condition> => {
+  const { conditions = [], server, now } = state
+  const known = [...withStalledDisk(conditions, server, now), ...noCommits(state), ...followerConditions(state)]
+  const unready = whyNotReady(state)
+  return inTableOrder(unready === null ? known : [...known, withCause(unready, server.id, known)])
+}
+
+/** A follower repeats the word of its leader, because an operator may reach only the follower. */
+const noCommits = (state: AutopilotState): ReadonlyArray<Condition> => {
+  const ofLeader = statusOfLeader(state)
+  const isRecent = ofLeader !== undefined && heardWithin(state, recentMs).includes(ofLeader)
+  const message = whyNoCommits(state) ?? (isRecent ? ofLeader.whyNoCommits : undefined)
+  return message === undefined ? [] : [{ _tag: 'NoCommits', message }]
+}
+
+/** A replica that stores or applies nothing is not catching up, and its operator would wait in vain. */
+const withCause = (unready: Condition, id: NodeId, known: ReadonlyArray<Condition>): Condition => {
+  const cause = known.find(({ _tag }) => !meanings[_tag].stores || _tag === 'HungStateMachine' || _tag === 'NoCommits')
+  if (unready._tag !== 'Lagging' || cause === undefined) return unready
+  return { _tag: 'Lagging', message: `${id} cannot serve a read within a second. ${cause.message}` }
+}
+
+/** Why Raft keeps this replica from serving; null if it does not. */
+const whyNotReady = (state: AutopilotState): Condition | null => {
   const { server, phase, pace, now } = state
-  if (!hasData(state)) return whyEmpty(state, bootstrapDecisionOf(state))
+  if (!hasData(state)) return { _tag: 'Joining', message: whyEmpty(state, bootstrapDecisionOf(state)) }
   const why = whyNotServing(server, pace, now)
   if (why !== null || phase._tag === 'Leading' || state.settings.mayVote === false) return why
   // A learner is ready only once a step has noted that. Otherwise the next learner could take it back.
   const noted = phase._tag === 'Following' ? phase.vote : notDue
   const { _tag } = voteAfter(noted, state)
   if (_tag === 'NotDue' || (_tag === 'NotExpected' && noted._tag === 'NotExpected')) return null
-  return `${server.id} is a learner, and waits for its vote. If that lasts, give all replicas the same \`heal\` and \`peers\`.`
+  const message = `${server.id} is a learner, and waits for its vote. If that lasts, give all replicas the same \`heal\` and \`peers\`.`
+  return { _tag: 'Joining', message }
 }
 
 /** The number of further voters that may fail, as the leader has last said. 0 without a leader. */
 export const knownTolerance = (state: AutopilotState): number => {
   const { server, now } = state
-  return hearsLeader(server, now) ? (toleranceAt(server, now) ?? statusOfLeader(state)?.failureTolerance ?? 0) : 0
+  return hearsLeader(server, now) ? (toleranceAt(state) ?? statusOfLeader(state)?.failureTolerance ?? 0) : 0
 }
 
 export const bootstrapDecisionOf = (state: AutopilotState): BootstrapDecision =>

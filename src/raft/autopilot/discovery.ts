@@ -1,6 +1,7 @@
+import type { NodeId } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { type Address, addressText, isSameAddress } from '../state/address.js'
-import { membersOf } from '../state/configuration.js'
+import { isVoter, type Member, membersOf } from '../state/configuration.js'
 import { leaderOf } from '../state/server.js'
 import type { Rule } from './events.js'
 import { addressOf, type AutopilotState, isMember, type Probe, selfOf } from './state.js'
@@ -27,9 +28,11 @@ export const heardInCluster = (state: AutopilotState, ms: number): ReadonlyArray
     .filter(({ founding }) => founding !== null && founding.clusterId === state.record.founding?.clusterId)
     .filter((status) => !isOfCopy(status, state.server.lastRuns))
 
-/** The last status of the leader. A second process with its name does not speak for it. */
-export const statusOfLeader = (state: AutopilotState): Status | undefined =>
-  heardInCluster(state, keptMs).findLast((status) => status.id === leaderOf(state.server) && isMember(state, status))
+/** The last status of a member. A second process with its name does not speak for it. */
+export const statusOfMember = (state: AutopilotState, id: string | null): Status | undefined =>
+  heardInCluster(state, keptMs).findLast((status) => status.id === id && isMember(state, status))
+
+export const statusOfLeader = (state: AutopilotState): Status | undefined => statusOfMember(state, leaderOf(state.server))
 
 const isSettled = (state: AutopilotState): boolean => isMember(state, selfOf(state)) && hearsLeader(state.server, state.now)
 
@@ -63,7 +66,7 @@ export const probe: Rule = (before) => {
   const state = isSettled(before) ? { ...before, settledAt: before.now } : before
   const dueAt = probeDueAt(state)
   const wanted = targetsOf(state).map(
-    (address) => probeOf(state, address) ?? { address, askedAt: -Infinity, isInFlight: false, failure: null },
+    (address) => probeOf(state, address) ?? { address, askedAt: -Infinity, isInFlight: false, failure: null, failures: 0 },
   )
   const inFlight = state.probes.filter(({ isInFlight }) => isInFlight)
   const due = wanted.filter((last) => !last.isInFlight && dueAt(last) <= state.now).slice(0, maxKnown - inFlight.length)
@@ -91,15 +94,37 @@ export const probeDueAt = (state: AutopilotState): ((last: Probe) => number) => 
   const leaderMs = awaitsWord ? probeMs.eager : probeMs.leader
   // Without the leader's status, its address is not known. And the leader promotes only those that it has just heard.
   const isLeaders = (address: Address): boolean => (leader === undefined ? awaitsWord : isSameAddress(address, leader))
-  return ({ address, askedAt }) => askedAt + (isLeaders(address) ? leaderMs : probeMs.atRest)
+  // A follower soon repeats a failed probe of a voter, because only its probes show a cut between two followers.
+  const isDoubted = (last: Probe): boolean => last.failures > 0 && state.phase._tag === 'Following' && voterAt(state, last) !== undefined
+  const othersMs = (last: Probe): number => (isDoubted(last) ? probeMs.patient : probeMs.atRest)
+  return (last) => last.askedAt + (isLeaders(last.address) ? leaderMs : othersMs(last))
 }
+
+const voterAt = (state: AutopilotState, { address }: Probe): Member | undefined => {
+  const { configuration } = state.server.log
+  return membersOf(configuration).find((member) => {
+    const known = addressOf(state, member)
+    return known !== undefined && isSameAddress(known, address) && isVoter(configuration, member)
+  })
+}
+
+/** A single probe may be lost. */
+const failuresOfCut = 3
+
+/** The voters that this replica cannot reach. */
+export const unreachedVoters = (state: AutopilotState): ReadonlyArray<NodeId> =>
+  state.probes.filter(({ failures }) => failures >= failuresOfCut).flatMap((last) => voterAt(state, last)?.id ?? [])
 
 export const probeOf = ({ probes }: AutopilotState, address: Address): Probe | undefined =>
   probes.find((last) => isSameAddress(last.address, address))
 
 export const afterProbe = (state: AutopilotState, address: Address, failure: string | null): AutopilotState => ({
   ...state,
-  probes: state.probes.map((last) => (isSameAddress(last.address, address) ? { ...last, isInFlight: false, failure } : last)),
+  probes: state.probes.map((last) =>
+    isSameAddress(last.address, address)
+      ? { ...last, isInFlight: false, failure, failures: failure === null ? 0 : last.failures + 1 }
+      : last,
+  ),
 })
 
 /** Makes all probes due. */

@@ -1,16 +1,17 @@
+import type { ConditionTag } from '../conditions.js'
 import { tooEarly } from '../rules/membership.js'
 import { type Simple, voterSets } from '../state/configuration.js'
 import { leaderOf, leads } from '../state/server.js'
 import { bootstrapText } from './bootstrap.js'
 import { contactsOf, watch } from './contacts.js'
-import { bootstrapDecisionOf, silentVotersText, voteAfter, whyEmpty, whyNotReady } from './diagnosis.js'
+import { bootstrapDecisionOf, conditionsOf, silentVotersText, voteAfter, whyEmpty } from './diagnosis.js'
 import { heardInCluster, probe, probeDueAt, route } from './discovery.js'
 import { type AutopilotEffect, type Decision, inOrder, report, type Rule, warn } from './events.js'
 import { nextRemedy } from './healing.js'
-import { warnOfVote, yieldLead } from './secondService.js'
+import { warnOfMissingSlices, warnOfVote } from './secondService.js'
 import { type AutopilotState, heals, statusOf } from './state.js'
 import type { Founding } from './status.js'
-import { graceMs, lookSoonMs, maxSleepMs, recentMs, retryMs, warnAfterMs } from './timing.js'
+import { graceMs, maxSleepMs, recentMs, retryMs, warnAfterMs } from './timing.js'
 
 /** All that a replica does by itself. Then it sleeps until its next deadline. */
 export const doDuties: Rule = (state) => inOrder(state, bootstrapOrJoin, whileOpen)
@@ -19,7 +20,7 @@ export const doDuties: Rule = (state) => inOrder(state, bootstrapOrJoin, whileOp
 const whileOpen: Rule = (state) =>
   state.phase._tag === 'Switching'
     ? [state, []]
-    : inOrder(state, route, probe, tryRead, awaitVote, warnIfNotReady, warnOfVote, yieldLead, heal, sleep)
+    : inOrder(state, route, probe, tryRead, awaitVote, watchFollowers, warnOfConditions, warnOfVote, warnOfMissingSlices, heal, sleep)
 
 /** Lets the timer fire at that time, unless it fires earlier anyway. */
 export const wakeBy = (state: AutopilotState, wakeAt: number): Decision =>
@@ -62,17 +63,27 @@ export const awaitVote: Rule = (before) => {
   return vote._tag === 'Awaited' ? wakeBy(state, state.now + retryMs) : [state, []]
 }
 
-const warnIfNotReady: Rule = (state) => {
-  const why = state.phase._tag === 'Empty' ? null : whyNotReady(state)
-  return [state, why === null ? [] : [warn('Waiting', why + silentVotersText(state), warnAfterMs.notReady)]]
+const watchFollowers: Rule = (state) => {
+  const { phase, server, now } = state
+  return [phase._tag === 'Leading' ? { ...state, phase: { ...phase, watched: watch(phase.watched, server, now) } } : state, []]
+}
+
+/** The conditions that the autopilot finds. Each other part of the replica logs its own. */
+const ofReadiness: ReadonlyArray<ConditionTag> = ['Joining', 'Leaderless', 'Lagging']
+const ofProgress: ReadonlyArray<ConditionTag> = ['DiskStalled', 'NoCommits', 'FollowerStalled', 'LinkCut']
+
+const warnOfConditions: Rule = (state) => {
+  const warnings = (state.phase._tag === 'Empty' ? [] : conditionsOf(state)).flatMap(({ _tag, message }) => {
+    if (ofReadiness.includes(_tag)) return warn('Waiting', message + silentVotersText(state), warnAfterMs.notReady)
+    return ofProgress.includes(_tag) ? warn('Waiting', message, warnAfterMs.unwell) : []
+  })
+  return [state, warnings]
 }
 
 /** The leader asks the policy, and makes one repair at a time. One that fails is decided anew. */
-const heal: Rule = (before) => {
-  const { server, settings, now } = before
-  if (before.phase._tag !== 'Leading' || !leads(server) || !heals(before)) return [before, []]
-  const phase = { ...before.phase, watched: watch(before.phase.watched, server, now) }
-  const state = { ...before, phase }
+const heal: Rule = (state) => {
+  const { phase, server, settings, now } = state
+  if (phase._tag !== 'Leading' || !leads(server) || !heals(state)) return [state, []]
   if (phase.repair._tag === 'InFlight' || now < phase.repair.until || tooEarly(server) !== null) return [state, []]
 
   const situation = {
@@ -93,8 +104,6 @@ const sleep: Rule = (state) => {
     ...probes.map(probeDueAt(state)),
     ...(read._tag === 'Idle' ? [read.until] : []),
     ...(phase._tag === 'Empty' ? [startedAt + graceMs] : []),
-    // A new leader learns within moments who answers it, and commands are refused until it hands over.
-    ...(phase._tag === 'Leading' && now < phase.since + maxSleepMs && state.missingSlices?.[0] !== undefined ? [now + lookSoonMs] : []),
     ...healingDeadlines(state),
   ]
   return wakeBy(state, Math.min(now + maxSleepMs, ...deadlines.filter((at) => at > now)))

@@ -1,5 +1,4 @@
 import type { Transition } from '../../transition.js'
-import type { NodeId } from '../ids.js'
 import type { Address } from '../state/address.js'
 import type { ClusterRecord } from './clusterRecord.js'
 import type { Remedy, Repair } from './healing.js'
@@ -29,8 +28,6 @@ export type AutopilotEffect =
   | { readonly _tag: 'Read' }
   /** A change of the members. Answered by `RepairEnded`. */
   | { readonly _tag: 'Repair'; readonly repair: Repair }
-  /** A transfer of the leadership. It is repeated while its reason holds, and dropped during another or its pause. */
-  | { readonly _tag: 'HandOver'; readonly to: NodeId }
   | { readonly _tag: 'Report'; readonly event: ReplicaEvent }
   /** It is repeated while a condition holds, and reported once that has lasted for `afterMs`. */
   | { readonly _tag: 'Warn'; readonly event: ReplicaEvent; readonly afterMs: number }

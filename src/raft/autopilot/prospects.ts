@@ -1,12 +1,13 @@
 import type { Member } from '../state/configuration.js'
 import { leads } from '../state/server.js'
 import { contactsOf, patienceMs } from './contacts.js'
-import { heardInCluster } from './discovery.js'
+import { heardInCluster, unreachedVoters } from './discovery.js'
 import { prospectOf, speaksFor } from './healing.js'
 import { committedMembers } from './readiness.js'
 import { type AutopilotState, heals, statusOf } from './state.js'
 import type { Status } from './status.js'
 import { keptMs, staysReadyMs } from './timing.js'
+import { ownMeaning, toleranceAt, whyNoCommits } from './tolerance.js'
 
 /*
  * The leader tells each learner whether it will get a vote, since only the leader hears them all. It counts on each
@@ -16,7 +17,10 @@ import { keptMs, staysReadyMs } from './timing.js'
 /** The status that this replica sends. */
 export const statedBy = (state: AutopilotState): Status => {
   const self = statusOf(state)
-  return { ...self, prospects: prospectsAt(state, self) }
+  const { rank, stores } = ownMeaning(state)
+  const why = whyNoCommits(state)
+  const ofLeader = { failureTolerance: toleranceAt(state), prospects: prospectsAt(state, self), ...(why !== null && { whyNoCommits: why }) }
+  return { ...self, rank, stores, unreached: unreachedVoters(state), ...ofLeader }
 }
 
 const prospectsAt = (state: AutopilotState, self: Status): NonNullable<Status['prospects']> => {

@@ -1,3 +1,4 @@
+import type { Condition } from '../conditions.js'
 import type { Term } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
@@ -33,12 +34,12 @@ export const served = (pace: Pace, askedAt: number, now: number): Pace =>
   now - askedAt <= promptMs || isPrompt(pace, now) ? { _tag: 'Prompt', askedAt, servedAt: now } : slow
 
 /** Why this server, which has data, serves no read promptly; null if it does. */
-export const whyNotServing = (server: Server, pace: Pace, now: number): string | null => {
+export const whyNotServing = (server: Server, pace: Pace, now: number): Condition | null => {
   const { id, incarnation, log, commitIndex, currentTerm } = server
-  if (!hearsLeader(server, now) || leaderOf(server) === null) return `${id} hears no leader.`
-  if (incarnationOf(log.configuration, id) !== incarnation) return `${id} is not a member yet.`
+  if (!hearsLeader(server, now) || leaderOf(server) === null) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
+  if (incarnationOf(log.configuration, id) !== incarnation) return { _tag: 'Joining', message: `${id} is not a member yet.` }
   if (log.termAt(commitIndex) === currentTerm && isPrompt(pace, now)) return null
-  return `${id} is catching up: it cannot serve a read within a second.`
+  return { _tag: 'Lagging', message: `${id} is catching up: it cannot serve a read within a second.` }
 }
 
 /** A replica's wait for its vote. */

@@ -1,9 +1,9 @@
+import type { Condition } from '../conditions.js'
 import { isVoter, versionOf } from '../state/configuration.js'
 import { allows } from '../state/version.js'
-import { answering } from './contacts.js'
 import { heardInCluster } from './discovery.js'
 import { type Rule, warn } from './events.js'
-import { statusOf } from './state.js'
+import { type AutopilotState, statusOf } from './state.js'
 import { namesText, type Status } from './status.js'
 import { keptMs, warnAfterMs } from './timing.js'
 
@@ -13,22 +13,23 @@ import { keptMs, warnAfterMs } from './timing.js'
  * A leader that lacks slices hands over to a voter that lacks fewer. A founder wins a tie, so the lead never goes in a
  * circle. A slice that all voters lack was deleted from the application.
  */
-export const yieldLead: Rule = (state) => {
-  const { phase, server, missingSlices = [], wrongClocks = [], now } = state
-  if (phase._tag !== 'Leading' || missingSlices.length === 0) return [state, []]
+export const missingSlicesAt = (state: AutopilotState): Condition | null => {
+  const { phase, server, missingSlices = [] } = state
+  if (phase._tag !== 'Leading' || missingSlices.length === 0) return null
   const self = statusOf(state)
   const better = heardInCluster(state, keptMs)
     .filter(({ id, incarnation }) => isVoter(server.log.configuration, { id, incarnation }))
     .filter((other) => other.isPrompt === true && byClaim(other, self) < 0)
-  if (better.length === 0) return [state, []]
+  if (better.length === 0) return null
   const message =
     `${self.id} leads, and its code lacks slices of the state (${namesText(missingSlices)}), so their commands are refused. ` +
     'It hands over as soon as it can. If it belongs to a second service, give it `mayVote: false`.'
-  const able = answering(server, now).filter(({ id }) => !wrongClocks.includes(id) && better.some((other) => other.id === id))
-  // Not always the same one, which may have a reason of its own to hand back.
-  const to = able[Math.floor(now) % able.length]?.id
-  const warning = warn('Notice', message, 0)
-  return [state, to === undefined ? [warning] : [warning, { _tag: 'HandOver', to }]]
+  return { _tag: 'MissingSlices', message, successors: better.map(({ id }) => id) }
+}
+
+export const warnOfMissingSlices: Rule = (state) => {
+  const condition = missingSlicesAt(state)
+  return [state, condition === null ? [] : [warn('Notice', condition.message, 0)]]
 }
 
 const isInPeers = ({ id, peers }: Status): boolean => peers.includes(id)

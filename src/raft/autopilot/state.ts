@@ -1,3 +1,4 @@
+import type { Condition } from '../conditions.js'
 import { byCodeUnit, type NodeId } from '../ids.js'
 import type { Message } from '../messages.js'
 import type { Address } from '../state/address.js'
@@ -6,7 +7,7 @@ import type { Run } from '../state/runs.js'
 import type { Server } from '../state/server.js'
 import { isFounder } from './bootstrap.js'
 import type { ClusterRecord } from './clusterRecord.js'
-import { toleranceAt, type Watched } from './contacts.js'
+import type { Watched } from './contacts.js'
 import { expelledAt } from './expulsion.js'
 import type { Healing, Repair } from './healing.js'
 import { isPrompt, type Pace, type Vote } from './readiness.js'
@@ -34,8 +35,8 @@ export interface Sample {
   /** The others reach it there. */
   readonly address: Address
   readonly run: Run | undefined
-  /** The voters of a store whose clocks keep them from leading. */
-  readonly wrongClocks?: ReadonlyArray<string> | undefined
+  /** The conditions that its parts have noticed, such as a full disk. */
+  readonly conditions?: ReadonlyArray<Condition> | undefined
   /** The slices in the state of a store that its code lacks. */
   readonly missingSlices?: ReadonlyArray<string> | undefined
 }
@@ -71,6 +72,8 @@ export interface Probe {
   readonly isInFlight: boolean
   /** Why the last probe that ended had no answer; null if it had one. */
   readonly failure: string | null
+  /** The number of probes in a row that had no answer. */
+  readonly failures: number
 }
 
 /** The addresses to call, by name. */
@@ -127,7 +130,7 @@ export const joinsElections = (state: AutopilotState): boolean => {
 export const isOfElection = ({ _tag }: Message): boolean =>
   _tag === 'PreVote' || _tag === 'PreVoteReply' || _tag === 'RequestVote' || _tag === 'RequestVoteReply'
 
-/** What this replica states about itself. `statedBy` adds the word of a leader. */
+/** What this replica states about itself. `statedBy` adds its conditions, and the word of a leader. */
 export const statusOf = (state: AutopilotState): Status => {
   const { settings, server, record, address, run, now } = state
   return {
@@ -141,7 +144,7 @@ export const statusOf = (state: AutopilotState): Status => {
     hasData: hasData(state),
     referrals: membersOf(server.log.configuration).flatMap((member) => addressOf(state, member) ?? []),
     expelled: expelledAt(server, record.expelled),
-    failureTolerance: toleranceAt(server, now),
+    failureTolerance: null,
     clusterVersion: server.commitIndex === 0 ? 1 : versionOf(server.log.configurationAt(server.commitIndex)),
     mayVote: settings.mayVote ?? true,
     isPrompt: isPrompt(state.pace, now),

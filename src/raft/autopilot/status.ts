@@ -65,8 +65,19 @@ const SinceVersion5 = t.partial({
   prospects: t.readonlyArray(t.type({ id: NodeId, prospect: Prospect })),
 })
 
+/** Release 0.6.0 and those before it ignore these. */
+const OfConditions = t.partial({
+  /** What its conditions mean. */
+  rank: t.number,
+  stores: t.boolean,
+  /** The voters that its last probes have not reached. */
+  unreached: t.readonlyArray(NodeId),
+  /** Only from a leader: why no command commits. */
+  whyNoCommits: t.string,
+})
+
 /** The facts that a replica states about itself, to each replica that it asks or answers. */
-export const Status = t.intersection([OfEveryRelease, SinceVersion5])
+export const Status = t.intersection([OfEveryRelease, SinceVersion5, OfConditions])
 export type Status = t.TypeOf<typeof Status>
 
 /** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */

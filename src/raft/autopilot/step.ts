@@ -149,8 +149,9 @@ const expel = (state: AutopilotState, incarnations: ReadonlyArray<Incarnation>):
 const endProbe =
   (address: Address, failure: string | null): Rule =>
   (state) => {
-    const last = probeOf(state, address)
-    return last === undefined ? [state, []] : wakeBy(afterProbe(state, address, failure), probeDueAt(state)(last))
+    const next = afterProbe(state, address, failure)
+    const last = probeOf(next, address)
+    return last === undefined ? [state, []] : wakeBy(next, probeDueAt(next)(last))
   }
 
 /** The others learn at once that this replica is one of them. */

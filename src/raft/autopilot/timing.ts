@@ -14,15 +14,14 @@ export const graceMs = 1.5 * probeMs.patient
 
 /** The pause after a repair or a refused read, and between two looks at a learner that is new or behind. */
 export const retryMs = 100
-/** The time between two looks of a new leader that may have to hand over. */
-export const lookSoonMs = 10
-/** The pause after a hand-over. It doubles with each that has failed, until another replica leads. */
-export const handOverPauseMs = (failures: number): number => Math.min(1_000 * 2 ** failures, 30_000)
 /** Silence is not an event. So the autopilot looks at its server after this time at the latest. */
 export const maxSleepMs = 500
 
 /** A wait is reported after this time. */
-export const warnAfterMs = { empty: 2_000, healing: 2_000, notReady: 5_000 }
+export const warnAfterMs = { empty: 2_000, healing: 2_000, notReady: 5_000, unwell: 2_000 }
 
 /** The longest time for which a learner stays ready after the leader has last heard it. */
 export const staysReadyMs = 5_000
+
+/** A follower that has just returned is still unreached in the statuses of the others. After this time it is not. */
+export const cutAfterMs = 6_000

@@ -42,6 +42,8 @@ type Phase =
 export type LeadEvent =
   /** The replica has changed. Null: it lacks entries of former terms, or a part of `initial`, or is being migrated. */
   | { readonly _tag: 'Applied'; readonly applied: SpeculativeState | null }
+  /** The replica must run no further reducer, for example because its state was outvoted. `Applied` ends that. */
+  | { readonly _tag: 'Halted' }
   | { readonly _tag: 'Requested'; readonly request: ReceivedBatch }
   /** Answers `Reduce`. `rest` are the requests that did not fit within the limits. */
   | { readonly _tag: 'Reduced'; readonly entries: ReadonlyArray<InflightEntry>; readonly rest: ReadonlyArray<ReceivedBatch> }
@@ -83,6 +85,10 @@ export const stepLead = (state: LeadState, event: LeadEvent): Next => {
   switch (event._tag) {
     case 'Applied':
       return startNextRun({ ...state, applied: event.applied }, [])
+    case 'Halted':
+      return phase._tag === 'Reducing'
+        ? [requeue({ ...state, phase: idle, applied: null }, phase.requests), [{ _tag: 'Cancel' }]]
+        : [{ ...state, applied: null }, []]
     case 'Requested':
       return startNextRun(enqueueBounded(state, event.request), [])
     case 'Reduced': {

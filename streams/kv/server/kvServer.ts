@@ -21,7 +21,8 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import { commandVersion } from '../../../src/kv/versions.js'
 import { createRaft, type Raft, type StopReason } from '../../raft/server/createRaft.js'
-import { createHandOver } from '../../raft/server/handOver.js'
+import type { Conditions } from '../../raft/server/conditions.js'
+import { reporting } from '../../raft/server/reports.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
@@ -148,7 +149,7 @@ export interface Sharding {
 export const kvServerOver = (
   makeRaft: typeof createRaft<Uint8Array, KvResult>,
   options: KvServerOptions,
-  { prefix$, usersTaken, others }: Sharding = {},
+  { prefix$, usersTaken, others, conditions }: Sharding & { readonly conditions?: Conditions } = {},
 ): KvServer => {
   const tuned = tunedKvServer(options)
   const { scheduler, maxBatchReplyBytes } = tuned
@@ -156,6 +157,7 @@ export const kvServerOver = (
   const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler) } = parts
   // The network of a host came after `Ask`.
   const carriesAsk = tuned.network.carriesAsk ?? tuned.group !== undefined
+  const reports = carriesAsk ? reporting({ isRestoring }) : undefined
   const {
     raft,
     checks,
@@ -165,12 +167,11 @@ export const kvServerOver = (
       ...tuned,
       // Other servers ask for their clients (gateway/peers.ts).
       answer: (question) => answerPeers(question),
-      ...(carriesAsk && { handOver: createHandOver({ isRestoring }) }),
       stateMachineVersion: commandVersion,
       stateMachine,
       snapshots,
     },
-    { makeRaft, snapshot, checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }) },
+    { makeRaft, snapshot, conditions, reports, checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }) },
   )
   const store = (): KvStore => store$.value
   const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken, others)

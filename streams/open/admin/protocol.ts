@@ -120,6 +120,7 @@ export const Status = t.intersection([
     archive: orNull(t.intersection([t.type({ problem: orNull(t.string) }), t.partial({ history: t.string, lagMs: t.number })])),
     voters: t.readonlyArray(NodeId),
     failureTolerance: t.number,
+    conditions: t.readonlyArray(t.type({ _tag: t.string, message: t.string })),
     /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
     options: orNull(
       t.intersection([

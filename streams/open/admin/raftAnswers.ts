@@ -20,6 +20,8 @@ export interface Administered {
   readonly raft: Pick<Raft, 'id' | 'state$' | 'changeMembership' | 'transferLeadership'> & Partial<Scanned>
   readonly readIndex: () => Observable<{ readonly _tag: string }>
   readonly health: () => ReplicaHealth
+  /** True if that member has said that it cannot lead. */
+  readonly isUnable: (id: string) => boolean
   readonly metrics: () => Promise<string>
   readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
   readonly countBackup: () => void
@@ -103,6 +105,11 @@ const transferring =
   async ({ to }, { log }) => {
     const other = notLeading(replica)
     if (other !== null) return other
+    if (to !== null && replica.isUnable(to))
+      return refused(
+        'CannotLead',
+        `${to} cannot lead now, and would hand back. \`rxraft status\` says why. Name another voter, or leave out --to.`,
+      )
     const transfer = replica.raft.transferLeadership(to ?? undefined)
     log('asks for a transfer of the leadership')
     const end = await firstValueFrom(transfer.pipe(filter((event) => event._tag !== 'Started')))

@@ -5,6 +5,7 @@ import {
   defer,
   endWith,
   ignoreElements,
+  map,
   type Observable,
   of,
   ReplaySubject,
@@ -13,12 +14,16 @@ import {
 } from 'rxjs'
 import { bootstrapText } from '../../../src/raft/autopilot/bootstrap.js'
 import type { ClusterRecord } from '../../../src/raft/autopilot/clusterRecord.js'
-import { knownTolerance, whyNotReady } from '../../../src/raft/autopilot/diagnosis.js'
+import { conditionsOf, knownTolerance } from '../../../src/raft/autopilot/diagnosis.js'
+import { statusOfMember } from '../../../src/raft/autopilot/discovery.js'
+import { missingSlicesAt } from '../../../src/raft/autopilot/secondService.js'
 import { initialState, type Start, startFrom } from '../../../src/raft/autopilot/start.js'
 import { type AutopilotSettings, type AutopilotState, heals, type Sample } from '../../../src/raft/autopilot/state.js'
+import { type Condition, ranks } from '../../../src/raft/conditions.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { present } from '../../base/rx/present.js'
 import { carryingAsk, type Network } from '../network/network.js'
+import type { Conditions } from '../server/conditions.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import type { ClusterRecordStorage } from './clusterRecord.js'
 import { Events } from './events.js'
@@ -30,13 +35,13 @@ export interface AutopilotOptions extends AutopilotSettings {
   /** It has an incarnation. A new one has no members. */
   readonly storage: Storage
   readonly record: ClusterRecordStorage
+  readonly conditions: Conditions
   readonly scheduler: SchedulerLike
 }
 
 /** The server that the autopilot steers. */
 export type Piloted = Drivers['raft'] & {
   readonly state$: Observable<Server>
-  readonly wrongClocks?: (() => ReadonlyArray<string>) | undefined
   readonly missingSlices?: (() => ReadonlyArray<string>) | undefined
 }
 
@@ -66,17 +71,18 @@ export class Autopilot {
   readonly network: Network = carryingAsk((message$, user) =>
     combineLatest([this.raft$, this.start$]).pipe(
       switchMap(([raft, start]) => {
-        const { port, record, scheduler } = this.options
+        const { port, record, conditions, scheduler } = this.options
         const sample = (): Sample => ({
           now: scheduler.now(),
           server: present(raft.state$) ?? state$.value.server, // A server that has stopped has no state.
           address: port.address(),
           run: user?.run?.(),
           missingSlices: raft.missingSlices?.(),
-          wrongClocks: raft.wrongClocks?.(),
+          conditions: conditions.all,
         })
         const state$: BehaviorSubject<AutopilotState> = new BehaviorSubject(initialState(start, sample()))
         this.current = () => ({ ...state$.value, ...sample() })
+        conditions.follow(state$.pipe(map(missingSlicesAt)))
         return autopilotLoop(state$, { raft, port, record, scheduler, sample, events: this.events }, message$, user)
       }),
     ),
@@ -87,10 +93,16 @@ export class Autopilot {
     this.raft$.next(raft)
   }
 
-  /** Why this replica does not serve; null if it does. */
-  whyNotReady(): string | null {
+  /** All conditions of this replica. */
+  conditions(): ReadonlyArray<Condition> {
     const state = this.current()
-    return state === null ? `${this.options.id} is starting.` : whyNotReady(state)
+    return state === null ? [{ _tag: 'Joining', message: `${this.options.id} is starting.` }] : conditionsOf(state)
+  }
+
+  /** True if that member has last said that it cannot lead. */
+  isUnable(id: string): boolean {
+    const state = this.current()
+    return state !== null && statusOfMember(state, id)?.rank === ranks.unable
   }
 
   /** The number of further voters that may fail, as the leader has last said. 0 without a leader. */

@@ -1,12 +1,10 @@
 import {
   type BehaviorSubject,
   catchError,
-  concat,
   concatMap,
   defer,
   distinctUntilChanged,
   endWith,
-  exhaustMap,
   filter,
   first,
   ignoreElements,
@@ -16,13 +14,9 @@ import {
   NEVER,
   type Observable,
   of,
-  repeat,
   type SchedulerLike,
-  skip,
   Subject,
   switchMap,
-  takeLast,
-  takeUntil,
   tap,
   throwError,
   timer,
@@ -34,7 +28,6 @@ import { statedBy } from '../../../src/raft/autopilot/prospects.js'
 import { type AutopilotState, isOfElection, joinsElections, openClusterId, type Sample } from '../../../src/raft/autopilot/state.js'
 import type { Status } from '../../../src/raft/autopilot/status.js'
 import { step } from '../../../src/raft/autopilot/step.js'
-import { handOverPauseMs } from '../../../src/raft/autopilot/timing.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Address } from '../../../src/raft/state/address.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
@@ -55,7 +48,6 @@ export interface Drivers {
     readonly configuration$: Observable<unknown>
     readonly readIndex: () => Observable<Tagged>
     readonly changeMembership: (change: Parameters<Raft['changeMembership']>[0]) => Observable<Tagged>
-    readonly transferLeadership: (to: string) => Observable<unknown>
   }
   readonly port: PeerPort
   readonly record: Pick<ClusterRecordStorage, 'write'>
@@ -100,7 +92,6 @@ export const autopilotLoop = (
     on('Report').pipe(tap(({ event }) => events.report(event))),
     on('Warn').pipe(tap(({ event, afterMs }) => events.holds(event, afterMs))),
   )
-  const handOver$ = handingOver(drivers, state$.value.server.id, on('HandOver'), message$)
   const step$ = event$.pipe(
     map((event) => [event, sample()] as const),
     transitions(step, () => state$.value),
@@ -121,7 +112,7 @@ export const autopilotLoop = (
     distinctUntilChanged(),
     switchMap((clusterId) => (clusterId === null ? NEVER : port.network(clusterId, addresses$, answer)(sent$, user))),
   )
-  return merge(merge(report$, handOver$, step$).pipe(ignoreElements()), received$)
+  return merge(merge(report$, step$).pipe(ignoreElements()), received$)
 }
 
 const timerFired: AutopilotEvent = { _tag: 'TimerFired' }
@@ -136,33 +127,6 @@ const probing = ({ port }: Drivers, address: Address, own: () => Status): Observ
     map((status) => ({ _tag: 'ProbeAnswered', address, status }) as const),
     catchError((error: unknown) => of({ _tag: 'ProbeFailed', address, why: (error as Error).message } as const)),
   )
-
-/**
- * The lead comes back if a successor cannot win, or hands over too. The pauses let this replica serve then. A pre-vote
- * shows that the successor was lost, and a failover must not wait.
- */
-const handingOver = (
-  { raft, scheduler }: Drivers,
-  self: string,
-  wish$: Observable<{ readonly to: string }>,
-  message$: Observable<Message>,
-): Observable<unknown> => {
-  const pause = (failures: number): Observable<unknown> => timer(handOverPauseMs(failures), scheduler)
-  const successor$ = raft.leader$.pipe(
-    skip(1),
-    filter((leader) => leader !== null && leader !== self),
-  )
-  const preVote$ = message$.pipe(filter(({ _tag }) => _tag === 'PreVote'))
-  const handedOver$ = wish$.pipe(
-    exhaustMap(({ to }, tries) => concat(of(to), raft.transferLeadership(to), pause(tries))),
-    takeUntil(successor$),
-    takeLast(1),
-  )
-  return handedOver$.pipe(
-    concatMap(() => pause(0).pipe(takeUntil(preVote$))),
-    repeat(),
-  )
-}
 
 const reading = ({ raft }: Drivers): Observable<AutopilotEvent> =>
   reaches(raft.readIndex(), 'Read').pipe(map((isServed) => ({ _tag: 'ReadEnded', isServed })))

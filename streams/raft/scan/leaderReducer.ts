@@ -9,6 +9,7 @@ import { lacksOutcome } from '../../../src/scan/follow.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
 import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
 import type { Replica } from '../../../src/scan/replica.js'
+import type { Conditions } from '../server/conditions.js'
 import type { RunningScan } from './runningScan.js'
 
 export interface LeaderReducerOptions {
@@ -18,6 +19,8 @@ export interface LeaderReducerOptions {
   readonly maxEntryBytes: number
   /** False if no entry may shift the indexes of commands. The whole state then goes with the next command. */
   readonly hasUpkeep: boolean
+  /** Only a replica of `openRaft` has them. */
+  readonly conditions?: Pick<Conditions, 'has'> | undefined
 }
 
 /** The state after an entry of the leader's log. */
@@ -40,14 +43,14 @@ export class LeaderReducer {
 
   /** `Busy`: the turn is used up, so call again. `Waiting`: call again when the server has moved. */
   reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | 'Busy' | 'Waiting' {
-    const { now, heartbeatMs } = this.options
+    const { now, heartbeatMs, conditions } = this.options
     const begunAt = now()
     const deadline = begunAt + heartbeatMs / 4
     const replica = this.followLog(server, deadline)
     if (typeof replica === 'string') return replica
     if (this.look(replica) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
     // Another voter gets the lead soon. If there is none, each command fails with a sentence.
-    if (this.finding === 'Unreadable' && nextVoter(server) !== null) return 'Waiting'
+    if (this.finding === 'Unreadable' && nextVoter(server) !== null && conditions?.has('NoSuccessor') !== true) return 'Waiting'
     const entries = batch === upkeep ? this.reduceUpkeep(replica) : this.reduceCommands(replica, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
   }

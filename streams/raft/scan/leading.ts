@@ -97,7 +97,8 @@ export class Leading {
     const { office } = this
     if (office === null) return
     this.reassureFollowers(server)
-    if (office.reducer.finding !== 'Unreadable') return
+    // A replica hands over by its conditions. A server of `createRaft` has none, and passes the lead around a ring.
+    if (office.reducer.finding !== 'Unreadable' || this.options.conditions?.has('Unreadable') === true) return
     // The pause grows, which bounds the rate of elections while no voter can decode the state.
     const pauseMs = server.settings.electionTimeoutMs.min * 2 ** Math.min(this.handOvers, maxDoublings)
     const to = this.options.scheduler.now() - office.begunAt >= pauseMs ? nextVoter(server) : null

@@ -1,5 +1,6 @@
-import { auditTime, distinctUntilChanged, type SchedulerLike, skip, startWith, type Subscription } from 'rxjs'
+import { auditTime, distinctUntilChanged, map, type Observable, type SchedulerLike, skip, startWith, type Subscription } from 'rxjs'
 import { isRight } from '../../../src/either.js'
+import type { Condition } from '../../../src/raft/conditions.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
 import { ReadError } from '../sinks/reading.js'
@@ -13,6 +14,12 @@ export const whyUnreadable = ({ replica: { value }, index }: RunningScan): strin
     ? null
     : `The codec of this server cannot decode the state at index ${index}, so it answers no read and does not lead. ` +
       `It still replicates and votes, and nothing is lost: deploy a codec that accepts the state. ${describeThrown(value.left)}`
+
+export const unreadableCondition = (scan: RunningScan): Observable<Condition | null> =>
+  scan.isReadable$.pipe(
+    map(() => whyUnreadable(scan)),
+    map((message) => (message === null ? null : { _tag: 'Unreadable', message })),
+  )
 
 /** The state for a reader. Throws a `ReadError` that sends the reader to another server. */
 export const readableState = (scan: RunningScan): unknown => {

@@ -21,7 +21,7 @@ import { type Codec, json } from '../wire/codec.js'
 import type { ScanMachine } from './definition.js'
 import { Gate } from './gate.js'
 import type { Outcome } from './outcome.js'
-import { logReadability, readableState, whyUnreadable } from './readability.js'
+import { logReadability, readableState, unreadableCondition, whyUnreadable } from './readability.js'
 import { RunningScan } from './runningScan.js'
 import { scanClients } from './scanClients.js'
 import { type ScanCall, ScanProposal } from './scanProposal.js'
@@ -96,7 +96,9 @@ export const createScanServer = <C, S, R>(
   const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, codec, warn)
   const scan = new RunningScan(code, now, () => isJudged || isAwaited())
   const hasWorked = (term: number): boolean => term === termOfWork
-  const gate = new Gate({ scan, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep: leaderNoop && !keepsIndexes })
+  const conditions = options.handOver?.conditions
+  conditions?.follow(unreadableCondition(scan))
+  const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep: leaderNoop && !keepsIndexes })
   const hooks: ScanHooks = {
     message$: gate.message$,
     takes: gate.takes,

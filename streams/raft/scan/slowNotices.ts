@@ -1,6 +1,6 @@
 import { type SchedulerLike, Subject } from 'rxjs'
-import type { Answer } from '../../../src/raft/askMessages.js'
 import type { Message } from '../../../src/raft/messages.js'
+import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { noSlowWork, type SlowEvent, type SlowNotice, stepSlowWork } from '../../../src/scan/slowWork.js'
@@ -8,17 +8,11 @@ import { type Grace, maxGraceMs } from '../../../src/service/grace.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
 import { type ElectionGrace, electionGrace } from '../server/electionGrace.js'
-import { isNotice, notice } from '../server/notice.js'
 
 /*
  * The notices about slow work travel beside Raft. They are not in the log, because they must not shift its indexes.
  * A lost notice costs at most an election.
- *
- *   kind (1) | serial (8) | milliseconds (4) | the sender's last index (8)
  */
-
-const noticeBytes = 21
-const kinds = { Grace: 1, Deposed: 2 } as const
 
 /** Runs `stepSlowWork`, and sends and receives its notices. */
 export class SlowNotices {
@@ -47,26 +41,17 @@ export class SlowNotices {
   takes(event: NetworkEvent): boolean {
     if (event._tag !== 'Received') return false
     const { message, incarnation = null } = event
-    if (!isNotice(message) || message.data.length !== noticeBytes) return this.grace.takes(event)
-    if (isMember(this.server(), message.from, incarnation)) this.dispatch(decodeNotice(message))
+    const notice = noticeIn(message)
+    if (notice?._tag !== 'Grace' && notice?._tag !== 'Deposed') return this.grace.takes(event)
+    if (isMember(this.server(), message.from, incarnation))
+      this.dispatch({ ...notice, term: message.term, ms: Math.min(maxGraceMs, notice.ms) })
     return true
   }
 
   tellAll({ _tag, ms }: Pick<SlowNotice, '_tag' | 'ms'>): void {
     const server = this.server()
     if (server === null) return
-    const view = new DataView(new ArrayBuffer(noticeBytes))
-    view.setUint8(0, kinds[_tag])
-    view.setFloat64(1, ++this.sent)
-    view.setUint32(9, ms)
-    view.setFloat64(13, server.log.lastIndex)
-    for (const to of members(server.log.configuration)) if (to !== server.id) this.send(notice(server, to, new Uint8Array(view.buffer)))
+    const notice = { _tag, serial: ++this.sent, ms, lastIndex: server.log.lastIndex }
+    for (const to of members(server.log.configuration)) if (to !== server.id) this.send(noticeTo(server, to, notice))
   }
-}
-
-const decodeNotice = ({ term, data }: Answer): SlowNotice => {
-  const view = new DataView(data.buffer, data.byteOffset)
-  const ms = Math.min(maxGraceMs, view.getUint32(9))
-  if (data[0] === kinds.Deposed) return { _tag: 'Deposed', ms }
-  return { _tag: 'Grace', term, serial: view.getFloat64(1), ms, lastIndex: view.getFloat64(13) }
 }

@@ -1,4 +1,17 @@
-import { concat, defer, EMPTY, interval, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
+import {
+  BehaviorSubject,
+  concat,
+  defer,
+  EMPTY,
+  interval,
+  map,
+  type Observable,
+  type SchedulerLike,
+  takeUntil,
+  takeWhile,
+  timer,
+} from 'rxjs'
+import type { Condition } from '../../../src/raft/conditions.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
@@ -26,6 +39,7 @@ export interface Closing {
   readonly close: () => void
   /** True while new calls must be refused, so that those in flight come to an end. */
   readonly isSettling: () => boolean
+  readonly isClosing$: Observable<boolean>
 }
 
 type Phase = 'serving' | 'settling' | 'handingOver' | 'lingering'
@@ -51,20 +65,27 @@ export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observa
  */
 export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, linger, tuning, isStore = false }: ClosingOptions): Closing => {
   let phase: Phase = 'serving'
+  const isClosing$ = new BehaviorSubject(false)
   const inTime = takeUntil(timer(tuning.electionTimeoutMs.max, scheduler))
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)
   const enter = (next: Phase, work: () => Observable<unknown>): Observable<unknown> =>
     defer(() => {
       phase = next
+      isClosing$.next(true)
       return work()
     })
   const settle$ = enter('settling', () => settle(isBusy, scheduler))
   const handOver$ = enter('handingOver', () => (isLeader() ? operators.transfer(null) : EMPTY))
   const linger$ = enter('lingering', () => linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
   return {
+    isClosing$,
     isSettling: () => phase === 'settling' || (phase === 'lingering' && !(isStore && isLeader())),
     close: () => {
       if (phase === 'serving') concat(inTime(settle$), inTime(concat(handOver$, linger$))).subscribe({ complete: () => lifecycle.close() })
     },
   }
 }
+
+/** It has no successors, because `close()` hands over by itself, once the calls in flight have ended. */
+export const closingCondition = (id: string, isClosing$: Observable<boolean>): Observable<Condition | null> =>
+  isClosing$.pipe(map((isClosing) => (isClosing ? { _tag: 'Closing', message: `${id} is closing.`, successors: [] } : null)))

@@ -24,8 +24,8 @@ import { transfers } from '../sinks/transfer.js'
 import { bytes, type Codec, commandBytes } from '../wire/codec.js'
 import { asking } from './asking.js'
 import { Asks, type AsksOptions } from './asks.js'
-import { closing } from './closing.js'
-import { type ServerHooks, warnOf } from './hooks.js'
+import { closing, closingCondition } from './closing.js'
+import { type HandOverContext, type ServerHooks, warnOf } from './hooks.js'
 import { watchHungMachine } from './hungMachine.js'
 import { Lifecycle, type LoopStorage } from './lifecycle.js'
 import { Observed } from './observed.js'
@@ -127,22 +127,30 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const location = locate(options, { state$, scheduler, warn, opened: () => lifecycle.storage!.snapshots })
   const decode = (command: Uint8Array): C => codec.decode(command)
   const machine: AppliedSink<C, R> = applied({ ...location, decode, scheduler, maxAppliesPerTurn, maxApplyMsPerTurn, isAnnotated: !!scan })
-  const handOver = options.handOver?.(state$, tuning, scheduler)
-  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: handOver?.isLeaderClosing }
+  const context: HandOverContext = { id, state$, tuning, scheduler, warn, transfer: (to) => operators.transfer(to) }
+  const handOver = options.handOver?.attach(context)
+  const draining = options.draining?.(context)
+  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: draining?.isLeaderClosing }
   const clients = (scan?.proposals ?? proposals)<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, ...forwarding })
   const leases = leasing(tuning, scheduler)
   const readers = reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers })
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
   const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max, successor: handOver?.successor })
   const policy = snapshotPolicy({ ...location.policy, scheduler, warn, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
-  const hung = watchHungMachine(state$, network, scheduler, warn, operators.transfer)
+  const hung = watchHungMachine(state$, network, scheduler, warn)
   const asks = options.answer && asksOf(options, observed, { id, answer: options.answer, maxAsked: maxReads })
   const timers = [
     electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
     heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
   ]
   const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
-  const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink, hung.sink]
+  const stateMachine = [
+    policy.sink,
+    lastRuns({ storage: () => lifecycle.storage!, scheduler }),
+    machine.sink,
+    hung.sink,
+    ...(handOver ? [handOver.sink] : []),
+  ]
 
   const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
     const settings = { ...settingsOf(tuning), ...(options.holdsVersion === true && { holdsVersion: true }) }
@@ -158,7 +166,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
       stateMachine,
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
-      beside: [scan, handOver, hung, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
+      beside: [scan, handOver?.reports, draining, hung, removalOf(options, observed), asks, options.beside].reduce(bothBeside),
       storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       rejected: observed.onRejected,
     })
@@ -166,8 +174,11 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
   const completes = [state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
   const lifecycle: Lifecycle = new Lifecycle({ storage: location.storage, loop, onStep: observed.onStep, completes })
   const encode = (command: C): Uint8Array => escapeMark(commandBytes(codec, command))
-  const isBusy = (): boolean => handOver?.drainFollowers() === true || clients.counts().pending + readers.counts().pending > 0
-  const { close, isSettling } = closing({ ...options, lifecycle, operators, state$, isBusy, scheduler, tuning })
+  const isBusy = (): boolean => draining?.drainFollowers() === true || clients.counts().pending + readers.counts().pending > 0
+  const { close, isSettling, isClosing$ } = closing({ ...options, lifecycle, operators, state$, isBusy, scheduler, tuning })
+  if (options.handOver === undefined) hung.successor$.subscribe(operators.transfer)
+  options.handOver?.conditions.follow(hung.condition$)
+  options.handOver?.conditions.follow(closingCondition(id, isClosing$))
   const calls = asking({ encode, lifecycle, isSettling, clients, readers, members, operators })
   const sources = { observed, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }
 

@@ -5,24 +5,45 @@ import { warn } from '../../base/warn.js'
 import type { Beside } from '../loop/sources.js'
 import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
 import type { ScanChanges } from './changes.js'
+import type { Sink } from '../loop/sink.js'
+import type { TransfersSink } from '../sinks/transfer.js'
+import type { Conditions } from './conditions.js'
+import type { ServerStates } from './milestones.js'
+import type { Tuning } from './options.js'
 import type { Warn } from './warnings.js'
 
-/** What members tell each other, so that a hand-over goes well. Pages do without it: see `createHandOver`. */
-export interface HandOver extends Beside {
-  /** The voter that should lead next. Null leaves the choice to Raft. */
-  readonly successor: () => NodeId | null
+/** What the parts of a hand-over get from their server. */
+export interface HandOverContext {
+  readonly id: NodeId
+  readonly state$: ServerStates
+  readonly tuning: Tuning
+  readonly scheduler: SchedulerLike
+  readonly warn: Warn
+  readonly transfer: TransfersSink['transfer']
+}
+
+/** See `createHandOver`. */
+export interface HandOverHook {
+  readonly conditions: Conditions
+  readonly attach: (context: HandOverContext) => {
+    readonly reports: Beside | undefined
+    /** Hands over while the server is unwell. */
+    readonly sink: Sink
+    /** The voter that should lead next. Null leaves the choice to Raft. */
+    readonly successor: () => NodeId | null
+  }
+}
+
+export interface Draining extends Beside {
   /** A closing leader asks its followers to forward nothing more. True until all that they have forwarded has ended. */
   readonly drainFollowers: () => boolean
   /** True if the leader of this term has asked for that. */
   readonly isLeaderClosing: (term: number) => boolean
+  /** Wraps the sink `membership`: see `withResigning`. */
+  readonly aroundMembers?: (members: Sink) => Sink
 }
 
-/** Makes the `HandOver` of a server. */
-export type HandOverOf = (
-  state$: { readonly value: Server | null },
-  tuning: { readonly heartbeatMs: number; readonly electionPriority: number },
-  clock: { now(): number },
-) => HandOver
+export type DrainingOf = (context: HandOverContext) => Draining
 
 /** Completes when the others no longer need the vote of a server that closes. */
 export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>
@@ -39,8 +60,10 @@ export interface ServerHooks {
   readonly leaderWaitMs?: number
   /** The state machine gets no more commands in a turn that has taken this long. Default: no limit. */
   readonly maxApplyMsPerTurn?: number
-  /** Default: the members tell each other nothing. */
-  readonly handOver?: HandOverOf
+  /** Default: Raft chooses each successor. */
+  readonly handOver?: HandOverHook
+  /** Default: a closing leader does not wait for its followers. */
+  readonly draining?: DrainingOf
   /** Default: a server that closes leaves at once. */
   readonly linger?: Linger | undefined
   /** True while the leader may block for longer than an election timeout. */

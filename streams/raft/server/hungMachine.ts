@@ -1,13 +1,32 @@
-import { filter, ignoreElements, interval, map, repeat, type SchedulerLike, skip, Subject, switchMap, take, takeWhile, tap } from 'rxjs'
+import {
+  distinct,
+  endWith,
+  filter,
+  ignoreElements,
+  interval,
+  map,
+  type Observable,
+  repeat,
+  scan,
+  type SchedulerLike,
+  startWith,
+  Subject,
+  switchMap,
+  take,
+  takeUntil,
+  takeWhile,
+  tap,
+} from 'rxjs'
+import type { Condition } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
+import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { Network } from '../network/network.js'
-import { isNotice, notice, numberIn, withNumber } from './notice.js'
 import type { Warn } from './warnings.js'
 
 /*
@@ -16,6 +35,7 @@ import type { Warn } from './warnings.js'
  * returns that notice only if it has applied more.
  *
  *   checks    -c-c-c-c-c-c-c---     lastApplied has not moved
+ *   condition -----h-----------
  *   warning   -----------w-----
  *   notices   -----------2-3---     to one follower after the other, since some cannot take over
  *   transfer  --------------3--     n3 has returned its notice
@@ -23,32 +43,53 @@ import type { Warn } from './warnings.js'
 
 const checkEveryMs = 5_000
 /** Checks are counted in place of the time, so that a pause of the whole process does not look like a hang. */
-const toleratedChecks = 5
-const noticeBytes = 9
+const checksBefore = { condition: 2, warning: 5 }
 
-/** Reports a state machine that has stopped answering, and lets its leader hand over to a voter that got further. */
+export interface HungMachineWatch extends Beside {
+  readonly sink: Sink
+  /** The voters that have returned the notice are its `successors`. */
+  readonly condition$: Observable<Condition | null>
+  /** Emits a voter each time that it returns the notice. */
+  readonly successor$: Observable<NodeId>
+}
+
+/** Reports a state machine that has stopped answering, and finds the voters that got further. */
 export const watchHungMachine = (
-  latest: { readonly value: Server | null },
+  latest$: Observable<Server> & { readonly value: Server | null },
   network: Pick<Network, 'carriesAsk'>,
   scheduler: SchedulerLike,
   warn: Warn,
-  transfer: (to: NodeId) => unknown,
-): Beside & { readonly sink: Sink } => {
+): HungMachineWatch => {
   const message$ = new Subject<Message>()
+  const successor$ = new Subject<NodeId>()
+  /** Emits `lastApplied` when the machine counts as hung. */
+  const hung$ = new Subject<number>()
 
-  const send = (server: Server, to: NodeId, data: Uint8Array): void => {
-    if (network.carriesAsk === true && allows(versionOf(server.log.configuration), 'notices')) message$.next(notice(server, to, data))
+  const send = (server: Server, to: NodeId, lastApplied: number): void => {
+    if (network.carriesAsk === true && allows(versionOf(server.log.configuration), 'notices'))
+      message$.next(noticeTo(server, to, { _tag: 'Hung', lastApplied }))
   }
   const report = (check: number): void => {
-    const server = latest.value!
-    if (check === toleratedChecks)
-      warn(`The state machine has not answered for index ${server.lastApplied + 1} in 30 seconds. If it hangs, restart the server.`)
-    if (!leads(server) || server.role.followers.length === 0) return
-    send(server, server.role.followers[check % server.role.followers.length]!.id, withNumber(server.lastApplied, noticeBytes))
+    const server = latest$.value!
+    if (check === checksBefore.condition) hung$.next(server.lastApplied)
+    if (check === checksBefore.warning) warn(sentence(server.lastApplied, check))
+    if (check < checksBefore.warning || !leads(server) || server.role.followers.length === 0) return
+    send(server, server.role.followers[check % server.role.followers.length]!.id, server.lastApplied)
   }
+  const whileHungAfter = (index: number): Observable<Condition | null> =>
+    successor$.pipe(
+      distinct(),
+      scan((successors: ReadonlyArray<NodeId>, id) => [...successors, id], []),
+      startWith([]),
+      map((successors): Condition => ({ _tag: 'HungStateMachine', message: sentence(index, checksBefore.condition), successors })),
+      takeUntil(latest$.pipe(filter(({ lastApplied }) => lastApplied !== index))),
+      endWith(null),
+    )
 
   return {
     message$,
+    successor$,
+    condition$: hung$.pipe(switchMap(whileHungAfter)),
     // While its timer runs, the sink does not follow the state. So a busy server pays nothing for each command.
     sink: sinkOf([], (_, state$) =>
       state$.pipe(
@@ -56,8 +97,7 @@ export const watchHungMachine = (
         take(1),
         map(({ lastApplied }) => lastApplied), // `switchMap` would keep the whole state, and so a log that was dropped.
         // eslint-disable-next-line rxjs-x/no-ignored-takewhile-value -- the state is polled, so that steps cost nothing
-        switchMap((lastApplied) => interval(checkEveryMs, scheduler).pipe(takeWhile(() => latest.value!.lastApplied === lastApplied))),
-        skip(toleratedChecks),
+        switchMap((lastApplied) => interval(checkEveryMs, scheduler).pipe(takeWhile(() => latest$.value!.lastApplied === lastApplied))),
         tap(report),
         repeat(),
         ignoreElements(),
@@ -65,15 +105,18 @@ export const watchHungMachine = (
     ),
     takes: (event) => {
       if (event._tag !== 'Received') return false
-      const { message } = event
-      if (!isNotice(message) || message.data.length !== noticeBytes) return false
-      const { from, term, data } = message
-      const server = latest.value!
-      const hangsAfter = numberIn(data)
+      const notice = noticeIn(event.message)
+      if (notice?._tag !== 'Hung') return false
+      const { from, term } = event.message
+      const server = latest$.value!
+      const hangsAfter = notice.lastApplied
       if (term !== server.currentTerm) return true
-      if (from === leaderOf(server) && server.lastApplied > hangsAfter) send(server, from, data)
-      if (leads(server) && server.lastApplied === hangsAfter) transfer(from)
+      if (from === leaderOf(server) && server.lastApplied > hangsAfter) send(server, from, hangsAfter)
+      if (leads(server) && server.lastApplied === hangsAfter) successor$.next(from)
       return true
     },
   }
 }
+
+const sentence = (lastApplied: number, check: number): string =>
+  `The state machine has not answered for index ${lastApplied + 1} in ${((check + 1) * checkEveryMs) / 1_000} seconds. If it hangs, restart the server.`

@@ -1,16 +1,16 @@
 import type { Answer } from '../../../src/raft/askMessages.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
+import { isNotice, noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { type Configuration, isNamed, members } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent, Rejected } from '../network/network.js'
-import { isNotice, notice, numberIn, withNumber } from './notice.js'
 
 /*
  * A leader sends nothing to a server that it has removed (§6), so that server's log names it for ever. It is told
- * by a notice, whose data is the sender's commitIndex.
+ * by a notice with the sender's commitIndex.
  */
 
 /** Tells other servers that they are no members, and reports if this one is told so. */
@@ -41,7 +41,8 @@ export class Removal implements Beside {
     const { message } = event
     if (message._tag === 'PreVote' || message._tag === 'RequestVote') this.#tell(message.from)
     if (!isNotice(message)) return false
-    this.#hear(message)
+    const notice = noticeIn(message)
+    if (notice?._tag === 'Removed') this.#hear(message, notice.commitIndex)
     return true
   }
 
@@ -51,17 +52,17 @@ export class Removal implements Beside {
     const { id: from, log, commitIndex } = this.#server
     const all = members(log.configuration)
     if (log.configurationIndex > commitIndex || commitIndex === 0 || all.length === 0 || all.includes(to) || to === from) return
-    this.message$.next(notice(this.#server, to, withNumber(commitIndex, 8)))
+    this.message$.next(noticeTo(this.#server, to, { _tag: 'Removed', commitIndex }))
   }
 
   /**
    * The sender may be behind: its word counts only if it has committed as far as the entry that names this server. A
    * server without entries has not joined yet, whatever its first configuration says.
    */
-  #hear({ from, to, data }: Answer): void {
-    if (this.#server?.id !== to || data.length !== 8) return
+  #hear({ from, to }: Answer, commitIndex: number): void {
+    if (this.#server?.id !== to) return
     const { id, incarnation, log } = this.#server
-    const isNewer = numberIn(data) >= log.configurationIndex
+    const isNewer = commitIndex >= log.configurationIndex
     const isMember = log.lastIndex > 0 && members(log.configuration).includes(id) && isNamed(log.configuration, id, incarnation)
     if (!isNewer || !isMember || this.#reported === log.configuration) return
     this.#reported = log.configuration

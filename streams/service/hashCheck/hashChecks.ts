@@ -2,7 +2,6 @@ import {
   auditTime,
   BehaviorSubject,
   combineLatest,
-  EMPTY,
   filter,
   ignoreElements,
   map,
@@ -14,6 +13,7 @@ import {
   tap,
 } from 'rxjs'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
+import { type Condition, meanings, ranks } from '../../../src/raft/conditions.js'
 import { membersOf } from '../../../src/raft/state/configuration.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
@@ -22,7 +22,7 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import { warn } from '../../base/warn.js'
 import { type Advice, alarmOf, type HashAlarm } from './alarm.js'
 import { checking, type CheckingOptions, type HashChecked } from './checking.js'
-import { handingOver } from './outvoted.js'
+import { outvotedCondition } from './outvoted.js'
 
 export interface HashChecksOptions<S extends HashChecked> extends CheckingOptions<S> {
   readonly raft: Raft
@@ -40,6 +40,10 @@ export interface HashChecks {
   readonly alarm$: IterableObservable<HashAlarm | null>
   /** True while this replica must not serve. It changes before any other subscriber sees the store that says so. */
   readonly isStopped$: BehaviorSubject<boolean>
+  /** Null unless this replica is outvoted. */
+  readonly condition$: Observable<Condition | null>
+  /** The rank that the last verdict gives another member, if that has the same `stopIfOutvoted`. */
+  readonly rankOf: (id: string) => number
   /** True while no snapshot may leave this server. */
   readonly withholds: () => boolean
   /** Does the work. Emits nothing. */
@@ -89,13 +93,15 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
     filter(() => store$.value.appliedIndex > (present(raft.state$)?.log.base.index ?? Infinity)),
     switchMap(takeSnapshot),
   )
-  const handingOver$ = isStopped$.pipe(switchMap((isStopped) => (isStopped ? handingOver(raft, check, scheduler) : EMPTY)))
+  const outvoted = outvotedCondition(raft.id, stopIfOutvoted)
   return {
     alarm,
     alarm$: new IterableObservable(alarm$.pipe(takeUntil(raft.stopped$))),
     isStopped$,
+    condition$: change$.pipe(map(() => (isOutvoted(check(), self()) ? outvoted : null))),
+    rankOf: (id) => (alarm()?.outvoted.includes(id) === true ? meanings[outvoted._tag].rank : ranks.wanted),
     // A server that has not read its own snapshot yet does not know its status.
     withholds: () => isStopped$.value || (stopIfOutvoted && store$.value.appliedIndex === 0),
-    run$: merge(announcing$, keeping$, handingOver$, checking(options)).pipe(ignoreElements()),
+    run$: merge(announcing$, keeping$, checking(options)).pipe(ignoreElements()),
   }
 }

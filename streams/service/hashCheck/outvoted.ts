@@ -1,14 +1,6 @@
-import { defer, EMPTY, filter, ignoreElements, type Observable, type SchedulerLike, subscribeOn } from 'rxjs'
-import { type HashCheck, isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
-import type { NodeId } from '../../../src/raft/ids.js'
-import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
-import { voterSets } from '../../../src/raft/state/configuration.js'
-import type { Server } from '../../../src/raft/state/server.js'
-import { whileLeading } from '../../raft/server/whileLeading.js'
+import { filter } from 'rxjs'
+import type { Condition } from '../../../src/raft/conditions.js'
 import type { Network } from '../../raft/network/network.js'
-import { present } from '../../base/rx/present.js'
-import { repeatAfter } from '../../base/rx/repeating.js'
-import type { Raft } from '../../raft/server/raftServer.js'
 
 /*
  * The Raft server of an outvoted replica. Its log is whole, so it goes on to vote and to acknowledge entries. It may
@@ -23,28 +15,10 @@ export const withholdingSnapshots = (network: Network, withholds: () => boolean)
   return typeof network === 'function' ? Object.assign(withholding, network) : network
 }
 
-const retryMs = 200
+const advice = 'See docs/hash-checks.md, "End an alarm".'
 
-/** Hands over whenever this server leads. Emits nothing. */
-export const handingOver = (
-  raft: Pick<Raft, 'role$' | 'state$' | 'transferLeadership'>,
-  check: () => HashCheck | null,
-  scheduler: SchedulerLike,
-): Observable<never> =>
-  whileLeading(
-    raft.role$,
-    defer(() => {
-      const server = present(raft.state$)
-      const to = server && successorOf(server, check())
-      return to === null ? EMPTY : raft.transferLeadership(to)
-    }).pipe(repeatAfter(retryMs, scheduler), subscribeOn(scheduler), ignoreElements()),
-  )
-
-/** The voter with most of the log, among those that answer, are not outvoted, and need no snapshot. */
-const successorOf = ({ role, log }: Server, check: HashCheck | null): NodeId | null => {
-  const voters = voterSets(log.configuration).flat()
-  const able = (role._tag === 'Leader' ? role.followers : []).filter(
-    (one) => voters.includes(one.id) && !isSilent(one) && one.flow !== 'Snapshot' && !isOutvoted(check, { id: one.id, incarnation: null }),
-  )
-  return able.sort((a, b) => b.matchIndex - a.matchIndex)[0]?.id ?? null
-}
+/** The condition of a replica while it is outvoted. */
+export const outvotedCondition = (id: string, stopIfOutvoted: boolean): Condition =>
+  stopIfOutvoted
+    ? { _tag: 'Outvoted', message: `${id} serves nothing, because the majority has another state. ${advice}` }
+    : { _tag: 'OutvotedServing', message: `${id} still serves, although the majority has another state. ${advice}` }

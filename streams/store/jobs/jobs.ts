@@ -41,7 +41,7 @@ import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './
 import { DueReport } from './due/report.js'
 import { checkJobName, jobLog, type ProposeJob, runLog } from './log.js'
 import { RunMarkers } from './runMarkers.js'
-import { failureText, Runs } from './runs.js'
+import { failureText, type Runs } from './runs.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, ScheduleRunner, tunedSchedule } from './schedule.js'
 import { type Holder, type HeldJob, type JobOptions, Singletons, type Work } from './singleton.js'
 import { warnIfUnheld } from './unheld.js'
@@ -70,7 +70,7 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
   /**
    * Lets a scheduler that runs on every replica, such as node-cron, run each tick once. It resolves with true only on
    * the replica that claims this time first, and only if no later time was claimed. It waits for a leader. A replica
-   * whose clock is wrong claims nothing. Rejects with a `DispatchError`.
+   * whose clock is wrong, or that `stopIfOutvoted` has stopped, claims nothing. Rejects with a `DispatchError`.
    */
   claimTick(name: string, at: number | { getTime(): number }, options?: WaitOptions): Promise<boolean>
 }
@@ -87,7 +87,7 @@ interface JobsContext {
   readonly settled$: Observable<unknown>
   readonly version: number
   readonly maxPending: number
-  readonly drainMs: number
+  readonly runs: Runs
   readonly settleCommands: DrainOptions['settleCommands']
   readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
@@ -104,12 +104,11 @@ interface Jobs {
 }
 
 export const createJobs = (context: JobsContext): Jobs => {
-  const { raft, execute, clock, store$, isStopped$, version, scheduler, onTrouble, codeMonitor } = context
+  const { raft, execute, clock, store$, isStopped$, runs, version, scheduler, onTrouble, codeMonitor } = context
   const propose = jobLog(execute, store$, version)
   const warnings = (name: string): Observable<unknown> => warnIfUnheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
   const time$ = clock.usable$.pipe(map(wallNowOf(scheduler)))
   const singletons = new Singletons(raft, propose, time$, () => store$.value.version, warnings, isStopped$)
-  const runs = new Runs(context.drainMs, scheduler)
   const dueReports = new Set<DueReport>()
   const explain = once(warnOfFailure)
   /** A singleton that can still emit while it is stopped. A new version cuts no run off. */
@@ -193,7 +192,7 @@ const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Jo
 }
 
 const createClaimTick = (
-  { raft, clock, maxPending, scheduler, random = Math.random }: JobsContext,
+  { raft, clock, isStopped$, maxPending, scheduler, random = Math.random }: JobsContext,
   propose: ProposeJob,
 ): StoreJobs['claimTick'] => {
   const wallNow = wallNowOf(scheduler)
@@ -211,7 +210,9 @@ const createClaimTick = (
     claims++
     const claimed$ = propose({ _tag: 'ClaimTick', term: null, tick: { name, at, by: randomId(random), hasEnded: true } })
     const ended$ = merge(whenAborted(signal), raft.stopped$).pipe(map(unsure))
-    const result$ = clock.until(({ _tag }) => _tag !== 'Pending').pipe(concatMap(({ _tag }) => (_tag === 'Wrong' ? of(null) : claimed$)))
+    const result$ = clock
+      .until(({ _tag }) => _tag !== 'Pending')
+      .pipe(concatMap(({ _tag }) => (_tag === 'Wrong' || isStopped$.value ? of(null) : claimed$)))
     const result = await firstValueFrom(merge(ended$, result$)).finally(() => claims--)
     if (result?.verdict === 'Late') isAhead(result.last, wallNow())
     return result?.verdict === 'Granted'

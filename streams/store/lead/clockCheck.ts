@@ -150,7 +150,3 @@ export const checkedNowOf = (clock: Pick<ClockCheck, 'isUsable' | 'verdict'>, sc
     return verdict?._tag === 'Wrong' ? Math.round(wallNow() - verdict.aheadMs) : wallNow()
   }
 }
-
-/** The voters that may hand the lead back. Each asks before it judges itself, so this list is up to date. */
-export const wrongClocksOf = (clock: Pick<ClockCheck, 'farAskers' | 'verdict'>): ReadonlyArray<NodeId> =>
-  clock.farAskers.size > 0 && clock.verdict()._tag === 'Confirmed' ? [...clock.farAskers] : []

@@ -42,6 +42,8 @@ import { handedOverTerms } from './handOvers.js'
 export interface LeadSinks {
   readonly applied$: Observable<SpeculativeState | null>
   readonly request$: Observable<ReceivedBatch>
+  /** Emits when the run in progress must be cancelled. */
+  readonly halted$?: Observable<unknown>
   /** Emits once. */
   readonly reduce: (requests: ReadonlyArray<ReceivedBatch>, base: SpeculativeState) => Observable<ReadonlyArray<InflightEntry>>
   /** Emits once, when the entry is applied: true if it was stale. */
@@ -57,7 +59,7 @@ export interface LeadSinks {
  *   entries   --A-B--A-B-     A is stale, so both are made again
  *   ended     -----!----AB
  */
-export const lead = ({ applied$, request$, reduce, propose, maxInflightBytes }: LeadSinks): Observable<never> =>
+export const lead = ({ applied$, request$, halted$ = EMPTY, reduce, propose, maxInflightBytes }: LeadSinks): Observable<never> =>
   defer(() => {
     const effect$ = new Hot<LeadEffect>()
     const reduced$ = effect$.pipe(
@@ -76,7 +78,8 @@ export const lead = ({ applied$, request$, reduce, propose, maxInflightBytes }: 
     )
     const requested$ = request$.pipe(map((request): LeadEvent => ({ _tag: 'Requested', request })))
     const replicaChanged$ = applied$.pipe(map((applied): LeadEvent => ({ _tag: 'Applied', applied })))
-    return merge(reduced$, ended$, requested$, replicaChanged$).pipe(
+    const halt$ = halted$.pipe(map((): LeadEvent => ({ _tag: 'Halted' })))
+    return merge(reduced$, ended$, requested$, replicaChanged$, halt$).pipe(
       transitions(stepLead, initialLeadState(maxInflightBytes)),
       tap(([, effects]) => effects.forEach((effect) => effect$.next(effect))),
       ignoreElements(),
@@ -88,6 +91,8 @@ export interface LeaderOptions extends Pick<LeaderContext, 'rootReducer' | 'comm
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while reducers may run on the state of the replica: see `Applied` in `LeadEvent`. Replays the last. */
   readonly mayReduce$: Observable<boolean>
+  /** False while a condition of this replica forbids even the rest of a run that has begun. */
+  readonly reduces$: Observable<boolean>
   readonly request$: Observable<ReceivedBatch>
   /**
    * The results of the entries in flight, by their ids. The state machine reuses them. It is not a `Map`, because V8
@@ -107,6 +112,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
   const commit = (entry: Uint8Array): Observable<ExecutionResult> => proposeUntilApplied(() => raft.propose(entry), scheduler)
   const commitChunk = (chunk: Uint8Array): Observable<boolean> => commit(chunk).pipe(map(({ result }) => result._tag === 'Stale'))
   const applied$ = combineLatest([mayReduce$, store$]).pipe(map(([mayReduce]) => (mayReduce ? store$.value : null)))
+  const halted$ = options.reduces$.pipe(filter((reduces) => !reduces))
   // Parts are paced by their commits. All at once would be refused at `maxUncommittedBytes`.
   const propose = ({ id, chunks, reduced }: InflightEntry): Observable<boolean> => {
     if (reduced !== null) reducedHere[id] = reduced
@@ -132,7 +138,7 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
       const entries$ = inTimeSlices(scheduler, () => byTime(scheduler, work))
       return clock.isUsable() ? entries$ : clock.usable$.pipe(concatMap(() => entries$))
     }
-    return lead({ applied$, request$, reduce, propose, maxInflightBytes })
+    return lead({ applied$, request$, halted$, reduce, propose, maxInflightBytes })
   }
   return milestonesOf(raft.state$).pipe(
     changesOf((server) => (leads(server) ? server.currentTerm : null)),

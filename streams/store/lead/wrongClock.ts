@@ -1,8 +1,7 @@
-import { defer, exhaustMap, filter, ignoreElements, map, merge, type Observable, observeOn, type SchedulerLike, throttleTime } from 'rxjs'
-import { voterSets } from '../../../src/raft/state/configuration.js'
-import { leads } from '../../../src/raft/state/server.js'
+import { filter, map, merge, type Observable, of, type SchedulerLike, startWith, switchMap, takeUntil, throttleTime } from 'rxjs'
+import { type Condition, ranks } from '../../../src/raft/conditions.js'
+import type { NodeId } from '../../../src/raft/ids.js'
 import type { ClockVerdict } from '../../../src/store/lead/clockVerdict.js'
-import { present } from '../../base/rx/present.js'
 import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ClockCheck } from './clockCheck.js'
@@ -11,27 +10,31 @@ type Wrong = Extract<ClockVerdict, { readonly _tag: 'Wrong' }>
 
 const isWrong = (verdict: ClockVerdict): verdict is Wrong => verdict._tag === 'Wrong'
 
-/** While this server's clock is wrong, it emits a warning each minute, and hands over whenever it leads. */
-export const handleWrongClock = (
-  raft: Pick<Raft, 'state$' | 'role$' | 'transferLeadership'>,
-  clock: ClockCheck,
-  scheduler: SchedulerLike,
-): Observable<string> => {
-  const wrong$ = merge(clock.verdict$, raft.role$.pipe(map(() => clock.verdict()))).pipe(filter(isWrong))
-  const handOver = ({ majority }: Wrong, tries: number): Observable<unknown> =>
-    defer(() => {
-      const server = present(raft.state$)
-      if (server === null || !leads(server)) return []
-      // Raft knows the best successor, but two wrong clocks could pick each other for ever.
-      const isAlone = voterSets(server.log.configuration)
-        .flat()
-        .every((id) => id === server.id || majority.includes(id))
-      return raft.transferLeadership(isAlone ? undefined : majority[tries % majority.length])
-    })
-  return merge(
-    wrong$.pipe(throttleTime(60_000, scheduler), map(warningOf)),
-    wrong$.pipe(observeOn(scheduler), exhaustMap(handOver), ignoreElements()),
+const verdicts = ({ role$ }: Pick<Raft, 'role$'>, clock: ClockCheck): Observable<ClockVerdict> =>
+  merge(clock.verdict$, role$.pipe(map(() => clock.verdict())))
+
+/** Emits a warning each minute while this server's clock is wrong. */
+export const wrongClockWarnings = (raft: Pick<Raft, 'role$'>, clock: ClockCheck, scheduler: SchedulerLike): Observable<string> =>
+  verdicts(raft, clock).pipe(filter(isWrong), throttleTime(60_000, scheduler), map(warningOf))
+
+/** The end of the condition is polled, because a clock may be set while no voter answers. */
+export const wrongClockCondition = (raft: Pick<Raft, 'role$' | 'stopped$'>, clock: ClockCheck): Observable<Condition | null> => {
+  const ended$ = clock.until((verdict) => !isWrong(verdict))
+  return verdicts(raft, clock).pipe(
+    switchMap((verdict) => (isWrong(verdict) ? ended$.pipe(startWith(verdict)) : of(verdict))),
+    map((verdict): Condition | null => (isWrong(verdict) ? { _tag: 'WrongClock', message: warningOf(verdict) } : null)),
+    takeUntil(raft.stopped$),
   )
+}
+
+/**
+ * The rank of another voter by this server's comparison of the clocks. That is inexact, so a suspect does not count as
+ * unable: a leader that is unable itself still tries it.
+ */
+export const rankByClock = (clock: ClockCheck, id: NodeId): number => {
+  const verdict = clock.verdict()
+  const isSuspect = isWrong(verdict) ? !verdict.majority.includes(id) : verdict._tag === 'Confirmed' && clock.farAskers.has(id)
+  return isSuspect ? ranks.yielding : ranks.wanted
 }
 
 const warningOf = ({ aheadMs, majority }: Wrong): string =>

@@ -13,6 +13,7 @@ import {
   take,
   tap,
 } from 'rxjs'
+import type { Condition } from '../../../src/raft/conditions.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { isVoter, versionOf } from '../../../src/raft/state/configuration.js'
 import { allows } from '../../../src/raft/state/version.js'
@@ -37,7 +38,7 @@ interface AbstentionOptions {
   readonly id: string
   readonly mayVote?: boolean | undefined
   readonly network: Network
-  readonly raft: () => Pick<Raft<Uint8Array, StoreResult>, 'state$' | 'stopped$' | 'propose' | 'snapshot'>
+  readonly raft: () => Pick<Raft<Uint8Array, StoreResult>, 'state$' | 'propose' | 'snapshot'>
   readonly warn: (message: string) => void
   readonly createMachine?: typeof createStoreMachine
   readonly scheduler?: SchedulerLike
@@ -50,7 +51,7 @@ interface Abstention {
     readonly createMachine: typeof createStoreMachine
     readonly abstains: () => boolean
   }
-  readonly health: () => { readonly isReady: false; readonly reason: string } | null
+  readonly condition$: Observable<Condition | null>
 }
 
 export const createAbstention = (options: AbstentionOptions): Abstention => {
@@ -74,7 +75,7 @@ export const createAbstention = (options: AbstentionOptions): Abstention => {
   const network = withSnapshotRequests(options.network, { raft, isNeeded$: isWaiting$, takeSnapshot, scheduler })
   return {
     hooks: { network, createMachine, abstains },
-    health: () => (isWaiting$.value && present(raft().stopped$) === null ? { isReady: false, reason } : null),
+    condition$: isWaiting$.pipe(map((isWaiting) => (isWaiting ? { _tag: 'AwaitingSnapshot', message: reason } : null))),
   }
 }
 

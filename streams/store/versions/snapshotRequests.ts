@@ -17,12 +17,12 @@ import {
   timer,
 } from 'rxjs'
 import type { Message } from '../../../src/raft/messages.js'
+import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { encodeEntry } from '../../../src/store/log/entry.js'
 import { present } from '../../base/rx/present.js'
 import type { Network, NetworkEvent } from '../../raft/network/network.js'
 import { isMember } from '../../raft/server/asks.js'
-import { isNotice, notice, numberIn, withNumber } from '../../raft/server/notice.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 
 /*
@@ -39,7 +39,6 @@ interface SnapshotRequests {
   readonly scheduler: SchedulerLike
 }
 
-const noticeBytes = 10
 /** A request may be lost, or its leader may be deposed. */
 const repeatMs = 1_000
 
@@ -69,14 +68,16 @@ export const withSnapshotRequests = (network: Network, options: SnapshotRequests
 
 const requestsOf = (server: Server): ReadonlyArray<Message> => {
   const leader = leaderOf(server)
-  return leader === null || leads(server) ? [] : [notice(server, leader, withNumber(server.log.lastIndex, noticeBytes))]
+  return leader === null || leads(server) ? [] : [noticeTo(server, leader, { _tag: 'SnapshotWanted', lastIndex: server.log.lastIndex })]
 }
 
 const asksForNewerSnapshot = (event: NetworkEvent, server: () => Server): boolean => {
-  if (event._tag !== 'Received' || !isNotice(event.message) || event.message.data.length !== noticeBytes) return false
+  if (event._tag !== 'Received') return false
   const { message, incarnation = null } = event
+  const notice = noticeIn(message)
+  if (notice?._tag !== 'SnapshotWanted') return false
   const own = server()
-  return leads(own) && isMember(own, message.from, incarnation) && own.log.base.index <= numberIn(message.data)
+  return leads(own) && isMember(own, message.from, incarnation) && own.log.base.index <= notice.lastIndex
 }
 
 const withoutEntries = (event: NetworkEvent): NetworkEvent => {

@@ -1,12 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
 import { concatMap, map, NEVER, of, timer } from 'rxjs'
 import { defaultHealing } from '../../../src/raft/autopilot/healing.js'
+import { reasonAmong } from '../../../src/raft/conditions.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { createRaft, type StateMachine } from '../../../streams/index.js'
 import { Autopilot } from '../../../streams/raft/autopilot/autopilot.js'
 import { type ClusterRecord, noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
+import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 
 /** A single replica whose state machine needs 20 ms for a command. `start` keeps its disk. */
@@ -25,6 +27,7 @@ const replica = (leaderNoop = true) => {
       port: { address: () => ({ host: 'n1.example', port: 7501 }), network: () => () => NEVER, probe: () => NEVER },
       storage: disk,
       record: { read: () => of(record), write: (next) => of((record = next)) },
+      conditions: new Conditions(),
       scheduler,
     })
     let applied = 0
@@ -44,7 +47,7 @@ const replica = (leaderNoop = true) => {
       kill: () => raft.kill(),
       propose: (count: number) => Array.from({ length: count }, () => raft.propose(new Uint8Array(1))),
       /** Lets 100 ms pass. */
-      look: () => (scheduler.runUntil(scheduler.now() + 100), { applied, why: autopilot.whyNotReady() }),
+      look: () => (scheduler.runUntil(scheduler.now() + 100), { applied, why: reasonAmong(autopilot.conditions()) }),
     }
   }
   const first = start()

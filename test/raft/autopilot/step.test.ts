@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
-import { whyNotReady } from '../../../src/raft/autopilot/diagnosis.js'
+import { reasonAmong } from '../../../src/raft/conditions.js'
+import { conditionsOf } from '../../../src/raft/autopilot/diagnosis.js'
 import { maxKnown } from '../../../src/raft/autopilot/discovery.js'
 import type { AutopilotEffect, AutopilotEvent } from '../../../src/raft/autopilot/events.js'
 import { initialState } from '../../../src/raft/autopilot/start.js'
@@ -43,7 +44,7 @@ class Harness {
     if (before.phase._tag === 'Expelled') ok(state === before && effects.length === 0, 'it acts after its end')
     if (phase === 'Expelled') return
     if (this.server !== 'empty') ok(state.record.founding === before.record.founding, 'its data changes the cluster')
-    if (whyNotReady(state) === null) ok(this.now - this.servedAt <= 2_500, 'it is ready without a read')
+    if (reasonAmong(conditionsOf(state)) === null) ok(this.now - this.servedAt <= 2_500, 'it is ready without a read')
     if (openClusterId(state) === null)
       return ok(
         this.pending.some(({ _tag }) => _tag === 'Persist'),

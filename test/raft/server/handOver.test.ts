@@ -1,5 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { interval, last, mergeMap, NEVER, take } from 'rxjs'
+import { drainingFollowers } from '../../../streams/raft/server/draining.js'
+import { reporting, type ReportOptions } from '../../../streams/raft/server/reports.js'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import type { ServerHooks } from '../../../streams/raft/server/hooks.js'
 import { virtualCluster } from '../../kvService/cluster.js'
@@ -7,7 +9,7 @@ import { cluster, leading, now, type Options, seen, story } from './cluster.js'
 
 type Hooked = Partial<Options> & ServerHooks
 
-const handOver = createHandOver({})
+const reports = (options: ReportOptions = {}): Hooked => ({ handOver: createHandOver({ reports: reporting(options) }) })
 const tagOf = ({ _tag }: { readonly _tag: string }): string => _tag
 
 describe('close()', () => {
@@ -34,7 +36,7 @@ describe('close()', () => {
   })
 
   it.each([1, 2, 3, 4, 5])('of a leader fails no proposal that its followers forward, with seed %i', (seed) => {
-    const server: Hooked = { forwardProposals: true, leaderWaitMs: 10_000, handOver: createHandOver({ drainsFollowers: true }) }
+    const server: Hooked = { forwardProposals: true, leaderWaitMs: 10_000, draining: drainingFollowers }
     const { elect, run, scheduler } = cluster({ seed, server, network: { delayMs: { min: seed, max: seed } } })
     const { leader, followers } = elect()
     const end$ = interval(1, scheduler).pipe(
@@ -51,14 +53,14 @@ describe('close()', () => {
 })
 
 describe('the successor of n1', () => {
-  const stuck: Hooked = { handOver, stateMachine: () => NEVER }
-  const lacking: Hooked = { handOver: createHandOver({ countMissingSlices: () => 1 }) }
+  const stuck: Hooked = { ...reports(), stateMachine: () => NEVER }
+  const lacking: Hooked = reports({ countMissingSlices: () => 1 })
   const cases: ReadonlyArray<readonly [string, Hooked, Hooked, string]> = [
-    ['is the first by name among equals', { handOver }, { handOver }, 'n2'],
-    ['has applied the log', stuck, { handOver }, 'n3'],
-    ['reads no snapshot', { handOver: createHandOver({ isRestoring: () => true }) }, { handOver }, 'n3'],
-    ['has the higher priority', { handOver, electionPriority: 10 }, { handOver, electionPriority: 20 }, 'n3'],
-    ['has applied the log, whatever its priority', stuck, { handOver, electionPriority: 0 }, 'n3'],
+    ['is the first by name among equals', reports(), reports(), 'n2'],
+    ['has applied the log', stuck, reports(), 'n3'],
+    ['reads no snapshot', reports({ isRestoring: () => true }), reports(), 'n3'],
+    ['has the higher priority', { ...reports(), electionPriority: 10 }, { ...reports(), electionPriority: 20 }, 'n3'],
+    ['has applied the log, whatever its priority', stuck, { ...reports(), electionPriority: 0 }, 'n3'],
     ['has all slices, even if it is behind', lacking, stuck, 'n3'],
     ['may be one that reports nothing', stuck, {}, 'n3'],
     ['is behind if all are', stuck, stuck, 'n2'],
@@ -66,7 +68,7 @@ describe('the successor of n1', () => {
 
   it.each(cases)('%s', (_, ofN2, ofN3, successor) => {
     const { create, run } = cluster()
-    const ofN1: Hooked = { handOver, random: () => 0 }
+    const ofN1: Hooked = { ...reports(), random: () => 0 }
     const n1 = create('n1', ofN1)
     const others = [create('n2', { ...ofN2, random: () => 0.9 }), create('n3', { ...ofN3, random: () => 0.9 })]
     for (const server of [n1, ...others]) server.start()

@@ -1,7 +1,7 @@
 import { AsyncSubject, Observable, type Subscriber } from 'rxjs'
 import { hasCode } from './errors.js'
 import type { Done, FileSystem } from './fileSystem.js'
-import type { Notify } from './notice.js'
+import { type Notify, notifyOfWait } from './notice.js'
 
 export type Perform<A> = (fs: FileSystem, done: Done<A>) => void
 
@@ -23,6 +23,7 @@ export class Calls {
   private isEnding = false
   /** The calls that wait for a file descriptor. */
   private waiting = 0
+  private endWait: (() => void) | undefined
 
   constructor(
     readonly fileSystem: FileSystem,
@@ -68,8 +69,8 @@ export class Calls {
   private perform<A>(perform: Perform<A>, answer: Done<A>, hasWaited = false): void {
     perform(this.fileSystem, (error, value) => {
       const mustWait = hasCode(error, 'EMFILE', 'ENFILE') && !this.isEnding
-      if (mustWait && !hasWaited && this.waiting++ === 0) this.notify({ _tag: 'NoFileLeft', message: noFileLeft })
-      if (!mustWait && hasWaited) this.waiting--
+      if (mustWait && !hasWaited && this.waiting++ === 0) this.endWait = notifyOfWait(this.notify, 'NoFileLeft', noFileLeft)
+      if (!mustWait && hasWaited && --this.waiting === 0) this.endWait?.()
       if (mustWait) setTimeout(() => this.perform(perform, answer, true), callAgainMs)
       else answer(error, value)
     })

@@ -1,6 +1,6 @@
-import { map, type MonoTypeOperatorFunction, type Observable, race, retry, throwError } from 'rxjs'
+import { catchError, concatMap, finalize, type MonoTypeOperatorFunction, type Observable, race, retry, take, throwError } from 'rxjs'
 import { isFull } from './errors.js'
-import type { Notify } from './notice.js'
+import { type Notify, notifyOfWait } from './notice.js'
 
 /** How a write waits on a full disk. The operator's notice names `path`, and what happens until there is space. */
 export type WaitForSpace = <A>(path: string, meanwhile?: string) => MonoTypeOperatorFunction<A>
@@ -26,18 +26,23 @@ export const snapshotAgainMs = (tries: number): number => Math.min(writeAgainMs 
 export const waitingForSpace =
   (notify: Notify, again: (tries: number) => Observable<unknown>, closing$: Observable<unknown>): WaitForSpace =>
   (path, meanwhile = 'this server acknowledges nothing and gives no vote') =>
-    retry({
-      delay: (error: unknown, tries) => {
-        if (!isFull(error)) return throwError(() => error)
-        if (tries === 1) notify({ _tag: 'Full', message: sentence(path, meanwhile) })
-        const stopped$ = closing$.pipe(
-          map((): never => {
-            throw error
-          }),
+  (write$) => {
+    const pauseAfter = (error: unknown, tries: number): Observable<unknown> => {
+      const failed$ = throwError(() => error)
+      return isFull(error) ? race(again(tries), closing$.pipe(concatMap(() => failed$))).pipe(take(1)) : failed$
+    }
+    return write$.pipe(
+      catchError((first: unknown) => {
+        if (!isFull(first)) throw first
+        const endWait = notifyOfWait(notify, 'Full', sentence(path, meanwhile))
+        const retried$ = write$.pipe(retry({ delay: (error: unknown, tries) => pauseAfter(error, tries + 1) }))
+        return pauseAfter(first, 1).pipe(
+          concatMap(() => retried$),
+          finalize(endWait),
         )
-        return race(again(tries), stopped$)
-      },
-    })
+      }),
+    )
+  }
 
 const sentence = (path: string, meanwhile: string): string =>
   `No space is left to write ${path}. Make room on that disk. Until then ${meanwhile}; then it goes on by itself.`

@@ -1,3 +1,6 @@
+import { BehaviorSubject, EMPTY, type Observable } from 'rxjs'
+import type { Condition } from '../../../../src/raft/conditions.js'
+
 /**
  * Something that the operator of a server should know about its data directory. The server goes on.
  *
@@ -17,5 +20,19 @@ export interface DiskNotice {
 
 export type Notify = (notice: DiskNotice) => void
 
-/** True if the disk now waits for room or for files. A leader should hand over then. */
-export const isWaiting = ({ _tag }: DiskNotice): boolean => _tag === 'Full' || _tag === 'NoFileLeft'
+const conditionTags = { Full: 'DiskFull', NoFileLeft: 'NoFileDescriptors' } as const
+
+/** The waits are kept beside their notices, because programs get those as plain data. */
+const waits = new WeakMap<DiskNotice, Observable<Condition>>()
+
+/** Says that the disk now waits for room or for files. Call the result when that wait has ended. */
+export const notifyOfWait = (notify: Notify, _tag: keyof typeof conditionTags, message: string): (() => void) => {
+  const notice = { _tag, message }
+  const wait$ = new BehaviorSubject<Condition>({ _tag: conditionTags[_tag], message })
+  waits.set(notice, wait$)
+  notify(notice)
+  return () => wait$.complete()
+}
+
+/** Emits the condition of a disk that waits, and completes with the wait. It is empty for any other notice. */
+export const conditionBehind = (notice: DiskNotice): Observable<Condition> => waits.get(notice) ?? EMPTY

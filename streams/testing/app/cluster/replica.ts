@@ -9,7 +9,7 @@ import { createRaft } from '../../../raft/server/createRaft.js'
 import type { StateMachine } from '../../../raft/stateMachine/stateMachine.js'
 import type { FileSystem } from '../../../raft/storage/disk/fileSystem.js'
 import { simulatedPath } from '../../../raft/storage/simulated/simulatedFiles.js'
-import { type Store, storeOver } from '../../../store/createStore.js'
+import { type Store, storeOver, type StoreWiring } from '../../../store/createStore.js'
 import type { StoreOptions } from '../../../store/options.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { nameOf } from '../../simulate/names.js'
@@ -75,8 +75,8 @@ export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
     })
     return raft
   }
-  const createStore = (options: StoreOptions<AnySlices>): Store<State> => {
-    const store = storeOver(makeRaft, { ...options, scheduler: process.scheduler })
+  const createStore = (options: StoreOptions<AnySlices>, wiring: StoreWiring): Store<State> => {
+    const store = storeOver(makeRaft, { ...options, scheduler: process.scheduler }, wiring)
     watch(store)
     return store
   }

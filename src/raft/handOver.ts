@@ -1,0 +1,77 @@
+import { type Condition, meaningOf, meanings, ranks } from './conditions.js'
+import type { NodeId } from './ids.js'
+import { leads, type Server } from './state/server.js'
+import { awaitsAnswers, type Fitness, type Successor, successorsOf } from './successors.js'
+
+/*
+ * Not in the thesis: a leader that is unwell hands over (§3.10) to a voter of a strictly better rank, so the lead comes
+ * to rest. The lead may still come back, because a successor cannot win, or is unwell without reporting it. The leader
+ * then tries the other voters, and backs off, because it takes no command during a transfer.
+ */
+
+/** The conditions for which a leader should hand over now. */
+export const causesAmong = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Condition> =>
+  conditions.filter(({ _tag, successors }) => meanings[_tag].rank >= ranks.yielding && successors?.length !== 0)
+
+/** The recent hand-overs of a server. They outlast its terms, because each hand-over ends a term. */
+export interface Attempts {
+  /** The successors, oldest first. */
+  readonly tried: ReadonlyArray<NodeId>
+  readonly endedAt: number
+}
+
+export const noAttempts: Attempts = { tried: [], endedAt: -Infinity }
+
+const maxTried = 32
+const forgetAfterMs = 60_000
+
+const triedLately = ({ tried, endedAt }: Attempts, now: number): ReadonlyArray<NodeId> => (now - endedAt < forgetAfterMs ? tried : [])
+
+export const withAttempt = (attempts: Attempts, to: NodeId, now: number): Attempts => ({
+  tried: [...triedLately(attempts, now), to].slice(-maxTried),
+  endedAt: now,
+})
+
+/** The pause after so many attempts. An unable leader serves nothing meanwhile, so its pauses stay short. */
+const pauseMs = (count: number, isUnable: boolean): number => Math.min(1_000 * 2 ** (count - 1), isUnable ? 5_000 : 30_000)
+
+/** What a leader knows when it decides. */
+export interface Situation {
+  readonly server: Server
+  readonly causes: ReadonlyArray<Condition>
+  readonly fitnessOf: (id: NodeId) => Fitness
+  readonly attempts: Attempts
+  readonly now: number
+}
+
+export type HandOverDecision =
+  /** `drainsJobs`: the runs of jobs end first. That needs a leader that can still commit their results. */
+  | { readonly _tag: 'HandOver'; readonly to: NodeId; readonly drainsJobs: boolean }
+  /** A transfer, a pause or the first answers of the voters must end first. */
+  | { readonly _tag: 'Wait' }
+  /** No voter would lead better. */
+  | { readonly _tag: 'Stay' }
+
+export const decideHandOver = ({ server, causes, fitnessOf, attempts, now }: Situation): HandOverDecision => {
+  if (!leads(server) || server.role.transfer !== null) return { _tag: 'Wait' }
+  const tried = triedLately(attempts, now)
+  const [best] = successorsOf(server, fitnessOf)
+    .filter((successor) => causes.some((cause) => relieves(successor, cause)))
+    .sort((a, b) => turnOf(a, tried) - turnOf(b, tried))
+  if (best?.rank !== ranks.wanted && awaitsAnswers(server)) return { _tag: 'Wait' }
+  if (best === undefined) return { _tag: 'Stay' }
+
+  const { rank, stores } = meaningOf(causes)
+  const isUnable = rank === ranks.unable
+  const isPauseOver = now >= attempts.endedAt + pauseMs(tried.length, isUnable)
+  const isUrgent = isUnable || !stores
+  const isDue = isPauseOver || (isUrgent && !tried.includes(best.id))
+  return isDue ? { _tag: 'HandOver', to: best.id, drainsJobs: !isUrgent } : { _tag: 'Wait' }
+}
+
+/** Voters of one rank take turns. A voter of the next rank is tried once those have each had three attempts. */
+const turnOf = ({ id, rank }: Successor, tried: ReadonlyArray<NodeId>): number => 2 * rank + tried.filter((to) => to === id).length
+
+/** A follower that needs a snapshot cannot catch up within a transfer, and an outvoted leader does not even send one. */
+const relieves = ({ id, rank, flow }: Successor, { _tag, successors }: Condition): boolean =>
+  flow !== 'Snapshot' && (successors === undefined ? rank < meanings[_tag].rank : successors.includes(id) && rank < ranks.yielding)
