@@ -21,6 +21,7 @@ const harnesses = {
   incidents: { file: 'test/web/incidents.ts', needsBuild, does: 'records incidents, and replays them in the playground' },
   installs: { file: 'tools/checkInstalls.js', needsBuild, does: 'installs the package with npm, pnpm and yarn' },
   kubernetes: { file: 'test/kubernetes/main.ts', needsBuild, does: 'runs a real kube-apiserver on three servers, and kills leaders' },
+  lasting: { file: 'test/lasting/main.ts', does: 'holds faults that never end, alone and in pairs, in virtual time' },
   manifests: { file: 'test/kubernetes/manifests.ts', needsBuild, does: 'checks the manifests of the examples' },
   marbles: { file: 'marbles/main.ts', does: 'plays and draws the scenarios in marbles/' },
   memory: { file: 'test/memory/main.ts', needsBuild, does: 'runs a replica with the advised heap through refills, bursts and imports' },

@@ -53,7 +53,7 @@ const ofMachines = {
 }
 
 /** The same state machine, whose entries wait while `isApplying$` is false. */
-const heldUp =
+export const heldUp =
   <C, R>(stateMachine: StateMachine<C, R>, isApplying$: Observable<boolean>): StateMachine<C, R> =>
   (apply$, snapshot) => {
     const allowed$ = isApplying$.pipe(first(Boolean))

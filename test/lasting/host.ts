@@ -1,0 +1,92 @@
+import { BehaviorSubject, NEVER } from 'rxjs'
+import type { NodeId } from '../../src/raft/ids.js'
+import type { ReplicaOptions } from '../../streams/open/options.js'
+import type { MemoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
+import { SimulatedDirectory, systemError } from '../../streams/raft/storage/simulated/simulatedDirectory.js'
+import { simulatedPath } from '../../streams/raft/storage/simulated/simulatedFiles.js'
+import { SimulatedPort } from '../../streams/testing/app/cluster/port.js'
+import { founders } from '../../streams/testing/app/cluster/replica.js'
+import { Process, ProcessGate, randomFor, type Run } from '../../streams/testing/app/runtime/process.js'
+import { SimulatedDisk } from '../../streams/testing/simulate/simulatedDisk.js'
+import type { OpenShop, Release, Shop } from './application.js'
+
+interface Surroundings {
+  readonly run: Run
+  readonly network: MemoryNetwork
+  readonly openShop: OpenShop
+  readonly onElected: () => void
+}
+
+/** The files are small, so that a lack of space or of descriptors shows within a few commands. */
+const fileSizes = { segmentBytes: 4_096, growBytes: 1_024 }
+const secret = 'No simulated port asks for this secret.'
+
+/** A machine with its disk and its clock. No supervisor restarts its replica, because that could hide a stuck one. */
+export class Host {
+  readonly disk: SimulatedDisk
+  readonly isApplying$ = new BehaviorSubject(true)
+  hasDescriptors = true
+  clockErrorMs = 0
+  /** Null unless its replica is open. */
+  shop: Shop | null = null
+  private readonly directory = new SimulatedDirectory()
+  private process: Process | null = null
+  private starts = 0
+
+  constructor(
+    readonly id: NodeId,
+    private readonly around: Surroundings,
+  ) {
+    const gate = new ProcessGate(around.run.time.application, (work) => this.process?.enter(work))
+    this.disk = new SimulatedDisk(gate, randomFor(around.run.seed, `disk of ${id}`), { writeMs: { min: 1, max: 4 } })
+  }
+
+  /** Runs `work` as code of the replica's process. Null if no replica is open. */
+  use<T>(work: (shop: Shop, process: Process) => T): T | null {
+    const { shop, process } = this
+    let result: T | null = null
+    if (shop !== null) process?.enter(() => (result = work(shop, process)))
+    return result
+  }
+
+  /** Starts a new process, in place of any that runs. */
+  start(release: Release): void {
+    this.kill()
+    const process = new Process(this.id, this.around.run, { start: ++this.starts, clockErrorMs: () => this.clockErrorMs })
+    this.process = process
+    process.lifetime.add(() => this.disk.crash(this.directory))
+    process.after(1, () => process.follow(this.open(process, release)))
+  }
+
+  kill(): void {
+    this.process?.end()
+    this.process = this.shop = null
+  }
+
+  private async open(process: Process, release: Release): Promise<void> {
+    const { id, isApplying$ } = this
+    const { run, network, openShop, onElected } = this.around
+    const { scheduler, random } = process
+    const port = new SimulatedPort(id, id, process, scheduler, { network, observer: { unreachable: 0 } })
+    const platform = { port, disk: { ...fileSizes, fileSystem: this.mount(process), scheduler }, stall$: NEVER }
+    const log: ReplicaOptions['log'] = ({ level, message }) =>
+      level === 'info' ? run.story.tell(id, message) : run.story.warn(id, message)
+    const options = { id, peers: founders, data: simulatedPath, secret, recorderBytes: 0, log, random, scheduler }
+    this.shop = await openShop({ platform, options, release, isApplying$ })
+    this.shop.raft.role$.subscribe((role) => role === 'Leader' && onElected())
+    this.shop.replica.stopped$.subscribe((reason) => {
+      run.story.tell(id, `has stopped: ${reason._tag}`)
+      process.after(0, () => this.kill())
+    })
+  }
+
+  private mount(process: Process): FileSystem {
+    const files = this.disk.mount(this.directory, process)
+    const open: FileSystem['open'] = (path, flags, mode, done) => {
+      if (this.hasDescriptors) files.open(path, flags, mode, done)
+      else process.after(0, () => done(systemError('EMFILE')))
+    }
+    return { ...files, open }
+  }
+}

@@ -1,0 +1,78 @@
+import { rightPrice } from './application.js'
+import { isAllWell, type Poll, takesCommands, textOf } from './dashboard.js'
+import { canServe, isFit, reaches } from './possible.js'
+import { positions } from './scenes.js'
+import type { Stage } from './stage.js'
+
+export type Rule =
+  | 'runs'
+  | 'lead rests'
+  | 'backs off'
+  | 'commits'
+  | 'takes commands'
+  | 'takes no commands'
+  | 'may fail'
+  | 'failureTolerance'
+  | 'recovers'
+  | 'no alarm'
+  | 'right values'
+  | 'nothing lost'
+
+export interface Violation {
+  readonly rule: Rule
+  readonly why: string
+}
+
+export const unless = (holds: boolean, rule: Rule, why: string): ReadonlyArray<Violation> => (holds ? [] : [{ rule, why }])
+
+/** A verdict is compared with the commands that are acknowledged so long before or after it. */
+const marginMs = 3_000
+/** A replica may try each other voter once in this time. Without reports, all three replicas may do so. */
+const retryMs = 5_000
+
+export const judgeElections = ({ scene, cluster }: Stage, since: number): ReadonlyArray<Violation> => {
+  const [elections, ms] = [cluster.electionsSince(since), cluster.now - since]
+  const why = `The number of elections in ${ms} ms is ${elections}.`
+  if (scene.hasReports && canServe(scene)) return unless(elections === 0, 'lead rests', why)
+  return unless(elections <= (scene.hasReports ? 2 : 6) * Math.ceil(ms / retryMs), 'backs off', why)
+}
+
+/** Each fit replica that reaches the leader must serve from `since` until now. */
+export const judgeCommits = ({ scene, cluster, customers, hosts }: Stage, since: number): ReadonlyArray<Violation> => {
+  if (!canServe(scene) || scene.commandEveryMs === null) return []
+  const leader = positions.find((position) => hosts[position] === cluster.leader())
+  if (leader === undefined) return [{ rule: 'commits', why: 'No replica leads.' }]
+  const unserved = positions
+    .filter((position) => isFit(scene, position) && reaches(scene, position, leader))
+    .filter((position) => {
+      const sales = customers.sales.filter(({ host, sentAt }) => host === hosts[position] && sentAt >= since)
+      return longestGap([since, ...sales.map(({ acknowledgedAt }) => acknowledgedAt), cluster.now]) > marginMs
+    })
+  return unless(unserved.length === 0, 'commits', `Commands do not commit at ${unserved.join(' and ')}. The lead is at ${leader}.`)
+}
+
+const longestGap = (times: ReadonlyArray<number>): number => Math.max(...times.slice(1).map((time, i) => time - times[i]!))
+
+export const judgeVerdicts = ({ cluster, customers }: Stage, polls: ReadonlyArray<Poll>): ReadonlyArray<Violation> => {
+  const commitsNear = ({ at }: Poll): boolean => customers.sales.some(({ acknowledgedAt }) => Math.abs(acknowledgedAt - at) <= marginMs)
+  const tooGood = polls.find((poll) => poll.at + marginMs <= cluster.now && takesCommands(poll) && !commitsNear(poll))
+  if (tooGood !== undefined) return [{ rule: 'takes commands', why: `Nothing commits at ${tooGood.at} ms: ${textOf(tooGood)}` }]
+  const isTooBad = polls.every((poll) => !takesCommands(poll) && commitsNear(poll))
+  return unless(!isTooBad, 'takes no commands', `Commands commit all the time: ${textOf(polls[0]!)}`)
+}
+
+export const judgeCalm = (polls: ReadonlyArray<Poll>, warnings: ReadonlyArray<string>): ReadonlyArray<Violation> =>
+  [...polls.filter((poll) => !isAllWell(poll)).map(textOf), ...warnings].slice(0, 1).map((why) => ({ rule: 'no alarm', why }))
+
+export const judgeSafety = ({ cluster, customers: { sales } }: Stage): ReadonlyArray<Violation> => {
+  const wrong = sales.filter(({ price, isFromOutvoted }) => isFromOutvoted && price !== rightPrice)
+  const lost = cluster.hosts.flatMap((host) => {
+    // A replica that acknowledges a command has applied all that were acknowledged before that one was sent.
+    const last = sales.filter((sale) => sale.shop === host.shop).at(-1)
+    if (last === undefined) return []
+    const sold = new Set(last.shop.soldTickets())
+    const missing = sales.filter(({ ticket, acknowledgedAt }) => acknowledgedAt < last.sentAt && !sold.has(ticket))
+    return unless(missing.length === 0, 'nothing lost', `${host.id} lacks ${missing.length} of the acknowledged commands.`)
+  })
+  return [...unless(wrong.length === 0, 'right values', `An outvoted replica has put its price on ${wrong.length} of the bills.`), ...lost]
+}

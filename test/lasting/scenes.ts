@@ -1,0 +1,85 @@
+import type { Kind } from './application.js'
+import { type Condition, conditions, type LinkCondition, linkConditions } from './conditions.js'
+
+/** The replica that leads when the faults begin, and its followers in the order of their names. */
+export const positions = ['leader', 'lower', 'higher'] as const
+export type Position = (typeof positions)[number]
+
+const links = [
+  ['leader', 'lower'],
+  ['leader', 'higher'],
+  ['lower', 'higher'],
+] as const
+
+interface ReplicaFault {
+  readonly name: string
+  readonly condition: Condition
+  readonly at: Position
+}
+
+interface LinkFault {
+  readonly name: string
+  readonly condition: LinkCondition
+  readonly between: readonly [Position, Position]
+}
+
+type Fault = ReplicaFault | LinkFault
+
+export interface Scene {
+  /** For example `store fullDisk@leader cut@lower-higher`, or `scan dead@all withoutReports`. */
+  readonly name: string
+  readonly kind: Kind
+  readonly faults: ReadonlyArray<ReplicaFault>
+  readonly linkFaults: ReadonlyArray<LinkFault>
+  /** False if the network drops the reports of conditions, as if all followers ran 0.6.0. */
+  readonly hasReports: boolean
+  /** The pause between two commands at each replica. Null for a cluster at rest. */
+  readonly commandEveryMs: number | null
+}
+
+const nameOf = (fault: Fault): string => `${fault.name}@${'at' in fault ? fault.at : fault.between.join('-')}`
+
+const sceneOf = (kind: Kind, faults: ReadonlyArray<Fault>, title = faults.map(nameOf).join(' ')): Scene => ({
+  name: `${kind} ${title}`,
+  kind,
+  faults: faults.filter((fault) => 'at' in fault),
+  linkFaults: faults.filter((fault) => 'between' in fault),
+  hasReports: true,
+  commandEveryMs: 1_000,
+})
+
+/** For each condition, its faults at all places. */
+const faultsOf = (kind: Kind): ReadonlyArray<ReadonlyArray<Fault>> => [
+  ...Object.entries(conditions)
+    .filter(([, { only = kind }]) => only === kind)
+    .map(([name, condition]) => positions.map((at) => ({ name, condition, at }))),
+  ...Object.entries(linkConditions).map(([name, condition]) => links.map((between) => ({ name, condition, between }))),
+]
+
+const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
+  const faults = faultsOf(kind).flat()
+  const unwell = [
+    ...faults.map((fault) => sceneOf(kind, [fault])),
+    ...faultsOf(kind).map((everywhere) => sceneOf(kind, everywhere, `${everywhere[0]!.name}@all`)),
+    ...faults.flatMap((first, i) => faults.slice(i + 1).map((second) => sceneOf(kind, [first, second]))),
+  ]
+  return [
+    { ...sceneOf(kind, [], 'healthy underLoad'), commandEveryMs: 100 },
+    { ...sceneOf(kind, [], 'healthy atRest'), commandEveryMs: null },
+    ...unwell,
+    ...unwell
+      .filter((scene) => scene.faults.some(({ name }) => name !== 'dead'))
+      .map((scene) => ({ ...scene, name: `${scene.name} withoutReports`, hasReports: false })),
+  ]
+}
+
+export const scenes: ReadonlyArray<Scene> = [...scenesOf('store'), ...scenesOf('scan')]
+
+const sortedWords = (name: string): string => name.split(' ').sort().join(' ')
+
+/** The words of the name may have any order. */
+export const sceneNamed = (name: string): Scene => {
+  const scene = scenes.find((one) => sortedWords(one.name) === sortedWords(name))
+  if (scene === undefined) throw new Error(`There is no scene "${name}": see \`npm run harness -- lasting --list\`.`)
+  return scene
+}
