@@ -1,3 +1,4 @@
+import { Subject } from 'rxjs'
 import { present } from '../../streams/base/rx/present.js'
 import type { MemoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { founders } from '../../streams/testing/app/cluster/replica.js'
@@ -15,6 +16,7 @@ const setUpMs = 30_000
 export class Cluster {
   readonly hosts: ReadonlyArray<Host>
   readonly network: MemoryNetwork
+  readonly elected$ = new Subject<void>()
   private readonly electedAt: number[] = []
 
   constructor(
@@ -24,7 +26,8 @@ export class Cluster {
   ) {
     const { run } = operator
     const openShop = kind === 'store' ? openStoreShop : openScanShop
-    const onElected = (): void => void this.electedAt.push(this.now)
+    const onElected = (): void => this.elected$.next()
+    this.elected$.subscribe(() => this.electedAt.push(this.now))
     this.network = networkOf(run, hasReports)
     this.hosts = founders.map((id) => new Host(id, { run, network: this.network, openShop, onElected }))
   }

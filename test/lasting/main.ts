@@ -1,7 +1,7 @@
 /**
- * `npm run harness -- lasting [PATTERN…] [--scene NAME] [--quick] [--seed 1] [--verbose] [--list]` runs the scenes
- * whose names match all patterns, which are regular expressions. `--scene` names one scene, and `--quick` those of the
- * gate. `--verbose` prints their stories, and `--list` only their names.
+ * `npm run harness -- lasting [PATTERN…] [--seed 1]` runs the scenes whose names match all patterns, which are regular
+ * expressions. `--scene NAME` runs one scene, and `--quick` those of the gate. `--part 2/7` runs the second of every
+ * seven scenes. `--verbose` prints their stories, and `--list` only their names.
  */
 import { parseArgs } from 'node:util'
 import { cut } from '../../streams/testing/app/story.js'
@@ -15,6 +15,7 @@ const { values, positionals: patterns } = parseArgs({
   options: {
     scene: { type: 'string' },
     quick: { type: 'boolean', default: false },
+    part: { type: 'string', default: '1/1' },
     seed: { type: 'string', default: '1' },
     verbose: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
@@ -23,8 +24,12 @@ const { values, positionals: patterns } = parseArgs({
 
 const seed = Number(values.seed)
 if (!Number.isInteger(seed)) throw new Error('--seed needs a whole number.')
+const [part = 0, parts = 0] = values.part.split('/').map(Number)
 const offered = values.scene === undefined ? (values.quick ? quickScenes : scenes) : [sceneNamed(values.scene)]
-const names = offered.map(({ name }) => name).filter((name) => patterns.every((pattern) => new RegExp(pattern).test(name)))
+const names = offered
+  .map(({ name }) => name)
+  .filter((name) => patterns.every((pattern) => new RegExp(pattern).test(name)))
+  .filter((_, i) => i % parts === part - 1)
 if (names.length === 0) throw new Error('No scene matches: see --list.')
 
 const onStory = (lines: ReadonlyArray<string>): void => {

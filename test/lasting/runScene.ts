@@ -30,6 +30,7 @@ export const runScene = async (name: string, { seed = 1, onStory }: SceneOptions
       const kill = await runCourse(scene, seed, (stage) => testPromise(stage, promise, victim))
       violations.push(...kill.violations.filter(({ why }) => !violations.some((known) => known.why === why)))
       onStory?.(kill.lines.filter((line) => Number.parseFloat(line) >= promise.at / 1_000))
+      if (kill.violations.length > 0) break
     }
   return violations.filter(({ rule }) => !isExcepted(scene.name, rule))
 }

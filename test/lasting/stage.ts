@@ -1,3 +1,4 @@
+import { take } from 'rxjs'
 import type { Process } from '../../streams/testing/app/runtime/process.js'
 import { oneOf } from '../../streams/testing/simulate/random.js'
 import { Cluster } from './cluster.js'
@@ -7,6 +8,8 @@ import type { Host } from './host.js'
 import { type Position, positions, type Scene } from './scenes.js'
 
 const pollEveryMs = 1_000
+/** An unfit replica may lead for only a few milliseconds. So this many new leaders get commands at once. */
+const greetedLeaders = 10
 
 /** The cluster of a scene with its customers and its dashboard. It begins and ends the faults, and judges nothing. */
 export class Stage {
@@ -52,6 +55,7 @@ export class Stage {
     await cluster.waitUntil('the damage is noticed', () => faults.every(({ condition, at }) => condition.isNoticed?.(hosts[at]) ?? true), 2)
     await cluster.giveLeadTo(hosts.leader)
     cluster.tell('begins the faults')
+    cluster.elected$.pipe(take(greetedLeaders)).subscribe(() => this.operator.after(0, () => this.customers.orderEverywhere()))
     for (const {
       condition,
       between: [a, b],

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { isOutvoted } from '../../src/service/hashCheck/hashCheck.js'
+import { type HashCheck, isOutvoted } from '../../src/service/hashCheck/hashCheck.js'
 import type { StoreResult } from '../../src/store/log/replica.js'
 import { reducer } from '../../src/store/reduce/reducer.js'
 import { answer } from '../../src/store/reduce/reply.js'
@@ -9,7 +9,8 @@ import { openStoreOn } from '../../streams/open/open.js'
 import { createRaft } from '../../streams/raft/server/createRaft.js'
 import { storeOver } from '../../streams/store/createStore.js'
 import { slice } from '../../streams/store/define/slice.js'
-import { internalsOfStore } from '../../streams/store/internals.js'
+import type { createStoreMachine } from '../../streams/store/log/machine.js'
+import type { StoreOptions } from '../../streams/store/options.js'
 import type { AnySlices } from '../../streams/testing/app/application.js'
 import { heldUp } from '../../streams/testing/app/cluster/replica.js'
 import { type OpenShop, rightPrice } from './application.js'
@@ -23,6 +24,9 @@ interface Desk {
 /** With the default, each scene would wait a minute for a verdict. */
 const hashCheckMs = 5_000
 
+const isDisputed = (check: HashCheck | null, id: string): boolean =>
+  check !== null && check.replicas.every((one) => one.hasReported && (one.id !== id || one.standing !== 'Sound'))
+
 const deskOf = (name: string, mustStop: () => boolean) => {
   const initial: Desk = { price: Uint8Array.of(rightPrice), tickets: [] }
   const sold = reducer(t.type({ ticket: t.number, padding: t.string }), (desk: Desk, { ticket }) => {
@@ -35,16 +39,21 @@ const deskOf = (name: string, mustStop: () => boolean) => {
 /** A replica sells at the slice `main`. One that lacks this slice sells at the slice `side`, which all replicas have. */
 export const openStoreShop: OpenShop = async ({ platform, options, release, isApplying$ }) => {
   const { lacksSlice = false, stopIfOutvoted = false } = release
-  const mustStop = (): boolean => stopIfOutvoted && isOutvoted(replica$.value.hashCheck, present(store.raft.state$)!)
+  /** An outvoted store shows no new state, so the test reads that of its state machine. */
+  let machine: ReturnType<typeof createStoreMachine>
+  const mustStop = (): boolean => stopIfOutvoted && isOutvoted(machine.store$.value.hashCheck, present(store.raft.state$)!)
   const [main, side] = [deskOf('main', mustStop), deskOf('side', mustStop)]
   const makeRaft: typeof createRaft<Uint8Array, StoreResult> = (given) =>
     createRaft({ ...given, ...(typeof given.stateMachine === 'function' && { stateMachine: heldUp(given.stateMachine, isApplying$) }) })
+  const createStore = (given: StoreOptions<AnySlices> & { readonly createMachine?: typeof createStoreMachine }) => {
+    const watched: typeof given = { ...given, createMachine: (...parts) => (machine = given.createMachine!(...parts)) }
+    return storeOver(makeRaft, watched)
+  }
   const store = await openStoreOn<AnySlices>(
-    { ...platform, createStore: (given) => storeOver(makeRaft, given) },
+    { ...platform, createStore },
     { ...options, slices: lacksSlice ? { side } : { main, side }, stopIfOutvoted, hashCheckMs },
   )
-  const { replica$ } = internalsOfStore(store)
-  const desks = () => Object.values(replica$.value.state) as ReadonlyArray<Desk>
+  const desks = () => Object.values(machine.store$.value.state) as ReadonlyArray<Desk>
   return {
     replica: store,
     raft: store.raft,
@@ -53,7 +62,7 @@ export const openStoreShop: OpenShop = async ({ platform, options, release, isAp
     soldTickets: () => desks().flatMap(({ tickets }) => tickets),
     memory: {
       overwritePrice: (price) => desks().forEach((desk) => desk.price.fill(price)),
-      isDisputed: () => replica$.value.hashCheck?.replicas.some(({ id, standing }) => id === store.id && standing !== 'Sound') === true,
+      isDisputed: () => isDisputed(machine.store$.value.hashCheck, store.id),
     },
   }
 }
