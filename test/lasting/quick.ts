@@ -1,0 +1,17 @@
+import { type Scene, sceneNamed } from './scenes.js'
+
+/** The scenes of the gate. They have each condition, and the pairs in which replicas must know of each other. */
+export const quickScenes: ReadonlyArray<Scene> = [
+  'scan healthy atRest',
+  'store fullDisk@lower fullDisk@higher',
+  'store outvotedStopped@lower closing@leader',
+  'store wrongClock@leader outvotedStopped@lower',
+  'store wrongClock@leader outvotedStopped@lower withoutReports',
+  'store outvotedStopped@leader dead@higher',
+  'store noDescriptors@leader outvotedServing@lower',
+  'store stalledDisk@lower missingSlices@leader',
+  'scan hungMachine@leader dead@lower',
+  'scan fullDisk@leader unreadable@lower',
+  'scan unreadable@all',
+  'scan cut@lower-higher',
+].map(sceneNamed)
