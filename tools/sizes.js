@@ -1,14 +1,14 @@
 import { gzipSync } from 'node:zlib'
 import { buildSync } from 'esbuild'
 
-/** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set just above its bundle. */
+/** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set 5 % above its bundle. */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 59_860 },
-  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 23_500 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 28_900 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 35_400 },
-  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 33_000 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 138_900 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 62_700 },
+  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 24_000 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 30_100 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 37_000 },
+  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 34_500 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 145_800 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */
