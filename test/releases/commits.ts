@@ -5,6 +5,7 @@ const commits = new Map([
   ['0.3.0', 'd0dd6440'],
   ['0.4.0', 'dd28607e'],
   ['0.5.0', '1ff1c22b'],
+  ['0.6.0', '3303dfab'],
 ])
 
 /** Returns the commit for the number of a release. A hash or a tag is returned as it is. */

@@ -5,8 +5,7 @@ import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { tool } from '../../bench/tool.js'
 import { exampleProjectsIn, publicTestsIn, unpackOverBuild } from './checkout.js'
-import { commitOf } from './commits.js'
-import { expectedDifferences, lastRelease, surprisesIn, type Verdict } from './differences.js'
+import { expectedDifferencesOf, lastRelease, surprisesIn, type Verdict } from './differences.js'
 
 const { from } = tool('former-programs', 'Runs the tests, examples and documented programs of a release against the present build.')
   .option('--from <RELEASE>', 'the number of a release, or a commit', lastRelease)
@@ -88,7 +87,7 @@ const verdictsOf = ({ name, status, message, assertionResults }: JestFile): Read
 
 unpackOverBuild(from, folder)
 const verdicts = [...compileExamples(), ...(await runDocumented()), ...runTests()]
-const surprises = surprisesIn(verdicts, commitOf(from) === commitOf(lastRelease) ? expectedDifferences : {})
+const surprises = surprisesIn(verdicts, expectedDifferencesOf(from))
 for (const surprise of surprises) console.error(`\n✗ ${surprise}`)
 console.log(`\n${verdicts.length} checks of ${from} have run, with ${surprises.length} unexpected results.`)
 if (surprises.length > 0) {

@@ -10,14 +10,20 @@ import { writeFiles } from '../raft/storage/directoryText.js'
 /*
  * The release 1ff1c22b wrote 1ff1c22b-scan.txt with the reducer below, before its mend. The directory and the backup
  * have a snapshot with the sum 4, and then the commands 500, which threw, and 10.
+ *
+ * 3303dfab-scan.txt has the same with outcomes, and also the command -1, which its reducer declined.
  */
 
 let root: string
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'rxraft-scans-'))
-  writeFiles(root, readFileSync('test/releases/1ff1c22b-scan.txt', 'utf8'))
 })
 afterEach(() => rmSync(root, { recursive: true }))
+
+const unpack = async (release: string): Promise<void> => {
+  writeFiles(root, readFileSync(`test/releases/${release}-scan.txt`, 'utf8'))
+  await restoreReplica(join(root, 'scan.backup'), { id: 'n1', data: join(root, 'restored') })
+}
 
 const open = (name: string, seed: { sum: number }, { isMended = true, everyEntries = 100 } = {}) => {
   const stateMachine = scanMachine((state, n: number) => {
@@ -28,7 +34,7 @@ const open = (name: string, seed: { sum: number }, { isMended = true, everyEntri
 }
 
 it.each(['n1', 'restored'])('the scan of 0.5.0 in %s takes a mended reducer, and its next backup a new field', async (name) => {
-  await restoreReplica(join(root, 'scan.backup'), { id: 'n1', data: join(root, 'restored') })
+  await unpack('1ff1c22b')
   const upgraded = await open(name, { sum: 0 }, { isMended: false })
   await firstValueFrom(
     upgraded.changes().pipe(
@@ -51,4 +57,12 @@ it.each(['n1', 'restored'])('the scan of 0.5.0 in %s takes a mended reducer, and
   const extended = await open('again', seed)
   expect(await extended.propose(1).result()).toEqual({ sum: 515, owner: 'Zoë' })
   await firstValueFrom(extended.close())
+})
+
+it.each(['n1', 'restored'])('the scan of 0.6.0 in %s keeps its outcomes under a mended reducer', async (name) => {
+  await unpack('3303dfab')
+  const mended = await open(name, { sum: 0 })
+  expect(await mended.readValue().result()).toEqual({ sum: 14 })
+  expect(await mended.propose(500).result()).toEqual({ sum: 514 })
+  await firstValueFrom(mended.close())
 })

@@ -42,7 +42,8 @@ import { emptyDatabases } from '../store/serve/databases.js'
  * the activation of version 2, which doubles the cents.
  *
  * In dd28607e-store.txt the snapshot follows that activation, and the page has also stored the query `owned`.
- * 1ff1c22b-store.txt has the same in format 5.
+ * 1ff1c22b-store.txt has the same in format 5, and 3303dfab-store.txt in format 6. The latter also has a restart
+ * snapshot from before Ann's 10. To make that worth writing, Ben has paid 1 and -1 sixteen times.
  */
 
 const account = (cents: number, owner: string | null) => ({ cents, owner, seal: Uint8Array.of(1, 2) })
@@ -190,7 +191,7 @@ const rowsWith = (cents: number) => ({ a: account(cents, 'ann'), $é: account(4,
 
 const withoutCode = { slices: { accounts: slice({ name: 'accounts', initial, reducers: {} }) }, version: 2 }
 
-describe.each(['d0dd6440', 'dd28607e', '1ff1c22b'])('a store of %s', (release) => {
+describe.each(['d0dd6440', 'dd28607e', '1ff1c22b', '3303dfab'])('a store of %s', (release) => {
   beforeEach(() => unpack(release))
 
   it('opens from its directory, and its offline page applies each pending command once', async () => {
@@ -227,7 +228,7 @@ describe('a log of commands, from d0dd6440', () => {
   }, 60_000)
 })
 
-describe.each(['dd28607e', '1ff1c22b'])('a log of changes and a stored query, from %s', (release) => {
+describe.each(['dd28607e', '1ff1c22b', '3303dfab'])('a log of changes and a stored query, from %s', (release) => {
   beforeEach(() => unpack(release))
 
   it('opens without its reducers and its migration', async () => {
@@ -260,3 +261,13 @@ describe.each(['dd28607e', '1ff1c22b'])('a log of changes and a stored query, fr
     await page[Symbol.asyncDispose]()
   }, 60_000)
 })
+
+it('a store of 3303dfab starts from its restart snapshot', async () => {
+  unpack('3303dfab')
+  const store = await open({ ...at('n1'), ...alone, ...app })
+  const centsOfBen = new Set<number | undefined>()
+  internalsOfStore(store).replica$.subscribe(({ state }) => centsOfBen.add((state as AppState<typeof app>).accounts?.get('$é')?.cents))
+  expect(await store.read(rowsOf)).toEqual(rowsWith(112))
+  // A replay from Raft's snapshot would pass through 5.
+  expect([...centsOfBen].filter(Boolean)).toEqual([4])
+}, 60_000)
