@@ -18,12 +18,12 @@ export class LeaderWait<Call> {
     return this.#timers.size === 0
   }
 
-  add(call: Call): void {
+  add(call: Call, waitMs: number | undefined = this.options.leaderWaitMs): void {
     const giveUp = (): void => {
       this.#timers.delete(call)
       this.refuse(call)
     }
-    this.#timers.set(call, this.options.scheduler.schedule(giveUp, this.options.leaderWaitMs))
+    this.#timers.set(call, this.options.scheduler.schedule(giveUp, waitMs))
   }
 
   /** Ends the wait of all calls, and returns them in their order. */

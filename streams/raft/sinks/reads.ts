@@ -4,7 +4,7 @@ import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
 import { leaseIndex } from '../../../src/raft/rules/leases.js'
-import { leaderOf, type Server } from '../../../src/raft/state/server.js'
+import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { LeaderWait } from './leaderWait.js'
 import { Reading } from './reading.js'
@@ -36,7 +36,7 @@ export interface ReadsOptions {
 export interface ReadOptions {
   /** Default `linearizable`. */
   readonly consistency?: 'linearizable' | 'lease' | 'stale'
-  /** @internal True: the read waits while no leader is known. */
+  /** @internal True: the read waits while no leader is known, and asks again if it loses its leader. */
   readonly waitsForLeader?: boolean
 }
 
@@ -100,6 +100,10 @@ interface AskedReads {
   readonly batch: Batch
 }
 
+/** A follower may still name a leader that has stepped down. Asking it again at once would be a busy loop. */
+const hasSignOfLeader = (before: Server, now: Server): boolean =>
+  leads(now) || (leaderOf(now) !== null && (leaderOf(now) !== leaderOf(before) || now.counters.heard !== before.counters.heard))
+
 class Readers {
   /** The readers in the next request. */
   #gathered: Waiting[] = []
@@ -114,6 +118,8 @@ class Readers {
   #out: Subscriber<RaftEvent> | null = null
   #turn: Subscription | undefined
   readonly #leaderless: LeaderWait<Waiting>
+  /** The time until which a read may wait for a leader. */
+  readonly #deadlines = new WeakMap<Waiting, number>()
 
   constructor(private readonly options: ReadsOptions) {
     this.#leaderless = new LeaderWait(options, (reading) => this.#refuse([reading], noServer))
@@ -137,11 +143,14 @@ class Readers {
 
   read<A>(read: (index: LogIndex) => A, { consistency = 'linearizable', waitsForLeader = false }: ReadOptions = {}): Reading<A> {
     const reading = new Reading(read)
+    const { scheduler, leaderWaitMs = 0 } = this.options
+    const mayWait = waitsForLeader && this.#leaderless.isEnabled
+    if (mayWait) this.#deadlines.set(reading, scheduler.now() + leaderWaitMs)
     this.#pending++
     if (this.#server === null) this.#refuse([reading], noServer)
     else if (this.#pending > this.options.maxReads) this.#refuse([reading], { _tag: 'Overloaded', limit: 'maxReads' })
     else if (consistency === 'stale') this.#answer([reading], this.#server.lastApplied)
-    else if (waitsForLeader && this.#leaderless.isEnabled && leaderOf(this.#server) === null) this.#leaderless.add(reading)
+    else if (mayWait && leaderOf(this.#server) === null) this.#leaderless.add(reading)
     else {
       const leased = consistency === 'lease' ? this.#leaseIndex() : null
       if (leased === null) this.#gather(reading)
@@ -192,8 +201,8 @@ class Readers {
     if (now.lastApplied !== before.lastApplied) this.#answerConfirmed(now.lastApplied)
     // The entry at a confirmed index may be lost with its term. The log may then need a long time to reach that index
     // again.
-    if (now.currentTerm !== before.currentTerm) this.#refuseConfirmed()
-    if (!this.#leaderless.isEmpty && leaderOf(now) !== null) for (const reading of this.#leaderless.release()) this.#gather(reading)
+    if (now.currentTerm !== before.currentTerm) this.#dropConfirmed()
+    if (!this.#leaderless.isEmpty && hasSignOfLeader(before, now)) for (const reading of this.#leaderless.release()) this.#gather(reading)
   }
 
   #onConfirmed({ request, index }: EffectOf<'ReadConfirmed'>): void {
@@ -201,12 +210,12 @@ class Readers {
     const server = this.#server
     if (asked === null || server === null) return
     if (index <= server.lastApplied || asked.term === server.currentTerm) this.#confirm(asked.batch, index)
-    else this.#refuse(asked.batch, noServer)
+    else this.#retryOrRefuse(asked.batch, noServer)
   }
 
   #onRefused({ request, refusal }: EffectOf<'ReadRefused'>): void {
     const asked = this.#settled(request)
-    if (asked !== null) this.#refuse(asked.batch, refusal)
+    if (asked !== null) this.#retryOrRefuse(asked.batch, refusal)
   }
 
   /** The core has answered the request in flight, so the next one may follow. */
@@ -225,10 +234,23 @@ class Readers {
     }
   }
 
-  #refuseConfirmed(refusal: ReadRefusal | Stopped = noServer): void {
+  #dropConfirmed(refusal: ReadRefusal | Stopped = noServer): void {
     const confirmed = this.#confirmed
     this.#confirmed = []
-    for (const { batch } of confirmed) this.#refuse(batch, refusal)
+    for (const { batch } of confirmed) this.#retryOrRefuse(batch, refusal)
+  }
+
+  /** A read that has lost its leader, and has time left, waits for the next leader. It then gets a new index. */
+  #retryOrRefuse(batch: Batch, refusal: ReadRefusal | Stopped): void {
+    if (refusal._tag !== 'NotLeader' || this.#server === null) return this.#refuse(batch, refusal)
+    const now = this.options.scheduler.now()
+    const refused: Waiting[] = []
+    for (const reading of batch) {
+      const deadline = this.#deadlines.get(reading) ?? now
+      if (deadline > now) this.#leaderless.add(reading, deadline - now)
+      else refused.push(reading)
+    }
+    this.#refuse(refused, refusal)
   }
 
   #answer(batch: Batch, index: LogIndex): void {
@@ -252,7 +274,7 @@ class Readers {
     this.#turn = undefined
     this.#asked = null
     this.#gathered = []
-    this.#refuseConfirmed(stopped)
+    this.#dropConfirmed(stopped)
     if (asked !== null) this.#refuse(asked.batch, stopped)
     this.#refuse([...this.#leaderless.release(), ...gathered], stopped)
   }
