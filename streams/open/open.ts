@@ -11,6 +11,7 @@ import { linger } from '../raft/server/lingering.js'
 import type { ServerHooks } from '../raft/server/hooks.js'
 import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
+import { withResigning } from '../raft/server/resigning.js'
 import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
 import { wrongClocksOf } from '../store/lead/clockCheck.js'
@@ -175,7 +176,7 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
 /** The same on a given platform, such as a simulated one. */
 export const openRaftOn = (platform: Platform, options: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> =>
   openReplica(platform, options, (parts, events) => {
-    const handOver = createHandOver({ drainsFollowers: options.forwardProposals !== false })
+    const handOver = withResigning(createHandOver({ drainsFollowers: options.forwardProposals !== false }))
     const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice, handOver, linger }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
     warnOfIgnoredOptions(options, events.notice)

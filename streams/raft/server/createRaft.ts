@@ -141,7 +141,8 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
     electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
     heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
   ]
-  const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
+  const changes = handOver?.aroundMembers?.(members.sink, operators.transfer) ?? members.sink
+  const sinks = [clients.sink, readers.sink, changes, ...leases.sinks, operators.sink, flush({ scheduler })]
   const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink, hung.sink]
 
   const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
@@ -175,10 +176,7 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
     id,
     start: () => lifecycle.start(),
     kill: () => lifecycle.kill(),
-    ask: (to, question) => {
-      byteArray('question', question)
-      return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
-    },
+    ask: (to, question) => askThrough(asks, to, question),
     ...calls,
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
     ...views<C>({ ...sources, states: shown(observed), codec, scheduler, metricsMs: tuning.metricsMs, close, warn, scan }),
@@ -187,6 +185,11 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
 
 const asksOf = ({ group }: Pick<RaftOptions, 'group'>, observed: Observed, own: Pick<AsksOptions, 'id' | 'answer' | 'maxAsked'>): Asks =>
   new Asks({ ...own, server: () => observed.state$.value, isOfHost: group !== undefined })
+
+const askThrough = (asks: Asks | undefined, to: string, question: Uint8Array): Observable<Uint8Array> | null => {
+  byteArray('question', question)
+  return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
+}
 
 /** The groups of a host come and go by its plan, so their servers need no notice. */
 const removalOf = ({ network, group }: Pick<RaftOptions, 'network' | 'group'>, observed: Observed): Removal | undefined => {

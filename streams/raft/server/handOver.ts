@@ -37,7 +37,7 @@ export const createHandOver =
     let reports: ReadonlyArray<{ readonly from: NodeId; readonly fitness: Fitness; readonly at: number }> = []
     let lastLook: { readonly term: number; readonly leaderCommit: number; readonly at: number } | null = null
     let closingTerm: number | null = null
-    let draining: { readonly commitIndex: number; readonly since: MessageSeq } | null = null
+    let draining: { readonly term: number; readonly commitIndex: number; readonly since: MessageSeq } | null = null
 
     const send = (server: Server, to: NodeId, data: Uint8Array): void => {
       if (allows(versionOf(server.log.configuration), 'notices')) message$.next(notice(server, to, data))
@@ -80,10 +80,10 @@ export const createHandOver =
       drainFollowers: () => {
         const server = state$.value
         if (!drainsFollowers || server === null || !leads(server)) return false
-        if (draining === null) for (const { id } of server.role.followers) send(server, id, new Uint8Array(0))
-        const { commitIndex, counters } = server
+        const { currentTerm: term, commitIndex, counters } = server
+        if (draining?.term !== term) for (const { id } of server.role.followers) send(server, id, new Uint8Array(0))
         // A commit notice may get no answer, so only a request after the last commit shows that a follower knows it.
-        if (draining?.commitIndex !== commitIndex) draining = { commitIndex, since: counters.messages }
+        if (draining?.term !== term || draining.commitIndex !== commitIndex) draining = { term, commitIndex, since: counters.messages }
         return !areFollowersSettled(server, draining.since)
       },
     }

@@ -2,8 +2,10 @@ import type { Observable, SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { warn } from '../../base/warn.js'
+import type { Sink } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
+import type { TransfersSink } from '../sinks/transfer.js'
 import type { ScanChanges } from './changes.js'
 import type { Warn } from './warnings.js'
 
@@ -15,13 +17,15 @@ export interface HandOver extends Beside {
   readonly drainFollowers: () => boolean
   /** True if the leader of this term has asked for that. */
   readonly isLeaderClosing: (term: number) => boolean
+  /** Wraps the sink `membership`: see `withResigning`. */
+  readonly aroundMembers?: (members: Sink, transfer: TransfersSink['transfer']) => Sink
 }
 
 /** Makes the `HandOver` of a server. */
 export type HandOverOf = (
   state$: { readonly value: Server | null },
-  tuning: { readonly heartbeatMs: number; readonly electionPriority: number },
-  clock: { now(): number },
+  tuning: { readonly heartbeatMs: number; readonly electionPriority: number; readonly electionTimeoutMs: { readonly max: number } },
+  scheduler: SchedulerLike,
 ) => HandOver
 
 /** Completes when the others no longer need the vote of a server that closes. */

@@ -185,17 +185,19 @@ class Clients<R> {
     if (before === null) return
     if (now.commitIndex !== before.commitIndex) this.#appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.#appended.abandonUncommitted()
-    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.#refuseGathered(now)
+    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader') this.#refuseUnoffered(now)
     if (this.#leaderless.isEmpty || this.#lacksLeader(now)) return
     this.#gathered = [...this.#leaderless.release(), ...this.#gathered]
     this.#offerInTurn()
   }
 
   /** A leader's own decisions, such as the end of a lease, must not reach the next leader. So none is forwarded. */
-  #refuseGathered(now: Server): void {
+  #refuseUnoffered(now: Server): void {
+    if (this.options.forwards === undefined && this.#leaderless.isEmpty) return
     this.#turn?.unsubscribe()
     this.#turn = undefined
-    for (const proposal of this.#gathered.splice(0)) this.#end(proposal, { _tag: 'NotLeader', leader: leaderOf(now) })
+    for (const proposal of [...this.#leaderless.release(), ...this.#gathered.splice(0)])
+      this.#end(proposal, { _tag: 'NotLeader', leader: leaderOf(now) })
   }
 
   #onResult(result: Result<R>): void {

@@ -1,0 +1,85 @@
+import {
+  concat,
+  concatMap,
+  exhaustMap,
+  ignoreElements,
+  map,
+  merge,
+  type Observable,
+  of,
+  Subject,
+  switchMap,
+  takeUntil,
+  takeWhile,
+  tap,
+  timer,
+} from 'rxjs'
+import type { RaftEvent } from '../../../src/raft/event.js'
+import type { Term } from '../../../src/raft/ids.js'
+import { voterSets } from '../../../src/raft/state/configuration.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
+import { step } from '../../../src/raft/step.js'
+import { present } from '../../base/rx/present.js'
+import { sinkOf } from '../loop/sink.js'
+import { settle } from './closing.js'
+import type { HandOver, HandOverOf } from './hooks.js'
+
+const keepsVote = ({ id, log }: Server): boolean => voterSets(log.configuration).every((voters) => voters.includes(id))
+
+/** A trial of the pure step shows whether Raft would accept the change now. */
+const losesVoteBy = (server: Server, event: RaftEvent, at: number): boolean =>
+  leads(server) && keepsVote(server) && !keepsVote(step(server, event, at).server)
+
+const hasOtherVoter = ({ id, log }: Server): boolean =>
+  voterSets(log.configuration)
+    .flat()
+    .some((voter) => voter !== id)
+
+/**
+ * A leader steps down when its own removal or demotion is committed (§6), which would hide the outcomes of proposals in
+ * flight. So that change waits until they have ended, for at most an election timeout. Later changes wait behind it.
+ *
+ *   requested  --r--------
+ *   proposals  ppp-p-|         new ones wait for the end of the term
+ *   events     ------r----
+ *
+ * Only a new term ends the wait of the followers. So the leader hands over if Raft refuses the change after all. The
+ * only voter could not do that, and therefore settles nothing.
+ */
+export const withResigning =
+  (handOverOf: HandOverOf): HandOverOf =>
+  (observed$, tuning, scheduler) => {
+    const handOver = handOverOf(observed$, tuning, scheduler)
+    let resignedTerm: Term | null = null
+    const isResigning = (server: Server | null): boolean => server?.currentTerm === resignedTerm && leads(server)
+    const isBusy = (server: Server): boolean =>
+      isResigning(server) && (handOver.drainFollowers() || server.commitIndex < server.log.lastIndex)
+
+    const aroundMembers: HandOver['aroundMembers'] = (members, transfer) =>
+      sinkOf(['ConfigurationAppended', 'MembershipRefused'], (effect$, state$) => {
+        const server = (): Server => present(state$)!
+        const timeoutMs = tuning.electionTimeoutMs.max
+        const settled$ = new Subject<void>()
+        const settling$ = settle(() => isBusy(server()), scheduler).pipe(ignoreElements(), takeUntil(timer(timeoutMs, scheduler)))
+        const afterSettling = (event: RaftEvent): Observable<RaftEvent> => {
+          if (!hasOtherVoter(server()) || !losesVoteBy(server(), event, scheduler.now())) return of(event)
+          resignedTerm = server().currentTerm
+          return concat(settling$, of(event)).pipe(tap(() => settled$.next()))
+        }
+        const handOverIfRefused$ = timer(tuning.heartbeatMs, timeoutMs, scheduler).pipe(
+          map(server),
+          takeWhile((now) => isResigning(now) && keepsVote(now)),
+          exhaustMap(() => transfer(null)),
+          ignoreElements(),
+        )
+        return merge(settled$.pipe(switchMap(() => handOverIfRefused$)), members(effect$, state$).pipe(concatMap(afterSettling)))
+      })
+
+    return {
+      ...handOver,
+      aroundMembers,
+      isLeaderClosing: (term) => handOver.isLeaderClosing(term) || isResigning(observed$.value),
+      // `close()` waits for the change, which Raft would refuse during a transfer.
+      drainFollowers: () => handOver.drainFollowers() || isResigning(observed$.value),
+    }
+  }
