@@ -2,7 +2,7 @@ import { filter, interval, map, type Observable, scan, type SchedulerLike } from
 import type { Expire } from '../../src/service/caller.js'
 import type { Clients } from '../../src/service/sessions.js'
 import type { Role } from '../../src/raft/state/role.js'
-import { whileLeading } from '../raft/server/whileLeading.js'
+import { duringLead } from '../raft/server/whileLeading.js'
 
 /** How many times per time to live the leader checks. So a session lasts at most an eighth too long. */
 const checksPerTtl = 8
@@ -31,7 +31,7 @@ export interface ExpiryOptions {
  * ago. A new leader has no notes. So a change of leader makes lifetimes longer, never shorter.
  */
 export const expiry = ({ role$, store, scheduler, ttlMs }: ExpiryOptions): Observable<Expire> =>
-  whileLeading(
+  duringLead(
     role$,
     interval(Math.max(1, Math.ceil(ttlMs / checksPerTtl)), scheduler).pipe(
       scan((noted: ReadonlyArray<number>) => [...noted, store().appliedIndex + 1].slice(-checksPerTtl - 1), []),

@@ -19,7 +19,7 @@ import { givenBy, isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import { present } from '../base/rx/present.js'
-import { whileLeading } from '../raft/server/whileLeading.js'
+import { duringLead } from '../raft/server/whileLeading.js'
 import type { Raft } from '../raft/server/createRaft.js'
 import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
 import { copier } from './copying.js'
@@ -113,7 +113,7 @@ export const dividing = (options: DividingOptions): Observable<never> => {
   }
 
   const changed$ = merge(later(map$), later(server.store$.pipe(map(({ divisions, shard }) => divisions.outgoing?._tag ?? shard))))
-  return whileLeading(raft.role$, merge(reporting(progress$, options), stepwise(next, changed$, scheduler)))
+  return duringLead(raft.role$, merge(reporting(progress$, options), stepwise(next, changed$, scheduler)))
 }
 
 /** Reports some of the progress. The copy does not wait for that, because the map may have no majority. */

@@ -8,7 +8,7 @@ import { heirs, type Members, membersChange, successor } from '../../src/shards/
 import { groupIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { KvServer } from '../kv/server/kvServer.js'
-import { whileLeading } from '../raft/server/whileLeading.js'
+import { duringLead } from '../raft/server/whileLeading.js'
 import { present } from '../base/rx/present.js'
 import { moving } from './moving.js'
 import { stepwise } from './stepwise.js'
@@ -73,7 +73,7 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     later(server.store$.pipe(map(({ historyId }) => historyId))),
     later(server.store$.pipe(map(({ auth }) => auth))),
   )
-  return whileLeading(raft.role$, stepwise(next, changed$, scheduler))
+  return duringLead(raft.role$, stepwise(next, changed$, scheduler))
 }
 
 /** The values after the present one. */

@@ -7,7 +7,7 @@ import { mapVersion, unfitMachine } from '../../src/shards/checks.js'
 import { dueRecovery, mapMembersChange, type Members } from '../../src/shards/duties.js'
 import { addressesIn, type Machine, type ShardMap } from '../../src/shards/map.js'
 import type { StoreCommand } from '../../src/store/format/command.js'
-import { whileLeading } from '../raft/server/whileLeading.js'
+import { duringLead } from '../raft/server/whileLeading.js'
 import { present } from '../base/rx/present.js'
 import type { ServerToAdd } from '../raft/server/membershipRequest.js'
 import type { Store } from '../store/createStore.js'
@@ -76,7 +76,7 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
   const lost = (id: string, isSilent: boolean): StoreCommand | null =>
     changesMap(store, (shards) => (isSilent ? lose : regain)(shards, id)) ? (isSilent ? mapSlice.lost : mapSlice.regained)(id) : null
   const judging$ = merge(judging(silentAfterMs, 'isSilent', heard), lostAfterMs === null ? EMPTY : judging(lostAfterMs, 'isLost', lost))
-  return whileLeading(raft.role$, merge(stepwise(next, changed$, scheduler), judging$))
+  return duringLead(raft.role$, merge(stepwise(next, changed$, scheduler), judging$))
 }
 
 const changesMap = ({ getState }: MapLeadingOptions['store'], act: (shards: ShardMap) => Acted): boolean => {

@@ -6,7 +6,7 @@ import type { KvResult } from '../../../src/kv/result.js'
 import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
 import { expiry } from '../../service/expiry.js'
 import type { LeaderWork } from './leaderWork.js'
-import { whileLeading } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/whileLeading.js'
 import { present } from '../../base/rx/present.js'
 
 /**
@@ -36,7 +36,7 @@ export const compaction = ({
   everyMs,
 }: LeaderWork & CompactionPolicy): Observable<KvCommand> => {
   const looks = Math.ceil(keepMs / everyMs)
-  return whileLeading(
+  return duringLead(
     role$,
     interval(everyMs, scheduler).pipe(
       scan((noted: ReadonlyArray<number>) => [...noted, store().revision].slice(-looks - 1), []),

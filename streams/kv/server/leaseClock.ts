@@ -8,7 +8,7 @@ import type { KvResult } from '../../../src/kv/result.js'
 import type { KvStore } from '../../../src/kv/store.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import { asRoot, type LeaderWork } from './leaderWork.js'
-import { whileLeading } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/whileLeading.js'
 import { LeaseTimes } from './leaseTimes.js'
 
 export interface LeaseClockOptions extends LeaderWork {
@@ -95,7 +95,7 @@ export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }
   )
 
   return {
-    run$: whileLeading(role$, begun$),
+    run$: duringLead(role$, begun$),
     leftMs,
     renew: (id) =>
       defer(() => {

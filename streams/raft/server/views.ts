@@ -20,6 +20,7 @@ import type { Observed } from './observed.js'
 import type { Raft } from './raftServer.js'
 import type { StopReason } from './stopReason.js'
 import { type Warn, warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
+import { endWork, withEndOfWork } from './whileLeading.js'
 
 export interface ViewsOptions<C> extends Pick<ChangesSources<C>, 'readState' | 'readIndex' | 'scan'> {
   readonly observed: Observed
@@ -49,7 +50,9 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   const { apply$, restore$ } = warnOfSkippedCommands(machine, options.warn)
   // A codec may return the bytes that it gets, and a subscriber must not reach those of the log.
   const decode = (command: Uint8Array): C => options.codec.decode(new Uint8Array(contentIn(command)))
+  const role$ = withEndOfWork(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))))
   const close = (): Observable<StopReason> => {
+    endWork(role$)
     options.close()
     return iterable(stopped$)
   }
@@ -59,7 +62,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
     close,
     ...disposing(close),
     state$: shown$,
-    role$: replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))),
+    role$,
     leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),
     configuration$: replaying(observed.configuration$),
     stateMachineVersion$: replaying(

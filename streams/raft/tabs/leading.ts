@@ -14,7 +14,7 @@ import {
 import { type Configuration, members, voterSets } from '../../../src/raft/state/configuration.js'
 import type { Membership } from '../server/membershipRequest.js'
 import type { Raft } from '../server/raftServer.js'
-import { whileLeading } from '../server/whileLeading.js'
+import { duringLead } from '../server/whileLeading.js'
 import type { Tabs } from './presence.js'
 
 /** The part of a `Raft` that a cluster of tabs uses. It is the same for all commands. */
@@ -74,5 +74,5 @@ export const leading = (raft: TabRaft, tabs$: Observable<Tabs>, scheduler: Sched
       ),
     ),
   )
-  return whileLeading(role$, atWork$).pipe(ignoreElements())
+  return duringLead(role$, atWork$).pipe(ignoreElements())
 }

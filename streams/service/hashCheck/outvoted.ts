@@ -4,7 +4,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { whileLeading } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/whileLeading.js'
 import type { Network } from '../../raft/network/network.js'
 import { present } from '../../base/rx/present.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
@@ -31,7 +31,7 @@ export const handingOver = (
   check: () => HashCheck | null,
   scheduler: SchedulerLike,
 ): Observable<never> =>
-  whileLeading(
+  duringLead(
     raft.role$,
     defer(() => {
       const server = present(raft.state$)

@@ -4,6 +4,7 @@ import { disposing } from '../../base/dispose.js'
 import { Abortable } from '../../raft/server/abortable.js'
 import { checkedId } from '../../raft/server/options.js'
 import type { Raft } from '../../raft/server/raftServer.js'
+import { endWork } from '../../raft/server/whileLeading.js'
 import { LeadershipTransfer, transferKind } from '../../raft/sinks/leadershipTransfer.js'
 import type { Settling } from '../dispatch/settling.js'
 import type { Runs } from './runs.js'
@@ -20,6 +21,7 @@ export const withDrain = <C, R>(raft: Raft<C, R>, runs: Runs, { resign, settleCo
   const close: Raft['close'] = () => {
     const since = scheduler.now()
     const closeNow = (): Observable<unknown> => {
+      endWork(raft.role$)
       resign()
       return concat(settleCommands(since), closed$)
     }

@@ -27,7 +27,7 @@ import { present } from '../../base/rx/present.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { expiry } from '../../service/expiry.js'
-import { whileLeading } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/whileLeading.js'
 import { milestonesOf } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { initialTooLarge } from '../../../src/store/versions/migration.js'
@@ -143,7 +143,7 @@ const awaitsTables = 'The store has tables, and waits until every member runs a 
 
 /** Emits a warning once in a leader's term, if a reducer reads `now` before the log can have it. */
 export const timeWarnings = (raft: UpkeepOptions['raft'], store$: Observable<ReplicaState>): Observable<string> =>
-  whileLeading(
+  duringLead(
     raft.role$,
     afterReplay(raft, store$).pipe(
       filter((replica) => !supports(replica, 'now') && replica.changes.some(({ problem }) => problem === missingTimeProblem)),

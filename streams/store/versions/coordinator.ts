@@ -6,7 +6,7 @@ import { allows, commonVersions, newestVersion, type Versions } from '../../../s
 import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
 import { mayRaiseFormat, nextMove } from '../../../src/store/versions/rollout.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { whileLeading } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/whileLeading.js'
 import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import type { VersionContext } from './context.js'
@@ -33,7 +33,7 @@ export const coordinateRollout = (context: VersionContext): Observable<never> =>
       return (raiseConfiguration(context, server, members) ?? proposeNextMove(context, members))?.pipe(subscribeOn(scheduler)) ?? EMPTY
     }),
   )
-  return whileLeading(raft.role$, work$).pipe(ignoreElements())
+  return duringLead(raft.role$, work$).pipe(ignoreElements())
 }
 
 interface MemberStatus extends Required<Versions> {
