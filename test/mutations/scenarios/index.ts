@@ -33,6 +33,7 @@ import { olderCopy } from './olderCopy.js'
 import { realDisk } from './realDisk.js'
 import { reducers } from './reducers.js'
 import { removals } from './removals.js'
+import { plannedChanges } from './plannedChanges.js'
 import { deployedScan, replicatedScan } from './replicatedScan.js'
 import { retention } from './retention.js'
 import type { Scenario } from './scenario.js'
@@ -94,6 +95,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   stranger,
   streams,
   replicatedScan,
+  plannedChanges,
   deployedScan,
   differingReplica,
   killedLeaders,

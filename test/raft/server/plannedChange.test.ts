@@ -1,0 +1,182 @@
+import { describe, expect, it } from '@jest/globals'
+import { finalize, interval, last, map, mergeMap, NEVER, tap } from 'rxjs'
+import { whileLeading } from '../../../streams/index.js'
+import { duringLead } from '../../../streams/raft/server/whileLeading.js'
+import { counter, storeCluster } from '../../store/cluster.js'
+import { now, seen } from './cluster.js'
+import { scanCluster, tagOf } from './scanCluster.js'
+
+const seeds = [1, 2, 3, 4, 5]
+
+describe('readValue', () => {
+  it.each(seeds.flatMap((seed) => (['close', 'kill', 'transferLeadership'] as const).map((end) => [end, seed] as const)))(
+    'asks the next leader after %s(), with seed %i',
+    (end, seed) => {
+      const { leader, followers, run, keepCalling } = scanCluster({ seed })
+      const ends = keepCalling(end === 'transferLeadership' ? [leader, ...followers] : followers, (server) => server.readValue())
+      leader[end]()
+      run(2_000)
+      expect(ends()).toEqual(['Read', '|'])
+    },
+  )
+
+  it('at a replaced leader sees what the next leader has acknowledged', () => {
+    const { leader, followers, network, run } = scanCluster()
+    network.isolate(leader.id)
+    const read = seen(leader.readValue())
+    run(2_000)
+    followers[0]!.propose(7)
+    run(100)
+    network.heal()
+    run(1_000)
+    expect(read).toMatchObject([{ _tag: 'Read', value: 7 }, '|'])
+  })
+
+  it('gives up leaderWaitMs after its call, and other reads fail with their leader', () => {
+    const { leader, network, run } = scanCluster({ leaderWaitMs: 3_000 })
+    network.isolate(leader.id)
+    const ends = [seen(leader.readValue(), tagOf), seen(leader.readIndex(), tagOf)]
+    run(2_999)
+    expect(ends).toEqual([[], ['NotLeader', '|']])
+    run(1)
+    expect(ends[0]).toEqual(['NotLeader', '|'])
+  })
+
+  it.each([
+    [0, 'NotLeader'],
+    [100, 'NotLeader'],
+    [10_000, 'Stopped'],
+  ])('that has lost its leader, with leaderWaitMs %i, is %s when its server stops', (leaderWaitMs, tag) => {
+    const { leader, network, run } = scanCluster({ leaderWaitMs })
+    network.isolate(leader.id)
+    const read = seen(leader.readValue(), tagOf)
+    run(2_000)
+    leader.kill()
+    expect(read).toEqual([tag, '|'])
+  })
+})
+
+describe('a leader that gives up its vote', () => {
+  it.each(seeds.flatMap((seed) => ['remove', 'demote'].map((how) => [how, seed] as const)))(
+    'by %s hides no outcome, with seed %i',
+    (how, seed) => {
+      const { leader, followers, run, keepCalling } = scanCluster({ seed, size: seed % 2 === 0 ? 5 : 3 })
+      const [forwarded, own] = [keepCalling(followers), keepCalling([leader])]
+      const change = seen(leader.changeMembership({ [how]: [leader.id] }), tagOf)
+      run(400)
+      expect(change).toEqual(['Committed', '|'])
+      run(11_000)
+      expect(forwarded()).toEqual(['Applied', '|'])
+      expect(own()).toEqual(['Applied', 'NotLeader', '|'])
+    },
+  )
+
+  it.each([true, false])('refuses its own new proposals when it steps down, with forwardProposals %s', (forwardProposals) => {
+    const { leader, run } = scanCluster({ forwardProposals })
+    const before = seen(leader.propose(1), tagOf)
+    leader.changeMembership({ demote: [leader.id] })
+    run(1)
+    const after = seen(leader.propose(1), tagOf)
+    run(400)
+    expect([before.at(-2), after[0]]).toEqual(['Applied', 'NotLeader'])
+  })
+
+  it('disturbs nothing if the change is refused at once', () => {
+    const { leader, servers, run, keepCalling } = scanCluster()
+    const ends = keepCalling(servers)
+    const change = seen(leader.changeMembership({ remove: [leader.id, 'n9'] }), tagOf)
+    run(1_000)
+    expect([change[0], now(leader.role$), ends()]).toEqual(['InvalidChange', 'Leader', ['Applied', '|']])
+  })
+
+  it('hands over if the change is refused after its followers have begun to wait', () => {
+    const { leader, followers, network, run, keepCalling } = scanCluster()
+    network.isolate(followers[1]!.id)
+    const forwarded = keepCalling([followers[0]!])
+    const change = seen(leader.changeMembership({ remove: [leader.id] }), tagOf)
+    run(2_000)
+    const own = keepCalling([leader])
+    run(1_000)
+    expect([change[0], forwarded(), own()]).toEqual(['NoMajorityAnswers', ['Applied', '|'], ['Applied', '|']])
+  })
+
+  it('serves again after it was cut off meanwhile, and settles again in a later term', () => {
+    const { leader, followers, network, run, keepCalling } = scanCluster()
+    const change = seen(leader.changeMembership({ remove: [leader.id] }), tagOf)
+    run(5)
+    network.isolate(leader.id)
+    run(2_000)
+    network.heal()
+    run(1_000)
+    for (const server of followers) server.transferLeadership(leader.id)
+    run(1_000)
+    expect(change).not.toContain('Committed')
+    expect(now(leader.role$)).toBe('Leader')
+    const own = seen(leader.propose(1), tagOf)
+    const forwarded = keepCalling(followers)
+    leader.changeMembership({ remove: [leader.id] })
+    run(300)
+    expect(now(leader.role$)).toBe('Follower')
+    run(1_000)
+    expect([own.at(-2), forwarded()]).toEqual(['Applied', ['Applied', '|']])
+  })
+
+  it.each(['aborts the wait', 'closes the server'])('is removed although its caller %s', (act) => {
+    const { leader, followers, run, keepCalling } = scanCluster()
+    const forwarded = keepCalling(followers)
+    const controller = new AbortController()
+    leader.changeMembership({ remove: [leader.id] }, { signal: controller.signal })
+    if (act === 'aborts the wait') controller.abort()
+    else leader.close()
+    run(2_000)
+    expect(forwarded()).toEqual(['Applied', '|'])
+    expect(now(followers[0]!.configuration$)).toMatchObject({ voters: followers.map(({ id }) => ({ id })) })
+  })
+
+  it('lets no later change overtake', () => {
+    const { leader, followers, run } = scanCluster()
+    const changes = [leader, followers[0]!].map(({ id }) => seen(leader.changeMembership({ remove: [id] }), tagOf))
+    run(1_000)
+    expect(changes.map((stages) => stages.at(-2))).toEqual(['Committed', 'ChangeInFlight'])
+  })
+})
+
+describe('the work in whileLeading', () => {
+  it.each([false, true])('ends before close() refuses a proposal, with a piped role$: %s', (isPiped) => {
+    const { leader, run, scheduler } = scanCluster()
+    const work$ = interval(1, scheduler).pipe(mergeMap(() => leader.propose(1).pipe(last())))
+    const ends = seen(whileLeading(isPiped ? leader.role$.pipe(tap(() => undefined)) : leader.role$, work$), tagOf)
+    run(100)
+    leader.close()
+    expect([now(leader.role$), ends.at(-1)]).toEqual(['Leader', 'Applied'])
+    run(1_000)
+    expect([...new Set(ends)]).toEqual(['Applied', '|'])
+  })
+
+  it('may propose in its teardown', () => {
+    const { leader, followers, run } = scanCluster()
+    whileLeading(leader.role$, NEVER.pipe(finalize(() => leader.propose(7)))).subscribe()
+    leader.close()
+    run(1_000)
+    expect(now(followers[0]!.value$)).toBe(7)
+  })
+
+  it('does not begin after close(), unlike that of the library', () => {
+    const { leader } = scanCluster()
+    leader.close()
+    expect([whileLeading, duringLead].map((operator) => seen(operator(leader.role$, () => ['begun'])))).toEqual([[], ['begun']])
+  })
+
+  it('ends before a store refuses a command', () => {
+    const { leader, run, scheduler, startAll } = storeCluster({ counter })
+    startAll()
+    run(3_000)
+    const store = leader()
+    const work$ = interval(1, scheduler).pipe(mergeMap(() => store.dispatch(counter.added(1)).pipe(last(), map(tagOf))))
+    const ends = seen(whileLeading(store.raft.role$, work$))
+    run(100)
+    store.close()
+    run(2_000)
+    expect([...new Set(ends)]).toEqual(['Reduced', '|'])
+  })
+})
