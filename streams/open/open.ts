@@ -10,6 +10,7 @@ import { drainingFollowers } from '../raft/server/draining.js'
 import { createHandOver } from '../raft/server/handOver.js'
 import { linger } from '../raft/server/lingering.js'
 import { reporting } from '../raft/server/reports.js'
+import { withResigning } from '../raft/server/resigning.js'
 import type { ServerHooks } from '../raft/server/hooks.js'
 import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
@@ -170,7 +171,7 @@ export const openRaftOn = (platform: Platform, options: OpenRaftOptions & Partia
       leaderWaitMs: leaderWaitIn(options),
       logWarning: events.notice,
       handOver,
-      draining: drainingFollowers,
+      draining: withResigning(drainingFollowers),
       linger,
     }
     const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })

@@ -143,7 +143,14 @@ const serverOf = <C, R>(options: ServerOptions<C, R>, locate: Locate, shown: (st
     electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
     heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
   ]
-  const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
+  const sinks = [
+    clients.sink,
+    readers.sink,
+    draining?.aroundMembers?.(members.sink) ?? members.sink,
+    ...leases.sinks,
+    operators.sink,
+    flush({ scheduler }),
+  ]
   const stateMachine = [
     policy.sink,
     lastRuns({ storage: () => lifecycle.storage!, scheduler }),
