@@ -41,6 +41,8 @@ export interface Situation {
   readonly causes: ReadonlyArray<Condition>
   readonly fitnessOf: (id: NodeId) => Fitness
   readonly attempts: Attempts
+  /** The time since which it leads and is unwell. */
+  readonly since: number
   readonly now: number
 }
 
@@ -52,13 +54,15 @@ export type HandOverDecision =
   /** No voter would lead better. */
   | { readonly _tag: 'Stay' }
 
-export const decideHandOver = ({ server, causes, fitnessOf, attempts, now }: Situation): HandOverDecision => {
+export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now }: Situation): HandOverDecision => {
   if (!leads(server) || server.role.transfer !== null) return { _tag: 'Wait' }
   const tried = triedLately(attempts, now)
   const [best] = successorsOf(server, fitnessOf)
     .filter((successor) => causes.some((cause) => relieves(successor, cause)))
     .sort((a, b) => turnOf(a, tried) - turnOf(b, tried))
-  if (best?.rank !== ranks.wanted && awaitsAnswers(server)) return { _tag: 'Wait' }
+  // A voter whose disk hangs is never silent, and never answers the first entry. So this wait has a limit.
+  const mayHearBetter = awaitsAnswers(server) && now - since < server.settings.electionTimeoutMs.min
+  if (best?.rank !== ranks.wanted && mayHearBetter) return { _tag: 'Wait' }
   if (best === undefined) return { _tag: 'Stay' }
 
   const { rank, stores } = meaningOf(causes)

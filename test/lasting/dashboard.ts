@@ -36,6 +36,7 @@ const askStatus = async ({ raft, replica, answers }: Shop, { scheduler }: Proces
     metrics: () => replica.metrics(),
     backup: (options) => replica.backup(options),
     countBackup: () => undefined,
+    isUnable: () => false,
     options: { peers: founders, mayFound: true, mayVote: true, heals: true },
   }).Status!({ _tag: 'Status' }, {} as Caller)
   const status: unknown = ending._tag === 'Done' && JSON.parse(JSON.stringify(ending.result))

@@ -7,7 +7,7 @@ import { present } from '../../streams/base/rx/present.js'
 import { storeAnswers } from '../../streams/open/admin/storeAnswers.js'
 import { openStoreOn } from '../../streams/open/open.js'
 import { createRaft } from '../../streams/raft/server/createRaft.js'
-import { storeOver } from '../../streams/store/createStore.js'
+import { storeOver, type StoreWiring } from '../../streams/store/createStore.js'
 import { slice } from '../../streams/store/define/slice.js'
 import type { createStoreMachine } from '../../streams/store/log/machine.js'
 import type { StoreOptions } from '../../streams/store/options.js'
@@ -45,9 +45,9 @@ export const openStoreShop: OpenShop = async ({ platform, options, release, isAp
   const [main, side] = [deskOf('main', mustStop), deskOf('side', mustStop)]
   const makeRaft: typeof createRaft<Uint8Array, StoreResult> = (given) =>
     createRaft({ ...given, ...(typeof given.stateMachine === 'function' && { stateMachine: heldUp(given.stateMachine, isApplying$) }) })
-  const createStore = (given: StoreOptions<AnySlices> & { readonly createMachine?: typeof createStoreMachine }) => {
+  const createStore = (given: StoreOptions<AnySlices> & { readonly createMachine?: typeof createStoreMachine }, wiring: StoreWiring) => {
     const watched: typeof given = { ...given, createMachine: (...parts) => (machine = given.createMachine!(...parts)) }
-    return storeOver(makeRaft, watched)
+    return storeOver(makeRaft, watched, wiring)
   }
   const store = await openStoreOn<AnySlices>(
     { ...platform, createStore },

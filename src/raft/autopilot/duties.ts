@@ -74,7 +74,9 @@ const ofProgress: ReadonlyArray<ConditionTag> = ['DiskStalled', 'NoCommits', 'Fo
 
 const warnOfConditions: Rule = (state) => {
   const warnings = (state.phase._tag === 'Empty' ? [] : conditionsOf(state)).flatMap(({ _tag, message }) => {
-    if (ofReadiness.includes(_tag)) return warn('Waiting', message + silentVotersText(state), warnAfterMs.notReady)
+    // A follower that hears its leader seldom probes the others, so it cannot tell which of them are silent.
+    if (ofReadiness.includes(_tag))
+      return warn('Waiting', message + (_tag === 'Lagging' ? '' : silentVotersText(state)), warnAfterMs.notReady)
     return ofProgress.includes(_tag) ? warn('Waiting', message, warnAfterMs.unwell) : []
   })
   return [state, warnings]

@@ -68,14 +68,16 @@ const connectedAmong = (voters: ReadonlyArray<Voter>): ReadonlyArray<Voter> => {
 /** Null if commands commit under this leader, or if this server does not lead. */
 export const whyNoCommits = (state: AutopilotState): string | null => {
   if (!isInOffice(state)) return null
-  const { id, log } = state.server
+  const { server, phase, now } = state
+  const { id, log, settings } = server
   if (!ownMeaning(state).reduces) return `No command commits, because the leader ${id} may run no reducer. Mend ${id}, or another voter.`
   // A disk that reports no room for a snapshot may still store the log, so only progress counts here.
   const voters = votersAt(state)
-  const stalled = voters.filter(({ isStalled }) => isStalled).map((voter) => voter.id)
   const isStoring = (name: NodeId): boolean => voters.some((voter) => voter.id === name && !voter.isStalled)
-  if (stalled.length === 0 || isQuorum(voterSets(log.configuration), isStoring)) return null
-  return `No command commits, because no majority of the voters stores the log. Mend ${namesText(stalled)}.`
+  const isNew = phase._tag !== 'Leading' || now - phase.since <= settings.diskStallMs
+  if (isNew || isQuorum(voterSets(log.configuration), isStoring)) return null
+  const others = [...new Set(voterSets(log.configuration).flat())].filter((name) => !isStoring(name))
+  return `No command commits, because no majority of the voters stores the log. Mend ${namesText(others)}.`
 }
 
 /** What only the leader can see of its followers. A follower that reports its disk has a better sentence itself. */

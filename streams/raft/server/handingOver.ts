@@ -58,10 +58,11 @@ export const handingOver =
               startWith(false),
             )
           : of(decision._tag === 'Stay')
-      const mustStay$ = state$.pipe(
-        auditTime(0, scheduler),
-        exhaustMap((server) => perform(decideHandOver({ server, causes, fitnessOf, attempts, now: scheduler.now() }))),
-      )
+      const yieldLead = (since: number): Observable<boolean> =>
+        state$.pipe(
+          auditTime(0, scheduler),
+          exhaustMap((server) => perform(decideHandOver({ server, causes, fitnessOf, attempts, since, now: scheduler.now() }))),
+        )
       const isUnwell$ = conditions$.pipe(
         tap((conditions) => (causes = causesAmong(conditions))),
         map(() => causes.length > 0),
@@ -69,7 +70,7 @@ export const handingOver =
       const whileUnwell$ = combineLatest([milestone$.pipe(map(leads)), isUnwell$]).pipe(
         map(([isLeader, isUnwell]) => isLeader && isUnwell),
         distinctUntilChanged(),
-        switchMap((shouldYield) => (shouldYield ? mustStay$ : of(false))),
+        switchMap((shouldYield) => (shouldYield ? yieldLead(scheduler.now()) : of(false))),
       )
       // A failover must not wait for a pause.
       const afterFailover$ = lostLeaders(milestone$).pipe(
