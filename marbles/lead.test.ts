@@ -10,6 +10,7 @@ import { lead } from '../streams/store/lead/lead.js'
  * The leader of a store. Each letter is a batch, and a state is named by the last batch in it: `0` has none.
  *
  *   applied    the state of the replica. `x`: the leader must not reduce
+ *   halted     a condition forbids reducers
  *   requests   a batch arrives
  *   reduces    its reducers begin. They take two frames
  *   on         the state that they get
@@ -21,6 +22,7 @@ interface Rows {
   readonly applied: string
   readonly requests: string
   readonly reduces: string
+  readonly halted?: string
   readonly on?: string
   readonly proposes?: string
   readonly passes?: string
@@ -64,6 +66,7 @@ const expectRows = (rows: Rows, maxInflightBytes = 100): void =>
     lead({
       maxInflightBytes,
       applied$: hot(rows.applied).pipe(map((name) => (name === 'x' ? null : tipOf(name)))),
+      halted$: hot(rows.halted ?? ''),
       request$: hot(rows.requests).pipe(map(requestOf)),
       reduce: ([first], { stateId }) => {
         reduce$.next(nameOf(first!))
@@ -95,6 +98,15 @@ describe('a leader', () => {
       applied: ' -x-----0------',
       requests: '--a-b---------',
       reduces: ' -------a-b----',
+    }))
+
+  it('cancels a run when it is outvoted, and repeats the run if that ends', () =>
+    expectRows({
+      applied: ' -0------9-----',
+      requests: '--a--b--------',
+      halted: '  ---h----------',
+      reduces: ' --a-----a-b---',
+      proposes: '----------a-b-',
     }))
 
   it('goes on from its replica when nothing is in flight', () =>

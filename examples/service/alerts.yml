@@ -35,6 +35,17 @@ groups:
         for: 5m
         annotations:
           summary: '{{ $labels.instance }} serves no read promptly, or waits for its vote. Its /readyz says which.'
+      - alert: NoCommits
+        expr: max by (job) (rxraft_condition{condition="NoCommits"}) == 1
+        for: 30s
+        annotations:
+          summary: '{{ $labels.job }} has a leader, but no command commits. `rxraft status` names the replicas to mend.'
+      # The conditions that are left out have alerts of their own.
+      - alert: ReplicaUnwell
+        expr: rxraft_condition{condition!~"Closing|Joining|Leaderless|Lagging|Outvoted.*|WrongClock|NoCommits"} == 1
+        for: 1m
+        annotations:
+          summary: '{{ $labels.instance }} has the condition {{ $labels.condition }}. `rxraft status` names the cause and the remedy.'
       - alert: StateNearlyFull
         expr: max by (job) (rxraft_state_bytes / rxraft_state_max_bytes) >= 0.8
         for: 5m

@@ -59,6 +59,7 @@ const crowd = (of: 'http' | 'etcd'): Outage => ({
 
 /** At a signal, the only thread for files waits for a pipe without a writer. So no write of the server ends. */
 const hangingDisk = `import { open } from 'node:fs'; process.on('SIGUSR2', () => open('pipe', 'r', () => undefined))`
+const withHangingDisk = { UV_THREADPOOL_SIZE: '1', NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(hangingDisk)}` }
 
 const apps = {
   size: 3,
@@ -99,7 +100,7 @@ export const outages: Readonly<Record<string, Outage>> = {
   },
   'disk-hangs': {
     size: 3,
-    env: { UV_THREADPOOL_SIZE: '1', NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(hangingDisk)}` },
+    env: withHangingDisk,
     cause: async (cluster) => {
       execFileSync('mkfifo', [join(cluster.cwd, 'pipe')])
       cluster.running.get((await followersOf(cluster))[0]!)!.child.kill('SIGUSR2')
@@ -166,6 +167,17 @@ export const outages: Readonly<Record<string, Outage>> = {
     ...apps,
     cause: (cluster) => cluster.kill(['n1', 'n2']),
     fires: ['NoFailureTolerance', 'NoLeader', 'ReplicaNotReady', 'ServerDown'],
+  },
+  'app-disks-hang': {
+    ...apps,
+    env: withHangingDisk,
+    cause: async (cluster) => {
+      execFileSync('mkfifo', [join(cluster.cwd, 'pipe')])
+      for (const id of await followersOf(cluster)) cluster.running.get(id)!.child.kill('SIGUSR2')
+      await cluster.atReplicas('dispatch', 'note/written', '"waits"')
+    },
+    scrapes: 4,
+    fires: ['DiskHangs', 'NoCommits', 'NoFailureTolerance', 'ReplicaUnwell'],
   },
   'app-state-nearly-full': {
     ...apps,

@@ -4,19 +4,21 @@ import { canServe, isFit, reaches } from './possible.js'
 import { positions } from './scenes.js'
 import type { Stage } from './stage.js'
 
-export type Rule =
-  | 'runs'
-  | 'lead rests'
-  | 'backs off'
-  | 'commits'
-  | 'takes commands'
-  | 'takes no commands'
-  | 'may fail'
-  | 'failureTolerance'
-  | 'recovers'
-  | 'no alarm'
-  | 'right values'
-  | 'nothing lost'
+export const rules = [
+  'runs',
+  'lead rests',
+  'backs off',
+  'commits',
+  'takes commands',
+  'takes no commands',
+  'may fail',
+  'failureTolerance',
+  'recovers',
+  'no alarm',
+  'right values',
+  'nothing lost',
+] as const
+export type Rule = (typeof rules)[number]
 
 export interface Violation {
   readonly rule: Rule

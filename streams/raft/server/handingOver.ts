@@ -39,9 +39,9 @@ export interface HandingOverOptions {
  * Hands over while this server leads with a condition that asks for it. `src/raft/handOver.ts` decides, after each turn
  * with a step. Emits true while the leader must stay because no voter is better, and else false.
  *
- *   conditions  -w-------------------     w: a wrong clock
- *   leads       L--f-L--f-L---------f     the lead comes back twice
- *   transfers   -2---3-------------2-     to each voter at once, and again after a pause
+ *   conditions  -w---------         w: a wrong clock
+ *   role        L--f-L--f-L         the lead comes back twice
+ *   transfers   -2---3---- 2s 2     to each voter at once, and again after a pause
  */
 export const handingOver =
   ({ state$, milestone$, fitnessOf, transfer, scheduler }: HandingOverOptions): OperatorFunction<ReadonlyArray<Condition>, boolean> =>

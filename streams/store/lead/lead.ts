@@ -43,7 +43,7 @@ export interface LeadSinks {
   readonly applied$: Observable<SpeculativeState | null>
   readonly request$: Observable<ReceivedBatch>
   /** Emits when the run in progress must be cancelled. */
-  readonly halted$?: Observable<unknown>
+  readonly halted$: Observable<unknown>
   /** Emits once. */
   readonly reduce: (requests: ReadonlyArray<ReceivedBatch>, base: SpeculativeState) => Observable<ReadonlyArray<InflightEntry>>
   /** Emits once, when the entry is applied: true if it was stale. */
@@ -59,7 +59,7 @@ export interface LeadSinks {
  *   entries   --A-B--A-B-     A is stale, so both are made again
  *   ended     -----!----AB
  */
-export const lead = ({ applied$, request$, halted$ = EMPTY, reduce, propose, maxInflightBytes }: LeadSinks): Observable<never> =>
+export const lead = ({ applied$, request$, halted$, reduce, propose, maxInflightBytes }: LeadSinks): Observable<never> =>
   defer(() => {
     const effect$ = new Hot<LeadEffect>()
     const reduced$ = effect$.pipe(

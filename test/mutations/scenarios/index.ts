@@ -53,6 +53,7 @@ import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
 import { unknownVoter } from './unknownVoter.js'
 import { pageConnections, pageDatabases, pageSteps } from './pages.js'
+import { lastingFaults } from './lastingFaults.js'
 import { walks } from './walks.js'
 import { killedLeaders } from './killedLeaders.js'
 import { damagedImage, fedFollower, storeImage } from './images.js'
@@ -117,6 +118,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   onCall,
   ...applications,
   autopilotRules,
+  lastingFaults,
   shardUsers,
   shardRouter,
   spoiledMap,

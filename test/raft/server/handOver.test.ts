@@ -1,5 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
-import { interval, last, mergeMap, NEVER, take } from 'rxjs'
+import { BehaviorSubject, interval, last, mergeMap, NEVER, take } from 'rxjs'
+import type { ConditionTag } from '../../../src/raft/conditions.js'
+import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { drainingFollowers } from '../../../streams/raft/server/draining.js'
 import { reporting, type ReportOptions } from '../../../streams/raft/server/reports.js'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
@@ -10,6 +12,11 @@ import { cluster, leading, now, type Options, seen, story } from './cluster.js'
 type Hooked = Partial<Options> & ServerHooks
 
 const reports = (options: ReportOptions = {}): Hooked => ({ handOver: createHandOver({ reports: reporting(options) }) })
+const having = (_tag: ConditionTag): Hooked => {
+  const conditions = new Conditions()
+  conditions.follow(new BehaviorSubject({ _tag, message: '' }))
+  return { handOver: createHandOver({ conditions, reports: reporting() }) }
+}
 const tagOf = ({ _tag }: { readonly _tag: string }): string => _tag
 
 describe('close()', () => {
@@ -63,6 +70,8 @@ describe('the successor of n1', () => {
     ['has applied the log, whatever its priority', stuck, { ...reports(), electionPriority: 0 }, 'n3'],
     ['has all slices, even if it is behind', lacking, stuck, 'n3'],
     ['may be one that reports nothing', stuck, {}, 'n3'],
+    ['has no condition, even if it is behind', having('OutvotedServing'), stuck, 'n3'],
+    ['can store its vote, even if it cannot lead', having('DiskFull'), having('WrongClock'), 'n3'],
     ['is behind if all are', stuck, stuck, 'n2'],
   ]
 

@@ -1,0 +1,116 @@
+import { describe, expect, it } from '@jest/globals'
+import { EMPTY, map, shareReplay, Subject, switchMap, timer } from 'rxjs'
+import { TestScheduler } from 'rxjs/testing'
+import { type Condition, ranks } from '../src/raft/conditions.js'
+import type { NodeId } from '../src/raft/ids.js'
+import type { Server } from '../src/raft/state/server.js'
+import { fit, type Fitness } from '../src/raft/successors.js'
+import { handingOver } from '../streams/raft/server/handingOver.js'
+import { after, appendEntries, appendEntriesReply, follower, leader, n2, n3, progress, received, timeout } from '../test/raft/servers.js'
+
+const answeredBy = (server: Server, from: NodeId): Server =>
+  after(server, received(appendEntriesReply({ from, term: 1, re: progress(server, from).inflight[0]!.seq, success: true })))
+const following = after(follower({ T: 1, settings: { preVote: true } }), received(appendEntries({ term: 1 })))
+
+/** `L`: n1 leads. `l`: only n2 has answered it so far. `f`: it follows. `p`: it has lost its leader. */
+const states = {
+  L: [n2, n3].reduce(answeredBy, leader()),
+  l: answeredBy(leader(), n2),
+  f: following,
+  p: after(following, timeout(following.counters.electionTimer)),
+}
+
+const conditions: Record<string, ReadonlyArray<Condition>> = {
+  0: [],
+  w: [{ _tag: 'WrongClock', message: '' }],
+  d: [{ _tag: 'DiskFull', message: '' }],
+  o: [{ _tag: 'OutvotedServing', message: '' }],
+  c: [{ _tag: 'Closing', message: '', successors: [] }],
+  m: [{ _tag: 'MissingSlices', message: '', successors: [n3] }],
+}
+
+interface Rows {
+  readonly has: string
+  readonly state: string
+  /** The number of the successor. `j`: the jobs end first. */
+  readonly transfers: string
+  readonly stays?: string
+}
+
+/** The server takes a step with each marble of `state`, and then every 100 ms. Each transfer ends at once. */
+const expectRows = (rows: Rows, reports: Record<string, Partial<Fitness>> = {}, until = '^ 900ms !'): void => {
+  const scheduler = new TestScheduler((actual, expected) => expect(actual).toEqual(expected))
+  scheduler.run(({ hot, expectObservable }) => {
+    const state$ = hot(rows.state, states).pipe(
+      switchMap((server) => timer(0, 100).pipe(map(() => server))),
+      shareReplay({ bufferSize: 1, refCount: true }),
+    )
+    const transfer$ = new Subject<string>()
+    const transfer = (to: string, drainsJobs: boolean) => (transfer$.next(drainsJobs ? 'j' : to.slice(1)), EMPTY)
+    const fitnessOf = (id: string): Fitness => ({ ...fit, ...reports[id] })
+    const stays$ = hot(rows.has, conditions).pipe(handingOver({ state$, milestone$: state$, fitnessOf, transfer, scheduler }))
+    expectObservable(stays$, until).toBe(rows.stays ?? 'n', { n: false, y: true })
+    expectObservable(transfer$).toBe(rows.transfers)
+  })
+}
+
+const { avoided, yielding, unable } = ranks
+
+describe('a server hands over', () => {
+  it('while it both leads and is unwell', () =>
+    expectRows({
+      has: '      0-w-----0---',
+      state: '    f----L-f--L-',
+      transfers: '-----2------',
+    }))
+
+  it.each(['o', 'c'])('for no condition that lets it lead, or that hands over by itself: %s', (has) =>
+    expectRows({ has, state: 'L', transfers: '' }),
+  )
+
+  it('to the voter of the best rank, even if that is behind', () =>
+    expectRows({ has: 'w', state: 'L-f', transfers: '3' }, { n2: { rank: avoided }, n3: { unapplied: 9 } }))
+
+  it('after its jobs, if it can still commit their results', () => expectRows({ has: 'm', state: 'L-f', transfers: 'j' }))
+
+  it('to a worse voter only when the others have answered', () =>
+    expectRows({ has: 'w', state: 'l---L-f', transfers: '----3' }, { n2: { rank: avoided } }))
+
+  it('or have had an election timeout for that', () =>
+    expectRows({ has: 'w', state: 'l', transfers: '300ms 2' }, { n2: { rank: avoided } }))
+})
+
+describe('a leader stays, and says so', () => {
+  it.each([
+    ['beside voters that are as unwell', 'w', { rank: unable }, { rank: unable }],
+    ['beside a better voter that cannot store its vote', 'w', { rank: yielding, stores: false }, { rank: unable }],
+    ['beside a voter that would yield too', 'd', { rank: yielding }, { rank: unable }],
+    ['if the only voter with its slices is unwell', 'm', {}, { rank: yielding }],
+  ])('%s', (_, has, n2, n3) => expectRows({ has: `0-${has}--0`, state: 'L', transfers: '', stays: 'n-y--n' }, { n2, n3 }))
+})
+
+describe('if the lead comes back', () => {
+  it('each voter is tried at once, and again after a pause', () =>
+    expectRows(
+      {
+        has: '      0w---------',
+        state: '    L--f-L--f-L',
+        transfers: '-2---3---- 2s 2',
+      },
+      {},
+      '^ 3s !',
+    ))
+
+  it('the pauses of an unable leader double up to five seconds', () =>
+    expectRows({ has: 'w', state: 'L', transfers: '2 999ms 2 1999ms 2 3999ms 2 4999ms 2 4999ms 2' }, { n3: { rank: unable } }, '^ 18s !'))
+
+  it('those of any other leader up to thirty', () =>
+    expectRows({ has: 'm', state: 'L', transfers: 'j 999ms j 1999ms j 3999ms j 7999ms j 15999ms j 29999ms j' }, {}, '^ 62s !'))
+
+  it('because the successor was lost, there is no pause', () =>
+    expectRows({
+      has: '      m------------',
+      state: '    L-f-L-f-p-L-f',
+      transfers: 'j---------j--',
+    }))
+})
