@@ -5,7 +5,7 @@ import { hearsLeader } from '../rules/checkQuorum.js'
 import { isDiskStalled } from '../rules/stalledDisk.js'
 import { voterSets } from '../state/configuration.js'
 import { leads } from '../state/server.js'
-import { watch, type Watched } from './contacts.js'
+import { patienceMs, watch, type Watched } from './contacts.js'
 import { statusOfMember } from './discovery.js'
 import { failureTolerance } from './healing.js'
 import type { AutopilotState } from './state.js'
@@ -33,8 +33,10 @@ export const ownMeaning = ({ conditions = [], server, now }: AutopilotState): Me
 const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
   const { server, phase, now } = state
   const votes = ({ id }: { readonly id: NodeId }): boolean => voterSets(server.log.configuration).flat().includes(id)
-  const followers = watch(phase._tag === 'Leading' ? phase.watched : [], server, now).filter(votes)
-  const isSteady = (id: NodeId): boolean => followers.some((follower) => follower.id === id && now - follower.since >= cutAfterMs)
+  const { watched, since: leadsSince } = phase._tag === 'Leading' ? phase : { watched: [], since: now }
+  const followers = watch(watched, server, now).filter(votes)
+  const hasJustReturned = ({ since }: Watched): boolean => since > leadsSince + patienceMs(server) && now - since < cutAfterMs
+  const isSteady = (id: NodeId): boolean => followers.some((follower) => follower.id === id && !hasJustReturned(follower))
   const judge = ({ id, stored }: Watched): Voter => {
     const { rank = ranks.wanted, stores = true, unreached = [] } = statusOfMember(state, id) ?? {}
     const isStalled = now - stored.at > server.settings.diskStallMs
