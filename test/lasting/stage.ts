@@ -64,7 +64,7 @@ export class Stage {
     for (const { condition, at } of faults) condition.begin?.(hosts[at])
   }
 
-  /** Removes the causes. Only a replica that was stopped on purpose, or that needs another program, is started again. */
+  /** Removes the causes. It starts only the replicas that were stopped on purpose, or need another program. */
   async endFaults(): Promise<void> {
     const { cluster, hosts } = this
     const { faults } = this.scene

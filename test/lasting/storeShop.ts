@@ -36,7 +36,7 @@ const deskOf = (name: string, mustStop: () => boolean) => {
   return slice({ name, initial, reducers: { sold } })
 }
 
-/** A replica sells at the slice `main`. One that lacks this slice sells at the slice `side`, which all replicas have. */
+/** A replica sells at the slice `main`. One that lacks this slice sells at `side`, which all replicas have. */
 export const openStoreShop: OpenShop = async ({ platform, options, release, isApplying$ }) => {
   const { lacksSlice = false, stopIfOutvoted = false } = release
   /** An outvoted store shows no new state, so the test reads that of its state machine. */
