@@ -17,6 +17,7 @@ export interface Poll extends Verdict {
 }
 
 export const takesCommands = ({ summary }: Poll): boolean => summary.startsWith('The cluster takes commands.')
+export const takesNoCommands = ({ summary }: Poll): boolean => summary === 'The cluster takes no commands.'
 export const promisesTolerance = ({ summary }: Poll): boolean => summary.includes('1 replica may fail')
 
 export const textOf = ({ health, summary, findings, statuses }: Poll): string =>

@@ -7,7 +7,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'store outvotedStopped@lower closing@leader',
   'store wrongClock@leader outvotedStopped@lower',
   'store wrongClock@leader outvotedStopped@lower withoutReports',
-  'store outvotedStopped@leader dead@higher',
+  'store outvotedStopped@leader closing@lower',
   'store noDescriptors@leader outvotedServing@lower',
   'store stalledDisk@lower missingSlices@leader',
   'scan hungMachine@leader dead@lower',

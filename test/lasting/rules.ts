@@ -1,5 +1,5 @@
 import { rightPrice } from './application.js'
-import { isAllWell, type Poll, takesCommands, textOf } from './dashboard.js'
+import { isAllWell, type Poll, takesCommands, takesNoCommands, textOf } from './dashboard.js'
 import { canServe, isFit, reaches } from './possible.js'
 import { positions } from './scenes.js'
 import type { Stage } from './stage.js'
@@ -57,7 +57,7 @@ export const judgeVerdicts = ({ cluster, customers }: Stage, polls: ReadonlyArra
   const commitsNear = ({ at }: Poll): boolean => customers.sales.some(({ acknowledgedAt }) => Math.abs(acknowledgedAt - at) <= marginMs)
   const tooGood = polls.find((poll) => poll.at + marginMs <= cluster.now && takesCommands(poll) && !commitsNear(poll))
   if (tooGood !== undefined) return [{ rule: 'takes commands', why: `Nothing commits at ${tooGood.at} ms: ${textOf(tooGood)}` }]
-  const isTooBad = polls.every((poll) => !takesCommands(poll) && commitsNear(poll))
+  const isTooBad = polls.every((poll) => takesNoCommands(poll) && commitsNear(poll))
   return unless(!isTooBad, 'takes no commands', `Commands commit all the time: ${textOf(polls[0]!)}`)
 }
 
