@@ -8,7 +8,8 @@ import { type KvServer, kvServerOver } from '../../streams/kv/server/kvServer.js
 import { alarmEvents, eventsOfGroups } from '../../streams/api/eventLog/alarms.js'
 import { present } from '../../streams/base/rx/present.js'
 import type { Conditions } from '../../streams/raft/server/conditions.js'
-import { createRaft, type Raft } from '../../streams/raft/server/createRaft.js'
+import { createWiredRaft, type Raft } from '../../streams/raft/server/createRaft.js'
+import type { SharedWiring } from '../../streams/raft/server/wiring.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import type { DiskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
@@ -51,8 +52,8 @@ export interface ServiceOptions extends HostOptions {
 
 /** A store that has shards keeps them: the data directory then has the group of the map. */
 export const serviceIn = (options: ServiceOptions): Observable<KvService> => {
-  const { id, network, storage, shards } = options
-  const unsharded = (): KvService => unshardedService(createHost({ id, network, storage }).group(0), options, options.conditions)
+  const { id, network, storage, shards, conditions } = options
+  const unsharded = (): KvService => unshardedService(createHost({ id, network, storage }).group(0), options, { conditions })
   return defer(() => storage.groups()).pipe(
     mergeMap((groups) => {
       const sharded = { ...options, tuning: forGroups(options, Math.max(groups.length - 1, new Set(shards).size + 1)) }
@@ -89,17 +90,16 @@ const hasNotBegun = ({ lastIndex, configuration }: Holdings): boolean => lastInd
 export const unshardedService = (
   parts: Pick<Group, 'network' | 'storage'> & Pick<HostOptions, 'id'>,
   sizing: Sizing,
-  conditions: Conditions,
+  wiring: SharedWiring,
 ): KvService => {
   const { memory } = sizing
   const tuning = forGroups(sizing, 1)
   const storage = { open: () => defer(() => parts.storage.open()).pipe(tap(refuseForeignLog)) }
-  const server = kvServerOver(createRaft, { ...parts, ...tuning, storage }, { conditions })
+  const server = kvServerOver(createWiredRaft, { ...parts, ...tuning, storage }, wiring)
   return {
     server,
     groups: null,
     raft: server.raft,
-    // Deferred, because an autopilot rewords `rejected$` once the server is made.
     view$: defer(() => merge(viewEventsOf(server.raft, Date.now), alarmEvents(server, Date.now))),
     warning$: memoryWarnings(of([server]), memory, tuning),
     start: () => server.start(),

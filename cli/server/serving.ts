@@ -23,7 +23,7 @@ import { rootGroup } from '../../src/kv/part.js'
 import { kvHttp } from '../../streams/api/rest/http.js'
 import { urlAt } from '../../streams/base/http/connector.js'
 import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
-import { rewordRejections } from '../../streams/open/advice.js'
+import { rewording } from '../../streams/open/advice.js'
 import { healthOf, type ReplicaHealth } from '../../streams/open/health.js'
 import { tunedReplica } from '../../streams/open/options.js'
 import { recorded, type Recording, recordingIn } from '../../streams/open/recording.js'
@@ -123,9 +123,9 @@ const assemble = (setup: Setup, events: Events): Observable<Assembled> => {
   const { peers, listen, tls } = tcp
   const options = tunedReplica({ id, peers, data, cluster, listen, address, mayFound, heal, secret, tls: tls ?? undefined })
   const runtime = pilotedRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk })
-  const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing, conditions)
+  const reword = rewording(runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
+  const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing, { conditions, reword })
   runtime.autopilot.steer(service.server.raft)
-  rewordRejections(service.server.raft, runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
   return of({ runtime, service })
 }
 

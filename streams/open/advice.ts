@@ -1,8 +1,5 @@
-import { filterMap } from '../base/rx/hotInternals.js'
-import { IterableObservable } from '../base/rx/iterable.js'
 import type { Autopilot } from '../raft/autopilot/autopilot.js'
 import type { Rejected } from '../raft/network/network.js'
-import type { Raft } from '../raft/server/createRaft.js'
 
 /*
  * The network words its rejections for the operator of `rxraft serve`, who repairs by commands. A replica with an
@@ -32,8 +29,8 @@ export const forReplica = (rejected: Rejected, heals: boolean, readmit = inCode)
 export const rejectionText = ({ from, kind, reason }: Rejected): string =>
   from === null || kind === 'removed' ? reason : `Refused ${from.replace(/^::ffff:(?=\d+\.)|:\d+$/g, '')}: ${reason}`
 
-/** Replaces `rejected$` of a server that has this autopilot. */
-export const rewordRejections = (raft: Pick<Raft, 'rejected$'>, autopilot: Pick<Autopilot, 'heals'>, readmit = inCode): void => {
-  const reworded$ = raft.rejected$.pipe(filterMap((rejected) => forReplica(rejected, autopilot.heals, readmit)))
-  Object.assign(raft, { rejected$: new IterableObservable(reworded$) })
-}
+/** Rewords the rejections of a server that has this autopilot. */
+export const rewording =
+  (autopilot: Pick<Autopilot, 'heals'>, readmit = inCode) =>
+  (rejected: Rejected): Rejected | null =>
+    forReplica(rejected, autopilot.heals, readmit)

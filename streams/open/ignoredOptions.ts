@@ -1,12 +1,20 @@
 import { defaultTuning, type RaftOptions, type Tuning } from '../raft/server/options.js'
+import type { Warn } from '../raft/server/warnings.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
+import type { StoreOptions } from '../store/options.js'
 import { othersIn } from './options.js'
 
-/** The compiler keeps both lists complete. */
-const ofServer: Record<Exclude<keyof RaftOptions, keyof Tuning> | 'maxHandedOver' | 'leaderWaitMs', true> = {
+/*
+ * An option that is ignored causes one warning. It is no error, because a program may spread a larger object into the
+ * options. In these lists, false marks an option that the replica sets by itself. The compiler keeps them complete.
+ */
+
+const ofTuning = Object.fromEntries(Object.keys(defaultTuning).map((name) => [name, true]))
+
+const ofServer: Record<Exclude<keyof RaftOptions, keyof Tuning> | 'maxHandedOver' | 'leaderWaitMs', boolean> = {
   id: true,
-  network: true,
-  storage: true,
+  network: false,
+  storage: false,
   group: true,
   answer: true,
   stateMachine: true,
@@ -19,6 +27,35 @@ const ofServer: Record<Exclude<keyof RaftOptions, keyof Tuning> | 'maxHandedOver
   maxHandedOver: true,
   leaderWaitMs: true,
 }
+const ofStore: Record<
+  Exclude<keyof StoreOptions<never>, keyof RaftOptions> | Exclude<keyof RaftOptions, keyof StoreOptions<never>> | 'archive',
+  boolean
+> = {
+  slices: true,
+  version: true,
+  migrations: true,
+  commandMigrations: true,
+  activation: true,
+  maxPending: true,
+  drainMs: true,
+  maxHistory: true,
+  sessionTtlMs: true,
+  forgetAfterMs: true,
+  hashCheckMs: true,
+  stopIfOutvoted: true,
+  maxStateBytes: true,
+  lingerMs: true,
+  onTrouble: true,
+  onEvent: true,
+  holdsVersion: true,
+  heap: true,
+  archive: true,
+  codeMonitor: false,
+  stateMachine: false,
+  stateMachineVersion: false,
+  codec: true,
+  forwardProposals: false,
+}
 const ofSnapshots: Record<keyof SnapshotOptions, true> = {
   take: true,
   check: true,
@@ -30,27 +67,25 @@ const ofSnapshots: Record<keyof SnapshotOptions, true> = {
   isAnnotated: true,
 }
 
-const unknownIn = (options: object, known: object): ReadonlyArray<string> =>
-  Object.entries(options).flatMap(([name, value]) => (value === undefined || Object.hasOwn(known, name) ? [] : [name]))
+type Options = object & { readonly snapshots?: object | undefined }
+type IsRead = Readonly<Record<string, boolean>>
 
-const unknownInSnapshots = (snapshots: object | undefined, known: object): ReadonlyArray<string> =>
-  unknownIn({ ...snapshots }, known).map((name) => `snapshots.${name}`)
+const unreadIn = (options: object, isRead: IsRead): ReadonlyArray<string> =>
+  Object.entries(options).flatMap(([name, value]) => (value === undefined || isRead[name] === true ? [] : [name]))
 
-/** Warns of the options inside `snapshots` that `openStore` does not read. */
-export const warnOfIgnoredSnapshotOptions = (snapshots: object | undefined, warn: (message: string) => void): void => {
-  const ignored = unknownInSnapshots(snapshots, { everyEntries: true, everyBytes: true })
-  if (ignored.length > 0) warn(`openStore ignores ${ignored.join(', ')}. Its snapshots have the options everyEntries and everyBytes.`)
+const ignoredIn = (options: Options, isRead: IsRead, inSnapshots: IsRead): ReadonlyArray<string> => [
+  ...unreadIn(othersIn(options), isRead),
+  ...unreadIn({ ...options.snapshots }, inSnapshots).map((name) => `snapshots.${name}`),
+]
+
+export const warnOfIgnoredStoreOptions = (options: Options, warn: Warn): void => {
+  const ignored = ignoredIn(options, { ...ofTuning, ...ofServer, ...ofStore }, { everyEntries: true, everyBytes: true })
+  if (ignored.length > 0)
+    warn(`openStore ignores ${ignored.join(', ')}. Look for the right names in docs/replicas-reference.md, or leave these out.`)
 }
 
-/**
- * Warns of the options that `openRaft` does not read. They are no error, because a program may spread a larger object
- * into the options.
- */
-export const warnOfIgnoredOptions = (options: object & Pick<RaftOptions, 'snapshots'>, warn: (message: string) => void): void => {
-  const ignored = [
-    ...unknownIn(othersIn(options), { ...defaultTuning, ...ofServer }),
-    ...unknownInSnapshots(options.snapshots, ofSnapshots),
-  ]
+export const warnOfIgnoredRaftOptions = (options: Options, warn: Warn): void => {
+  const ignored = ignoredIn(options, { ...ofTuning, ...ofServer }, ofSnapshots)
   const advice = ignored.includes('archive') ? ' Only openStore saves an archive: save this server with backup().' : ''
   if (ignored.length > 0) warn(`openRaft ignores these options, so leave them out: ${ignored.join(', ')}.${advice}`)
 }

@@ -1,44 +1,32 @@
-import { withDefaults } from '../../src/options/given.js'
 import { whole } from '../../src/options/checks.js'
-import type { Unarchived } from '../../src/store/archive/progress.js'
-import { clockOf, defaultClock } from '../base/time/defaultClock.js'
+import { withDefaults } from '../../src/options/given.js'
+import { heapOf } from '../../src/store/log/heap.js'
+import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { warnOfMisspelling } from '../base/warn.js'
-import { present } from '../base/rx/present.js'
-import { createRaft, createStoreRaft, type Raft } from '../raft/server/createRaft.js'
 import type { InputOf, ScanRaft, ScanRaftOptions } from '../raft/scan/scanServer.js'
+import { createWiredRaft, type Raft } from '../raft/server/createRaft.js'
 import { drainingFollowers } from '../raft/server/draining.js'
 import { createHandOver } from '../raft/server/handOver.js'
 import { linger } from '../raft/server/lingering.js'
+import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { reporting } from '../raft/server/reports.js'
 import { withResigning } from '../raft/server/resigning.js'
-import type { ServerHooks } from '../raft/server/hooks.js'
-import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
-import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
-import { type Store, storeOver, type StoreWiring } from '../store/createStore.js'
-import { dueFamilies } from '../store/jobs/due/metrics.js'
-import { clockFamily } from '../store/lead/wrongClock.js'
-import { pageFamilies } from '../store/serve/metrics.js'
-import { defaultDrainMs, type StoreOptions } from '../store/options.js'
-import { internalsOfStore, missingSlicesOf } from '../store/internals.js'
+import { type Store, storeOf } from '../store/createStore.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
-import { createAbstention } from '../store/versions/abstention.js'
+import { internalsOfStore, missingSlicesOf } from '../store/internals.js'
+import { defaultDrainMs, type StoreOptions, withValidStoreHooks } from '../store/options.js'
+import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
-import { attachArchive } from './archive/attachArchive.js'
-import { archiveFamilies } from './archive/health.js'
-import { type ArchiveOptions, tunedArchive } from './archive/options.js'
-import { withGossip } from './gossip.js'
-import { warnOfIgnoredOptions, warnOfIgnoredSnapshotOptions } from './ignoredOptions.js'
-import { createMonitor } from './monitor/monitor.js'
-import { oldSpaceHere } from '../store/serve/heapLimit.js'
-import { othersIn, type ReplicaOptions } from './options.js'
-import { sizeFamilies } from './probes.js'
-import { openReplica, type Replica } from './replica.js'
-import { QuickRestarts } from './restart/quickRestarts.js'
-import type { Platform } from './runtime.js'
+import type { ArchiveOptions } from './archive/options.js'
 import { raftContents, storeContents } from './backup/contents.js'
-import { heapOf } from '../../src/store/log/heap.js'
-import type { AnySlice } from '../../src/store/reduce/definition.js'
+import { warnOfIgnoredRaftOptions, warnOfIgnoredStoreOptions } from './ignoredOptions.js'
+import { createMonitor } from './monitor/monitor.js'
+import { othersIn, type ReplicaOptions } from './options.js'
+import { openReplica, type Replica } from './replica.js'
+import type { Platform } from './runtime.js'
+import { type Site, siteOf } from './site.js'
+import { abstentionAt, archiveAt, restartsAt, storeFigures } from './storeParts.js'
 
 /** The options that a replica sets by itself. */
 type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
@@ -62,67 +50,53 @@ interface OpenStoreOptions extends ReplicaOptions {
  */
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
-): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openStoreOn({ createStore: (given, wiring) => storeOver(createStoreRaft, given, wiring) }, options)
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => openStoreOn({ storeOf }, options)
 
-/** The same on a given platform: `simulateStore` has its own. */
-export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
-  platform: Platform & { readonly createStore: (options: StoreOptions<Slices>, wiring: StoreWiring) => Store<StateOf<Slices>> },
-  options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
-): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openReplica(platform, options, (parts, events, conditions, origin) => {
-    warnOfMisspelling(options, ['archive'])
-    const archive = options.archive === undefined ? null : tunedArchive(options.archive)
-    const others = withDefaults({ onTrouble: events.notice, lingerMs: 2 }, othersIn(options))
-    const heap = heapOf(oldSpaceHere())
-    const missingSlices = (): ReadonlyArray<string> => missingSlicesOf(internalsOfStore(server))
-    const isRestoring = (): boolean => internalsOfStore(server).isRestoring()
-    const reports = reporting({ isRestoring, countMissingSlices: () => missingSlices().length })
-    const hooks: ServerHooks = { logWarning: events.notice }
-    const raft = (): Store<unknown>['raft'] => server.raft
-    const { drainMs = defaultDrainMs } = options
-    const scheduler = clockOf(options.scheduler ?? defaultClock)
-    const unarchived = (): Unarchived | null => (archiving === null ? [] : archiving.unarchived())
-    const store = (): Pick<Store<unknown>, 'raft' | 'hashAlarm$'> => server
-    const restarts = new QuickRestarts({ ...options, ...parts, ...origin, store, drainMs, unarchived, warn: events.notice, scheduler })
-    const { createMachine, storage, unarchivedIn } = restarts
-    const { gossip, network: gossiping } = withGossip(parts.network, () => present(raft().state$))
-    const network = archive === null ? parts.network : gossiping
-    const abstention = createAbstention({ ...options, ...parts, network, createMachine, raft, warn: events.notice })
-    const inform = (line: string): void => events.notice(line, 'info')
-    const codeMonitor = createMonitor({ scheduler: options.scheduler, warn: others.onTrouble, inform })
-    const own = { ...hooks, ...parts, storage, ...abstention.hooks, codeMonitor }
-    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...own }, { conditions, reports })
-    conditions.follow(abstention.condition$)
-    warnOfIgnoredSnapshotOptions(options.snapshots, events.notice)
-    restarts.attach()
-    const archiving = archive && attachArchive(server, { ...archive, ...origin, gossip, drainMs, unarchivedIn, notice: events.notice })
-    codeMonitor.attach(server)
-    return {
-      server,
-      raft: server.raft,
-      readIndex: internalsOfStore(server).settledReadIndex,
-      missingSlices,
-      failure$: codeMonitor.failure$,
-      contents: (how) => storeContents(server, how),
-      answers: (replica) => storeAnswers(replica, server),
-      details: () => ({
-        version: server.getVersion(),
-        activation: server.activation(),
-        formerCode: server.formerCode(),
-        ...(archiving && { archive: archiving.health() }),
-      }),
-      families: () => [
-        ...sizeFamilies(server.size()),
-        hashAlarmFamily(Number(present(server.hashAlarm$) !== null)),
-        clockFamily(internalsOfStore(server).clock.verdict()),
-        ...pageFamilies(internalsOfStore(server).pageCounts),
-        ...dueFamilies(internalsOfStore(server)),
-        ...codeMonitor.families(),
-        ...(archiving === null ? [] : archiveFamilies(archiving.health())),
-      ],
-    }
+/** The same on a given platform: `simulateStore` has its own. Each part is made from the parts above it. */
+export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlice>>>(
+  platform: Platform & { readonly storeOf: typeof storeOf<Slices> },
+  given: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => {
+  const site = siteOf(platform, given)
+  const options = storeOptionsIn(given, site)
+  const archive = given.archive === undefined ? undefined : archiveAt(site, given.archive, options.drainMs)
+  const restarts = restartsAt(site, options, archive?.backlog)
+  const abstention = abstentionAt(site, archive?.network ?? site.network, restarts.createMachine)
+  const monitor = createMonitor({ scheduler: given.scheduler, warn: options.onTrouble, inform: (line) => site.events.notice(line, 'info') })
+  const store = platform.storeOf(
+    { ...options, id: site.id, network: abstention.network, storage: restarts.storage, codeMonitor: monitor },
+    {
+      shared: site.wiring,
+      reporting,
+      createMachine: abstention.createMachine,
+      abstains: abstention.abstains,
+      watchRestores: restarts.watchRestores,
+      onClose: restarts.onClose,
+      afterStop$: archive?.lastUpload$,
+    },
+  )
+  return openReplica(site, {
+    server: store,
+    raft: store.raft,
+    parts: [storeFigures, restarts, abstention, archive ?? {}, monitor],
+    readIndex: internalsOfStore(store).settledReadIndex,
+    missingSlices: () => missingSlicesOf(internalsOfStore(store)),
+    contents: (how) => storeContents(store, how),
+    answers: (replica) => storeAnswers(replica, store),
+    failure$: monitor.failure$,
   })
+}
+
+/** The options of the store itself, with the defaults in which `openStore` differs from `createStore`. */
+const storeOptionsIn = <O extends OpenStoreOptions & Omit<StoreOptions<never>, Own | 'slices'>>(given: O, { events }: Site) => {
+  warnOfMisspelling(given, ['archive'])
+  warnOfIgnoredStoreOptions(given, events.notice)
+  const options = withDefaults(
+    { onTrouble: events.notice, lingerMs: 2, drainMs: defaultDrainMs },
+    withValidStoreHooks(othersIn(given), events.notice),
+  )
+  return { oneWayCommits: true, onEvent: events.report.bind(events), heap: heapOf(oldSpaceHere()), ...options }
+}
 
 /** The options that `openRaft` has beside those of its server. */
 interface OpenRaftOptions extends ReplicaOptions {
@@ -164,29 +138,30 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
 }
 
 /** The same on a given platform, such as a simulated one. */
-export const openRaftOn = (platform: Platform, options: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> =>
-  openReplica(platform, options, (parts, events, conditions) => {
-    const handOver = createHandOver({ conditions, reports: reporting() })
-    const hooks: ServerHooks = {
-      leaderWaitMs: leaderWaitIn(options),
-      logWarning: events.notice,
-      handOver,
-      draining: withResigning(drainingFollowers),
-      linger,
-    }
-    const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
-    warnOfIgnoredOptions(options, events.notice)
-    return {
-      server,
-      raft: server,
-      contents: raftContents(server, options.scheduler),
-      answers: raftAnswers,
-    }
+export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> => {
+  const site = siteOf(platform, given)
+  const options = raftOptionsIn(given, site)
+  const handOver = createHandOver({ conditions: site.wiring.conditions, reports: reporting() })
+  const draining = withResigning(drainingFollowers)
+  const server: Raft = createWiredRaft(
+    { ...options, id: site.id, network: site.network, storage: site.storage },
+    { ...site.wiring, handOver, draining, linger },
+  )
+  return openReplica(site, {
+    server,
+    raft: server,
+    parts: [],
+    readIndex: () => server.readIndex(),
+    contents: raftContents(server, given.scheduler),
+    answers: raftAnswers,
   })
+}
 
-const leaderWaitIn = (options: OpenRaftOptions & Partial<Tuning>): number => {
-  warnOfMisspelling(options, ['leaderWaitMs'])
-  const { leaderWaitMs = Math.max(10_000, 4 * tuned(options).electionTimeoutMs.max) } = options
+/** The options of the server itself, with the defaults in which `openRaft` differs from `createRaft`. */
+const raftOptionsIn = (given: OpenRaftOptions & Partial<Tuning>, { events }: Site): Partial<Tuning> & { readonly leaderWaitMs: number } => {
+  warnOfMisspelling(given, ['leaderWaitMs'])
+  warnOfIgnoredRaftOptions(given, events.notice)
+  const { leaderWaitMs = Math.max(10_000, 4 * tuned(given).electionTimeoutMs.max) } = given
   whole(0)('leaderWaitMs', leaderWaitMs)
-  return leaderWaitMs
+  return { oneWayCommits: true, ...withDefaults({ forwardProposals: true }, othersIn(given)), leaderWaitMs }
 }

@@ -1,41 +1,31 @@
 import type { Readable } from 'node:stream'
-import { firstValueFrom, map, merge, type Observable, Subject, takeUntil } from 'rxjs'
-import type { NodeId } from '../../src/raft/ids.js'
+import { firstValueFrom, map, merge, type Observable, takeUntil } from 'rxjs'
+import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { printable } from '../base/text/printable.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
-import type { Autopilot, Piloted } from '../raft/autopilot/autopilot.js'
-import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
-import { Events } from '../raft/autopilot/events.js'
-import type { Network } from '../raft/network/network.js'
-import { Conditions } from '../raft/server/conditions.js'
-import type { Raft, StopReason } from '../raft/server/createRaft.js'
-import type { MetricFamily } from '../raft/server/metricFamilies.js'
-import { defaultClock } from '../raft/server/options.js'
-import { describeFailure } from '../raft/server/stopReason.js'
-import type { FileSystem } from '../raft/storage/disk/fileSystem.js'
-import type { Notify } from '../raft/storage/disk/notice.js'
-import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../raft/storage/disk/layout.js'
-import { type TextFile, textFile } from '../raft/storage/disk/textFile.js'
-import type { Storage } from '../raft/storage/storage.js'
-import { stall$ as realStall$ } from '../recorder/eventLoop.js'
+import type { Piloted } from '../raft/autopilot/autopilot.js'
 import type { AdmitAdmin } from '../raft/network/tcp/options.js'
+import type { Raft, StopReason } from '../raft/server/createRaft.js'
+import { describeFailure } from '../raft/server/stopReason.js'
+import { stall$ } from '../recorder/eventLoop.js'
 import { accessOf } from './admin/access.js'
 import type { Answers } from './admin/answers.js'
-import type { Administered } from './admin/raftAnswers.js'
 import { servingLocally } from './admin/localPort.js'
+import type { Administered } from './admin/raftAnswers.js'
 import { serveAdmin } from './admin/serve.js'
-import { rejectionText, rewordRejections } from './advice.js'
-import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
+import { rejectionText } from './advice.js'
 import { countedBackups } from './backup/counted.js'
 import { type Backup, backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
+import type { TunedReplica } from './options.js'
+import type { Part } from './part.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
-import { type RestartFile, restartFile } from './restart/restartFile.js'
-import { notifying, pilotedRuntime, type Platform, starting } from './runtime.js'
+import { starting } from './runtime.js'
+import type { Site } from './site.js'
 
 /** The properties and methods that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
@@ -71,100 +61,91 @@ export class OpenError extends Error {
   }
 }
 
-/** The parts from which a server is made. */
-interface Parts {
-  readonly id: NodeId
-  readonly network: Network
-  readonly storage: Storage
-  readonly oneWayCommits: boolean
+interface Startable {
+  start(): void
+  readonly stopped$: Observable<StopReason>
 }
 
-/** The cluster to which the data of a server belongs, and the files beside its log. */
-interface Origin {
-  readonly cluster: string
-  readonly history: Autopilot['history']
-  readonly historyFile: TextFile
-  readonly agesFile: TextFile
-  readonly wrongIndexesFile: TextFile
-  readonly restartFile: RestartFile
-  readonly diskFull$: Observable<void>
-}
-
-type AnyRaft = Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
-
-/** A server that is not started yet. */
-interface Made<S> {
+/** A store or a Raft server that is not started yet, and all in which the two differ. */
+interface Service<S extends Startable> extends Pick<Piloted, 'readIndex' | 'missingSlices'> {
   readonly server: S
-  readonly raft: AnyRaft
+  readonly raft: Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
+  readonly parts: ReadonlyArray<Part<S>>
+  /** What its backup holds. */
   readonly contents: (options: WaitOptions) => Promise<Contents>
   /** Its answers to the command line. */
   readonly answers: (replica: Administered) => Answers
-  /** The read that shows its readiness, if that of `raft` is answered too early. */
-  readonly readIndex?: Piloted['readIndex']
-  /** The slices in its state that its code lacks. */
-  readonly missingSlices?: Piloted['missingSlices']
-  /** The part of its health that only its state machine knows. */
-  readonly details?: () => Partial<ReplicaHealth>
   /** Sentences about code that has failed, for its flight recorder. */
   readonly failure$?: Observable<string>
-  /** The metrics of its state machine. */
-  readonly families?: () => ReadonlyArray<MetricFamily>
 }
 
-/** Makes a server with an autopilot, and starts it. Resolves when its disk is read and its port is open. */
-export const openReplica = async <S extends { start(): void; readonly stopped$: Observable<StopReason> }>(
-  { stall$ = realStall$, ...platform }: Platform,
-  options: ReplicaOptions & { readonly oneWayCommits?: boolean | undefined },
-  make: (parts: Parts, events: Events, conditions: Conditions, origin: Origin) => Made<S>,
-): Promise<S & Replica> => {
-  const tuned = tunedReplica(options)
-  const signal = signalIn({ signal: tuned.signal })
-  const { id, data, log, recorderBytes, scheduler = defaultClock } = tuned
-  const events = new Events(scheduler)
-  const conditions = new Conditions()
-  const diskFull$ = new Subject<void>()
-  const notify: Notify = (notice) => {
-    notifying(events, conditions)(notice)
-    if (notice._tag === 'Full') diskFull$.next()
+/** Starts a server on its site, and makes it a replica. Resolves when its disk is read and its port is open. */
+export const openReplica = async <S extends Startable>(site: Site, service: Service<S>): Promise<S & Replica> => {
+  const { server, raft, parts, readIndex, missingSlices } = service
+  const health = (): ReplicaHealth =>
+    parts.reduce((all, part) => ({ ...all, ...part.health?.(server) }), healthOf(site.autopilot, raft, server.stopped$))
+  const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
+  const probes = probesOf(health, raft, () => [backups.family(), ...parts.flatMap((part) => part.families?.(server) ?? [])])
+  const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
+
+  attachParts(site, service)
+  site.autopilot.steer({ ...raft, readIndex, missingSlices })
+  site.admin$.next(admin)
+  keepLog(site, service)
+  await start(site, service)
+  await serveLocally(site, admin, raft.stopped$)
+  return Object.assign(server, { event$: new IterableObservable(site.events.event$), health, backup: backups.counted, ...probes })
+}
+
+const attachParts = <S extends Startable>({ wiring: { conditions } }: Site, { server, raft, parts }: Service<S>): void => {
+  for (const part of parts) {
+    part.attach?.(server)
+    if (part.condition$ !== undefined) conditions.follow(part.condition$.pipe(takeUntil(raft.stopped$)))
   }
-  const disk = { notify, ...platform.disk }
-  const runtime = pilotedRuntime(tuned, events, conditions, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
-  const { oneWayCommits = true } = options
-  const { network, storage, autopilot } = runtime
-  const origin = { cluster: tuned.cluster, history: () => autopilot.history(), diskFull$, ...filesIn(data, disk.fileSystem) }
-  const made = make({ id, network, storage, oneWayCommits }, events, conditions, origin)
-  const { server, raft, contents, families, answers, details, missingSlices, readIndex = () => raft.readIndex() } = made
-  autopilot.steer({ ...raft, readIndex, missingSlices })
-  rewordRejections(raft, autopilot)
-  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
-  raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
-  recorded(raft, { ...recordingIn(data, recorderBytes), failure$: made.failure$ }).subscribe(events.notice)
-  const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft, server.stopped$), ...details?.() })
-  const backups = countedBackups((how) => backupStream(withOrigin(contents, tuned, autopilot), signalIn(how)))
-  const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
-  const admitAdmin: AdmitAdmin = serveAdmin({
-    welcome: { id, cluster: tuned.cluster },
-    access: () => accessOf(tuned, health()),
-    answers: answers({
-      raft,
-      readIndex,
-      health,
-      isUnable: (member) => autopilot.isUnable(member),
-      metrics: () => probes.metrics(),
-      backup: backups.uncounted,
-      countBackup: backups.count,
-      options: shownOptions(tuned),
-      scheduler,
-    }),
+}
+
+const withOrigin =
+  ({ options: { cluster }, autopilot, scheduler }: Site, contents: Service<Startable>['contents']) =>
+  async (options: WaitOptions): Promise<Backup> => {
+    const now = wallNowOf(scheduler)()
+    return { ...(await contents(options)), cluster, history: autopilot.history() ?? undefined, now }
+  }
+
+/** Answers the command line. */
+const adminOf = <S extends Startable>(
+  { id, options, autopilot, events, scheduler }: Site,
+  { raft, readIndex, answers }: Service<S>,
+  replica: Pick<Administered, 'health' | 'metrics' | 'backup' | 'countBackup'>,
+): AdmitAdmin =>
+  serveAdmin({
+    welcome: { id, cluster: options.cluster },
+    access: () => accessOf(options, replica.health()),
+    answers: answers({ ...replica, raft, readIndex, isUnable: (other) => autopilot.isUnable(other), options: shown(options), scheduler }),
     events,
     scheduler,
   })
 
+const shown = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
+  listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
+
+/** Writes the events and rejections to the log, and the steps to the flight recorder. */
+const keepLog = <S extends Startable>(
+  { id, options: { log, data, recorderBytes }, events }: Site,
+  { raft, failure$ }: Service<S>,
+): void => {
+  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
+  raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
+  recorded(raft, { ...recordingIn(data, recorderBytes), failure$ }).subscribe(events.notice)
+}
+
+/** Rejects with an `OpenError` if the server stops while it starts. A later failure goes to the log. */
+const start = async <S extends Startable>(site: Site, { server, raft }: Service<S>): Promise<void> => {
+  const { id, signal, platform, events } = site
   const error = await firstValueFrom(
     merge(
       whenAborted(signal).pipe(map((cause) => new OpenError({ _tag: 'Killed' }, { cause }))),
       raft.stopped$.pipe(map((reason) => new OpenError(reason, 'cause' in reason ? { cause: reason.cause } : undefined))),
-      starting(runtime, server, raft).pipe(map(() => null)),
+      starting(site, server, raft).pipe(map(() => null)),
     ),
   )
   if (error !== null) {
@@ -175,35 +156,23 @@ export const openReplica = async <S extends { start(): void; readonly stopped$: 
     if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${describeFailure(reason)}` })
     events.event$.complete()
   })
-  stall$.pipe(takeUntil(raft.stopped$)).subscribe()
-  if (tuned.listen === null && platform.port === undefined)
-    await untilServing(servingLocally({ ...tuned, scheduler, admitAdmin }).pipe(takeUntil(raft.stopped$)), events)
-  return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup: backups.counted, ...probes })
+  const measuring$ = platform.stall$ ?? stall$
+  measuring$.pipe(takeUntil(raft.stopped$)).subscribe()
 }
 
-const filesIn = (data: string, fileSystem?: FileSystem): Pick<Origin, keyof Origin & `${string}File`> => ({
-  historyFile: textFile(historyFile(data), fileSystem),
-  agesFile: textFile(agesFile(data), fileSystem),
-  wrongIndexesFile: textFile(wrongIndexesFile(data), fileSystem),
-  restartFile: restartFile(restartSnapshotFile(data), fileSystem),
-})
-
-const withOrigin =
-  (contents: Made<unknown>['contents'], { cluster, scheduler = defaultClock }: TunedReplica, autopilot: Autopilot) =>
-  async (options: WaitOptions): Promise<Backup> => {
-    const now = wallNowOf(scheduler)()
-    return { ...(await contents(options)), cluster, history: autopilot.history() ?? undefined, now }
-  }
-
-const shownOptions = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
-  listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
-
-/** Keeps the port open, and resolves when it serves. The replica goes on without one that cannot be opened. */
-const untilServing = (serving$: Observable<void>, events: Events): Promise<void> =>
+/** A replica without peers opens a port only for the command line. It goes on if that port cannot be opened. */
+const serveLocally = (
+  { options, platform, events, scheduler }: Site,
+  admitAdmin: AdmitAdmin,
+  stopped$: Observable<unknown>,
+): Promise<void> =>
   new Promise((resolve) => {
+    if (options.listen !== null || platform.port !== undefined) return resolve()
     const error = ({ message }: Pick<Error, 'message'>): void => {
       events.notice(`The command line cannot reach this replica: ${message}`)
       resolve()
     }
-    serving$.subscribe({ next: resolve, complete: resolve, error })
+    servingLocally({ ...options, scheduler, admitAdmin })
+      .pipe(takeUntil(stopped$))
+      .subscribe({ next: resolve, complete: resolve, error })
   })

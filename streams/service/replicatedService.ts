@@ -1,12 +1,14 @@
 import type { Observable } from 'rxjs'
 import { ranks } from '../../src/raft/conditions.js'
-import type { createRaft, Raft, StoreHooks } from '../raft/server/createRaft.js'
+import { Conditions } from '../raft/server/conditions.js'
 import { createHandOver, type HandOverOptions } from '../raft/server/handOver.js'
-import type { ServerHooks } from '../raft/server/hooks.js'
 import { linger } from '../raft/server/lingering.js'
+import { ServerStates } from '../raft/server/milestones.js'
 import type { RaftOptions } from '../raft/server/options.js'
+import type { Raft } from '../raft/server/raftServer.js'
+import type { MakeRaft, Wiring } from '../raft/server/wiring.js'
 import type { HashChecks } from './hashCheck/hashChecks.js'
-import { withholdingSnapshots } from './hashCheck/outvoted.js'
+import { rankByHash, type Verdicts, withholdingSnapshots } from './hashCheck/outvoted.js'
 import { shrinking } from './shrinking.js'
 
 /** The Raft server of a service, and the checks that compare its state with those of the other servers. */
@@ -18,8 +20,8 @@ export interface ReplicatedService<Result, Checks = HashChecks> {
 }
 
 /** The parts in which the store and the key/value service differ. */
-export interface ServiceParts<Result, Checks> extends HandOverOptions {
-  readonly makeRaft: typeof createRaft<Uint8Array, Result>
+export interface ServiceParts<Result, Checks> extends Omit<HandOverOptions, 'conditions'>, Omit<Verdicts, 'state$'> {
+  readonly makeRaft: MakeRaft<Uint8Array, Result>
   readonly snapshot: Parameters<typeof shrinking>[1]
   readonly checksOf: (service: Omit<ReplicatedService<Result>, 'checks'>) => Checks
 }
@@ -29,16 +31,21 @@ export interface ServiceParts<Result, Checks> extends HandOverOptions {
  * snapshot.
  */
 export const replicatedService = <Result, Checks extends HashChecks>(
-  options: RaftOptions<Uint8Array, Result> & StoreHooks & ServerHooks,
-  { makeRaft, snapshot, checksOf, observedRank = () => ranks.wanted, ...forHandOver }: ServiceParts<Result, Checks>,
+  options: RaftOptions<Uint8Array, Result>,
+  { state$ = new ServerStates(), conditions = new Conditions(), ...wiring }: Wiring,
+  parts: ServiceParts<Result, Checks>,
 ): ReplicatedService<Result, Checks> => {
-  const network = withholdingSnapshots(options.network, () => checks.withholds())
-  const handOver = createHandOver({ ...forHandOver, observedRank: (id) => Math.max(checks.rankOf(id), observedRank(id)) })
-  // The groups of a host come and go by its plan, which must not wait.
-  const hooks: ServerHooks = { handOver, linger: options.group === undefined ? linger : undefined }
-  const raft = makeRaft({ ...options, ...hooks, network, forwardProposals: true })
+  const { makeRaft, store$, stopIfOutvoted, snapshot, checksOf, observedRank = () => ranks.wanted } = parts
+  const verdicts = { store$, state$, stopIfOutvoted }
+  const network = withholdingSnapshots(options.network, verdicts)
+  const handOver = createHandOver({ ...parts, conditions, observedRank: (id) => Math.max(rankByHash(verdicts, id), observedRank(id)) })
+  const raft = makeRaft(
+    { ...options, network, forwardProposals: true },
+    // The groups of a host come and go by its plan, which must not wait for one that lingers.
+    { ...wiring, state$, conditions, handOver, linger: options.group === undefined ? linger : undefined },
+  )
   const takeSnapshot = (): Observable<unknown> => shrinking(raft, snapshot)
-  const checks: Checks = checksOf({ raft, takeSnapshot })
-  handOver.conditions.follow(checks.condition$)
+  const checks = checksOf({ raft, takeSnapshot })
+  conditions.follow(checks.condition$)
   return { raft, takeSnapshot, checks }
 }

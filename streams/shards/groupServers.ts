@@ -5,7 +5,7 @@ import { areUsersTaken } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type KvServer, type KvServerOptions, kvServerOver } from '../kv/server/kvServer.js'
 import type { OtherGroups } from '../kv/server/shardLeases.js'
-import { createRaft } from '../raft/server/createRaft.js'
+import { createWiredRaft } from '../raft/server/createRaft.js'
 import { boundingUsers } from './users.js'
 
 /* The key/value servers of a sharded store, and what they need of the map. */
@@ -17,7 +17,7 @@ export const rootServer = (options: GroupOptions, map$: Observable<ShardMap>, ot
   // If this machine stops before, the change times out as `Indeterminate`.
   const usersTaken = (edition: number): Observable<unknown> => concat(map$, NEVER).pipe(first((shards) => areUsersTaken(shards, edition)))
   const server: KvServer = kvServerOver(
-    (given) => boundingUsers(createRaft(given), () => server.store(), options.maxCommandBytes),
+    (given, wiring) => boundingUsers(createWiredRaft(given, wiring), () => server.store(), options.maxCommandBytes),
     options,
     { usersTaken, others },
   )
@@ -26,7 +26,7 @@ export const rootServer = (options: GroupOptions, map$: Observable<ShardMap>, ot
 
 /** The server of any other group. */
 export const shardServer = (options: GroupOptions, map$: Observable<ShardMap>, others: OtherGroups): KvServer => {
-  const server: KvServer = kvServerOver(createRaft, options, { prefix$: defer(() => keysOf(options.group, map$, server)), others })
+  const server: KvServer = kvServerOver(createWiredRaft, options, { prefix$: defer(() => keysOf(options.group, map$, server)), others })
   return server
 }
 

@@ -1,43 +1,33 @@
-import { merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
-import { refusal } from '../../src/store/dispatch/outbox.js'
-import { signalIn } from '../base/abort.js'
-import { disposing, type Disposing } from '../base/dispose.js'
-import { optional, whole } from '../../src/options/checks.js'
-import type { HashAlarm } from '../service/hashCheck/alarm.js'
-import type { IterableObservable } from '../base/rx/iterable.js'
-import { present } from '../base/rx/present.js'
-import type { ChangesOptions } from '../raft/server/changes.js'
-import { closingCondition } from '../raft/server/closing.js'
-import { Conditions } from '../raft/server/conditions.js'
-import type { HandOverOptions } from '../raft/server/handOver.js'
-import { type createRaft, createStoreRaft } from '../raft/server/createRaft.js'
-import { defaultTuning } from '../raft/server/options.js'
-import type { Raft, StopReason } from '../raft/server/createRaft.js'
-import { stopped } from '../raft/sinks/stopped.js'
-import { warn } from '../base/warn.js'
-import { checkUser } from '../../src/store/format/users.js'
-import { stateChanges, type TimedChange } from './read/changes.js'
-import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
-import { createJobs, type StoreJobs } from './jobs/jobs.js'
-import { Runs } from './jobs/runs.js'
-import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
-import { watchCatchUp } from './read/caughtUp.js'
-import { type StoreQueries, storeQueries } from './read/queries.js'
-import { type StoreOptions, tunedStore } from './options.js'
-import { createSettling } from './dispatch/settling.js'
-import { ServerOutbox, tooManyBytes } from './dispatch/serverOutbox.js'
-import { attachInternals, type StoreInternals } from './internals.js'
-import { hasAppliedBatch, type StoreResult } from '../../src/store/log/replica.js'
-import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
-import { timeWarnings } from './lead/upkeep.js'
-import type { ActivationApi } from './versions/activation.js'
-import { isOutdated } from '../../src/store/reduce/conversions.js'
-import { manageVersions } from './versions/versions.js'
-import { createStoreReader, type StoreReader } from './read/storeReader.js'
-import { codeSkewWarnings, defaultStateLimit, sizeWarnings } from './log/warnings.js'
+import { identity, merge, type Observable, takeUntil } from 'rxjs'
+import type { StoreResult } from '../../src/store/log/replica.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
-import { outdatedProblem } from '../../src/store/format/problems.js'
+import type { State } from '../../src/store/values/state.js'
+import { disposing, type Disposing } from '../base/dispose.js'
+import { once } from '../base/once.js'
+import { IterableObservable } from '../base/rx/iterable.js'
+import type { ChangesOptions } from '../raft/server/changes.js'
+import { createStoreRaft, type Raft, type StopReason } from '../raft/server/createRaft.js'
+import type { MakeRaft } from '../raft/server/wiring.js'
+import type { HashAlarm } from '../service/hashCheck/alarm.js'
+import { type StoreClosing, storeClosing } from './closing.js'
+import { type Commands, createCommands } from './commands.js'
+import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
+import type { Dispatched, DispatchOptions } from './dispatch/dispatch.js'
+import { attachInternals, type StoreInternals } from './internals.js'
+import { transferAfterRuns } from './jobs/draining.js'
+import { createJobs, type Jobs, type StoreJobs } from './jobs/jobs.js'
+import { timeWarnings } from './lead/upkeep.js'
+import { codeSkewWarnings, sizeWarnings } from './log/warnings.js'
+import { type StoreOptions, type TunedStore, tunedStore } from './options.js'
+import { type CatchUp, watchCatchUp } from './read/caughtUp.js'
+import { stateChanges, type TimedChange } from './read/changes.js'
+import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
+import { type StoreQueries, storeQueries } from './read/queries.js'
+import { createStoreReader, type StoreReader } from './read/storeReader.js'
 import { createReplicatedStore, type ReplicatedStore } from './replicated.js'
+import type { ActivationApi } from './versions/activation.js'
+import { manageVersions, type Versions } from './versions/versions.js'
+import type { StoreWiring } from './wiring.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
@@ -106,121 +96,151 @@ export interface Store<S, Type extends string = string>
  */
 export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
-): Store<StateOf<Slices>, CommandTypeOf<Slices>> => storeOver(createStoreRaft, options)
+): Store<StateOf<Slices>, CommandTypeOf<Slices>> => storeOf(options, {})
 
-/** A command that has waited this long for `start()` causes a warning, and waits on. */
-const startWaitMs = 10_000
-
-const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler: SchedulerLike): Subscription =>
-  timer(startWaitMs, scheduler)
-    .pipe(takeUntil(stopped$))
-    .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
-
-/** Throws `InvalidOption`. */
-const checkDispatchOptions = (options: DispatchOptions | undefined): DispatchOptions => {
-  const signal = signalIn(options, 'user', 'version')
-  const { user, version } = options ?? {}
-  optional(checkUser)('user', user)
-  optional(checkMadeFor)('version', version)
-  return { signal, user, version }
-}
-
-const checkMadeFor = whole()
-
-interface DispatchContext
-  extends
-    Pick<ReplicatedStore, 'code' | 'checks'>,
-    Pick<StoreInternals, 'stopped$' | 'isClosing$' | 'maxCommandBytes'>,
-    Pick<StoreOptions<never>, 'heap' | 'maxStateBytes'> {
-  readonly store$: StoreInternals['replica$']
-  readonly outbox: ServerOutbox
-  readonly onDispatch: () => void
-}
-
-/** Checks each command, and adds it to the outbox unless this server must refuse it. */
-const createDispatch = (context: DispatchContext): StoreInternals['dispatchFrom'] => {
-  const { code, checks, store$, stopped$, isClosing$, outbox, maxCommandBytes, maxStateBytes, heap, onDispatch } = context
-  return (origin) =>
-    <V, E>(command: Command, callOptions?: DispatchOptions) => {
-      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
-      onDispatch()
-      if (checks.isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
-      const valid = code.rootReducer.validate(command, maxCommandBytes)
-      if (isClosing$.value && present(stopped$) === null) return new Dispatched<V, E>().end(stopped)
-      if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
-      const marked = origin ? { ...valid, sent: valid.sent && { ...valid.sent, origin } } : valid
-      return outbox.add(marked, signal, user, madeFor) as Dispatched<V, E>
-    }
-}
-
-/** What `openStore` shares with its store. */
-export type StoreWiring = Pick<HandOverOptions, 'conditions' | 'reports'>
-
-/** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
-export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
-  makeRaft: typeof createRaft<Uint8Array, StoreResult>,
+/** Puts a store together. Each part is made from the parts above it, and nothing runs before `start()`. */
+export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
-  { conditions = new Conditions(), reports }: StoreWiring = {},
+  wiring: StoreWiring,
+  makeRaft: MakeRaft<Uint8Array, StoreResult> = createStoreRaft,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { version, scheduler, onTrouble, heap, maxHistory, codeMonitor } = tuned
-  const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
-  const runs = new Runs(tuned.drainMs, scheduler)
-  const forHandOver = { conditions, reports, drainJobs: runs.drain.bind(runs) }
-  const { raft, code, machine, writes, checks, trialCache } = createReplicatedStore(makeRaft, { ...tuned, maxCommandBytes }, forHandOver)
-  const { rootReducer } = code
-  const { store$, isRestoring } = machine
-  const { clock } = writes
-  const { stopped$ } = raft
+  const replicated = createReplicatedStore(makeRaft, tuned, wiring)
+  const requests = requestsOf(replicated)
+  const versions = versionsOf({ tuned, replicated, requests }, wiring)
+  const commands = createCommands(tuned, replicated, requests.execute)
+  const parts = { tuned, replicated, requests, versions, commands }
+  // Jobs and queries call these two through the store itself, so a test that watches the store sees their calls too.
+  const calls = { dispatch: commands.dispatchFrom(), ...readsOf(parts) }
+  const queries = queriesOf(parts, calls)
+  const jobs = jobsOf(parts, calls)
+  const closer = storeClosing(tuned, wiring, { replicated, jobs, commands })
+  const store: Store<State> = Object.assign(calls, {
+    id: replicated.raft.id,
+    raft: raftForUsers(replicated, closer, wiring),
+    hashAlarm$: replicated.checks.alarm$,
+    start: once(() => start(parts)),
+    close: closer.close,
+    kill: closer.kill,
+    stopped$: closer.stopped$,
+    ...disposing(closer.close),
+    ...queries,
+    ...jobs.api,
+    ...versions.api,
+  })
+  return attachInternals(store as Store<StateOf<Slices>>, internalsOf(parts, jobs))
+}
+
+interface Parts {
+  readonly tuned: TunedStore
+  readonly replicated: ReplicatedStore
+  readonly requests: CatchUp
+  readonly versions: Versions
+  readonly commands: Commands
+}
+
+/** The two requests on which all else is built: get an entry into the log, and wait until the state is current. */
+const requestsOf = ({ raft, machine, writes }: ReplicatedStore): CatchUp =>
+  watchCatchUp({
+    execute: writes.executorOf(raft),
+    readIndex: machine.readIndexOf(raft),
+    inspect$: raft.inspect$,
+    isRestoring: machine.isRestoring,
+  })
+
+const versionsOf = ({ tuned, replicated, requests }: Omit<Parts, 'versions' | 'commands'>, { abstains }: StoreWiring): Versions => {
+  const { raft, code, machine, trialCache } = replicated
+  return manageVersions({ ...tuned, ...requests, raft, rootReducer: code.rootReducer, store$: machine.store$, trialCache, abstains })
+}
+
+type Reads = StoreReader<State> & LinearizableReads<State> & Pick<Store<State>, 'size' | 'changes'>
+
+const readsOf = ({ tuned, replicated, versions, commands: { outbox } }: Parts): Reads => {
+  const { version, maxHistory, maxReads, scheduler } = tuned
+  const { raft, code, machine, checks } = replicated
+  const { store$ } = machine
   const { served$, isStopped$ } = checks
-  const requests = { readIndex: machine.readIndexOf(raft), execute: writes.execute }
-  const { readIndex, execute, hasCaughtUp$, watch$ } = watchCatchUp({ ...requests, inspect$: raft.inspect$, isRestoring })
-  const versions = manageVersions({ ...tuned, raft, rootReducer, store$, execute, readIndex, trialCache, maxCommandBytes })
-  const dispatch = (command: Command): Dispatched => store.dispatch(command)
-  const isBusy = (): boolean => background !== undefined && outbox.size > 0
-  const { isClosing$, settleCommands } = createSettling({ ...tuned, raft, isBusy })
-  conditions.follow(closingCondition(raft.id, isClosing$))
-  const forJobs = { raft, rootReducer, store$, execute, clock, settled$: versions.settled$, isStopped$, dispatch, settleCommands }
-  const jobRunner = createJobs({ ...tuned, ...forJobs, runs })
-  const { jobs, dueReports } = jobRunner
-  const close = (): Observable<StopReason> => jobRunner.raft.close()
-  const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
-  const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
-  stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const served = { store$: served$, stopped$, hasCaughtUp$, readIndex, clock, scheduler, codeMonitor }
-  const reader = createStoreReader({ ...served, outbox, rootReducer, version, maxHistory }) as StoreReader<StateOf<Slices>>
-  let background: Subscription | undefined
-  let warning: Subscription | undefined
-  const onDispatch = (): unknown => background ?? (warning ??= warnOfStart(raft, scheduler))
-  const dispatchFrom = createDispatch({ ...tuned, code, checks, store$, stopped$, isClosing$, outbox, maxCommandBytes, onDispatch })
-  const store: Store<StateOf<Slices>> = {
-    id: raft.id,
-    raft: jobRunner.raft,
-    stopped$,
-    hashAlarm$: checks.alarm$,
-    start: () => {
-      warning?.unsubscribe()
-      raft.start()
-      const work$ = merge(writes.run(), outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft), watch$)
-      const warning$ = merge(timeWarnings(raft, store$), codeSkewWarnings(store$, scheduler), sizeWarnings(raft, store$, heap, scheduler))
-      background ??= merge(work$, warning$).pipe(takeUntil(stopped$)).subscribe(onTrouble)
-    },
-    size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
-    close,
-    kill: () => raft.kill(),
-    dispatch: dispatchFrom(),
-    changes: (callOptions) =>
-      stateChanges({ raft, code, store$, isStopped$, scheduler }, callOptions) as IterableObservable<TimedChange<StateOf<Slices>>>,
+  const reader = createStoreReader({
+    store$: served$,
+    stopped$: raft.stopped$,
+    outbox,
+    rootReducer: code.rootReducer,
+    version,
+    maxHistory,
+    scheduler,
+  })
+  return {
     ...reader,
     ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : reader.getState()), scheduler, maxReads }),
-    ...storeQueries({ ...served, getState: reader.getState, read: (select, callOptions) => store.read(select, callOptions) }),
-    ...(jobs as StoreJobs<StateOf<Slices>>),
-    ...versions.api,
-    ...disposing(close),
+    size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
+    changes: (options) => stateChanges({ raft, code, store$, isStopped$, scheduler }, options),
   }
-  const pageCounts = { pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }
-  const reads = { replica$: served$, hasCaughtUp$, readIndex, settledReadIndex: versions.readIndex, isRestoring }
-  const watched = { stopped$, isStopped$, isClosing$, dueReports, pageCounts, codeMonitor }
-  return attachInternals(store, { ...code, ...reads, ...watched, execute, dispatchFrom, clock, maxCommandBytes, scheduler })
 }
+
+const queriesOf = ({ tuned, replicated: { raft, writes, checks }, requests }: Parts, reads: Reads): StoreQueries<State> =>
+  storeQueries({
+    ...requests,
+    store$: checks.served$,
+    stopped$: raft.stopped$,
+    clock: writes.clock,
+    getState: reads.getState,
+    read: (select, options) => reads.read(select, options),
+    codeMonitor: tuned.codeMonitor,
+    scheduler: tuned.scheduler,
+  })
+
+const jobsOf = ({ tuned, replicated, requests, versions }: Parts, calls: Pick<Store<State>, 'dispatch'>): Jobs =>
+  createJobs({
+    ...tuned,
+    raft: replicated.raft,
+    runs: replicated.runs,
+    rootReducer: replicated.code.rootReducer,
+    store$: replicated.machine.store$,
+    clock: replicated.writes.clock,
+    isStopped$: replicated.checks.isStopped$,
+    settled$: versions.settled$,
+    execute: requests.execute,
+    dispatch: (command) => calls.dispatch(command),
+  })
+
+/** `store.raft` lets the runs of jobs end before it closes or hands over. The store's own parts use the plain server. */
+const raftForUsers = (
+  { raft, runs }: ReplicatedStore,
+  { closeRaft }: StoreClosing,
+  { watchRestores = identity }: StoreWiring,
+): typeof raft => ({
+  ...raft,
+  close: closeRaft,
+  ...disposing(closeRaft),
+  transferLeadership: transferAfterRuns(raft, runs),
+  restore$: new IterableObservable(watchRestores(raft.restore$)),
+})
+
+/** Starts the server, and the background work that lasts until the server stops. That work emits only warnings. */
+const start = ({ tuned: { heap, onTrouble, scheduler }, replicated, requests, versions, commands }: Parts): void => {
+  const { raft, machine, writes, checks } = replicated
+  const { store$ } = machine
+  commands.onStart()
+  raft.start()
+  const work$ = merge(writes.run(raft), commands.outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft), requests.watch$)
+  const warning$ = merge(timeWarnings(raft, store$), codeSkewWarnings(store$, scheduler), sizeWarnings(raft, store$, heap, scheduler))
+  merge(work$, warning$).pipe(takeUntil(raft.stopped$)).subscribe(onTrouble)
+}
+
+const internalsOf = ({ tuned, replicated, requests, versions, commands }: Parts, { dueReports }: Jobs): StoreInternals => ({
+  ...replicated.code,
+  ...requests,
+  replica$: replicated.checks.served$,
+  isStopped$: replicated.checks.isStopped$,
+  isRestoring: replicated.machine.isRestoring,
+  clock: replicated.writes.clock,
+  stopped$: replicated.raft.stopped$,
+  settledReadIndex: versions.readIndex,
+  dispatchFrom: commands.dispatchFrom,
+  isClosing$: commands.isClosing$,
+  dueReports,
+  pageCounts: { pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} },
+  codeMonitor: tuned.codeMonitor,
+  maxCommandBytes: tuned.maxCommandBytes,
+  scheduler: tuned.scheduler,
+})

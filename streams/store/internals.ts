@@ -65,5 +65,5 @@ export const internalsOfStore = (store: unknown): StoreInternals => {
 }
 
 /** The slices in the state that the code of this store lacks. */
-export const missingSlicesOf = ({ replica$, rootReducer }: StoreInternals): ReadonlyArray<string> =>
+export const missingSlicesOf = ({ replica$, rootReducer }: Pick<StoreInternals, 'replica$' | 'rootReducer'>): ReadonlyArray<string> =>
   Object.keys(replica$.value.state).filter((name) => !Object.hasOwn(rootReducer.initial, name))

@@ -1,14 +1,14 @@
 import { defaultHashCheckMs } from '../service/hashCheck/checking.js'
-import { check, type Check, flag, fn, oneOf, optional, orNull, record, whole } from '../../src/options/checks.js'
+import { check, type Check, flag, fn, having, oneOf, optional, orNull, record, whole } from '../../src/options/checks.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../../src/options/given.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { checkSpelling } from '../../src/options/misspelt.js'
 import { defaultClock, withClock } from '../base/time/defaultClock.js'
-import type { RaftOptions } from '../raft/server/options.js'
+import { defaultTuning, type RaftOptions } from '../raft/server/options.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
-import { warn, warnOfMisspelling } from '../base/warn.js'
+import { warn, warnOfMisspelling, withValidHooks } from '../base/warn.js'
 import type { Migration } from '../../src/store/versions/migration.js'
 import type { StoreResult } from '../../src/store/log/replica.js'
 import type { CommandMigration } from '../../src/store/reduce/conversions.js'
@@ -118,6 +118,21 @@ const migrationsOf =
 
 export const defaultDrainMs = 5_000
 
+const hooks = {
+  heap: having('warningAt', 'checkRoom', 'checkRoomForSnapshot'),
+  codeMonitor: having('watchReducers', 'watchQuery', 'watchView', 'watchJob'),
+  onEvent: fn,
+  holdsVersion: flag,
+}
+
+/** Leaves out each key of the program's that only has the name of an internal option. */
+export const withValidStoreHooks = <O extends object>(options: O, log = warn): O => {
+  record('options', options)
+  return withValidHooks(options, hooks, log)
+}
+
+export type TunedStore = ReturnType<typeof tunedStore>
+
 /** Fills in the defaults and checks the options; `createRaft` checks its own. Throws `InvalidOption`. */
 export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(options: StoreOptions<Slices>) => {
   const defaults = {
@@ -139,7 +154,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     scheduler: defaultClock,
     step: checkedStep,
   }
-  const tuned = withClock(withDefaults(defaults, options))
+  const tuned = withClock(withDefaults(defaults, withValidStoreHooks(options)))
   checkSpelling(options, ['slices', 'maxStateBytes'])
   warnOfMisspelling(options, ['forgetAfterMs'])
   const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
@@ -157,5 +172,6 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   flag('stopIfOutvoted', tuned.stopIfOutvoted)
   migrationsOf(version)('migrations', migrations)
   migrationsOf(version)('commandMigrations', tuned.commandMigrations)
-  return tuned
+  const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
+  return { ...tuned, maxCommandBytes, maxReads }
 }

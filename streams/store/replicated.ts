@@ -1,12 +1,16 @@
 import { enablePatches } from 'immer'
+import { Hot } from '../base/rx/hotInternals.js'
 import { replicatedService } from '../service/replicatedService.js'
-import type { createRaft } from '../raft/server/createRaft.js'
 import type { Raft } from '../raft/server/createRaft.js'
-import type { Conditions } from '../raft/server/conditions.js'
-import type { HandOverOptions } from '../raft/server/handOver.js'
+import { Conditions } from '../raft/server/conditions.js'
+import { ServerStates } from '../raft/server/milestones.js'
+import type { MakeRaft } from '../raft/server/wiring.js'
+import { missingSlicesOf } from './internals.js'
+import { Runs } from './jobs/runs.js'
+import type { StoreWiring } from './wiring.js'
 import { rankByClock, wrongClockCondition } from './lead/wrongClock.js'
 import { createStoreMachine, type StoreMachine } from './log/machine.js'
-import type { tunedStore } from './options.js'
+import type { TunedStore } from './options.js'
 import { RootReducer } from '../../src/store/reduce/rootReducer.js'
 import type { ReducedBatch, StoreResult } from '../../src/store/log/replica.js'
 import { keepCursorsCompatible } from '../../src/store/log/former/cursors.js'
@@ -14,7 +18,7 @@ import { type StateChecks, stateChecks } from './log/stateChecks.js'
 import { warnOfMissingBranches } from './versions/branches.js'
 import { createTrialCache, type TrialCache } from './versions/trialCache.js'
 import { defaultStateLimit, timeReducers } from './log/warnings.js'
-import { createWritePath, type WritePath } from './writes.js'
+import { createWritePath, type WriteOptions, type WritePath } from './writes.js'
 import type { AppCode } from '../../src/store/versions/migration.js'
 
 /** A Raft server with the state machine of a store, its write path, and its hash checks. */
@@ -25,56 +29,57 @@ export interface ReplicatedStore {
   readonly writes: WritePath
   readonly checks: StateChecks
   readonly trialCache: TrialCache
+  readonly conditions: Conditions
+  /** The runs of its jobs, which a hand-over lets end. */
+  readonly runs: Runs
 }
 
 export const createReplicatedStore = (
-  makeRaft: typeof createRaft<Uint8Array, StoreResult>,
-  options: ReturnType<typeof tunedStore> & {
-    readonly maxCommandBytes: number
-    readonly createMachine?: typeof createStoreMachine
-  },
-  forHandOver: HandOverOptions & { readonly conditions: Conditions },
+  makeRaft: MakeRaft<Uint8Array, StoreResult>,
+  options: TunedStore,
+  wiring: StoreWiring,
 ): ReplicatedStore => {
-  const { slices, version, migrations, commandMigrations, scheduler, snapshots, onTrouble, heap } = options
+  const { version, holdsVersion, stopIfOutvoted, snapshots, drainMs, heap, scheduler } = options
+  const { state$ = new ServerStates(), conditions = new Conditions() } = wiring.shared ?? {}
+  const { code, machine, timed, trialCache, reducedHere } = machineOf(options, wiring)
+  const { stateMachine, store$, take, check, readStored, isRestoring, mayHash$ } = machine
+  const leading = { reduces$: conditions.reduces$, defaultMaxStateBytes: defaultStateLimit(heap), reducedHere, timed }
+  const writes = createWritePath({ ...options, ...code, ...leading, state$, machine })
+  const runs = new Runs(drainMs, scheduler)
+  const countMissingSlices = (): number => missingSlicesOf({ replica$: store$, rootReducer: code.rootReducer }).length
+  const { raft, checks } = replicatedService(
+    { ...options, stateMachine, stateMachineVersion: version, snapshots: { ...snapshots, take, check, readStored } },
+    { ...wiring.shared, state$, conditions, isPatient: writes.isPatient, store: { beside: writes.beside, holdsVersion } },
+    {
+      makeRaft,
+      store$,
+      stopIfOutvoted,
+      reports: wiring.reporting?.({ isRestoring, countMissingSlices }),
+      observedRank: (id) => rankByClock(writes.clock, id),
+      drainJobs: (transfer) => runs.drain(transfer),
+      snapshot: () => machine.write(store$.value, scheduler),
+      checksOf: (service) => stateChecks({ ...options, ...service, store$, isRestoring, mayHash$ }),
+    },
+  )
+  conditions.follow(wrongClockCondition(raft, writes.clock))
+  return { raft, code, machine, writes, checks, trialCache, conditions, runs }
+}
+
+type MachineParts = Pick<ReplicatedStore, 'code' | 'machine' | 'trialCache'> & Pick<WriteOptions, 'timed' | 'reducedHere'>
+
+/** The state machine. It reuses what this server has computed already: a trial of a migration, or a reduced batch. */
+const machineOf = (options: TunedStore, { createMachine = createStoreMachine }: StoreWiring): MachineParts => {
+  const { slices, version, migrations, commandMigrations, codeMonitor, heap, onTrouble, scheduler } = options
   enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
   const code = { rootReducer: new RootReducer(slices), version, migrations, commandMigrations }
   const trialCache = createTrialCache()
   const reducedHere = Object.create(null) as Record<string, ReducedBatch>
   const reduce = warnOfMissingBranches(code, onTrouble)
-  const timing = timeReducers(options.codeMonitor?.watchReducers(reduce) ?? reduce, scheduler, onTrouble, (ms) => machine.countAsReplay(ms))
+  const spentMs$ = new Hot<number>()
+  const timed = timeReducers(codeMonitor?.watchReducers(reduce) ?? reduce, scheduler, onTrouble, (ms) => spentMs$.next(ms))
   const shortcuts = { migrate: trialCache.finish, reducedHere: (id: string) => reducedHere[id] }
-  const { createMachine = createStoreMachine } = options
-  const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
-  const { stateMachine, store$, take, check, readStored, isRestoring, mayHash$ } = machine
-  store$.subscribe(keepCursorsCompatible)
-  const defaultMaxStateBytes = defaultStateLimit(heap)
-  const writes: WritePath = createWritePath({
-    ...options,
-    ...code,
-    defaultMaxStateBytes,
-    raft: () => raft,
-    machine,
-    reducedHere,
-    timed: timing,
-    reduces$: forHandOver.conditions.reduces$,
-  })
-  const { raft, checks } = replicatedService(
-    {
-      ...options,
-      ...writes.hooks,
-      isStore: true,
-      stateMachineVersion: version,
-      stateMachine,
-      snapshots: { ...snapshots, take, check, readStored },
-    },
-    {
-      ...forHandOver,
-      observedRank: (id) => rankByClock(writes.clock, id),
-      makeRaft,
-      snapshot: () => machine.write(store$.value, scheduler),
-      checksOf: (service) => stateChecks({ ...options, ...service, store$, isRestoring, mayHash$ }),
-    },
-  )
-  forHandOver.conditions.follow(wrongClockCondition(raft, writes.clock))
-  return { raft, code, machine, writes, checks, trialCache }
+  const machine = createMachine({ ...code, ...shortcuts, heap, reduce: timed.reduce }, scheduler)
+  spentMs$.subscribe((ms) => machine.countAsReplay(ms))
+  machine.store$.subscribe(keepCursorsCompatible)
+  return { code, machine, timed, trialCache, reducedHere }
 }

@@ -19,8 +19,7 @@ import { supports } from '../../src/store/format/formats.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../src/store/log/replica.js'
 import { isPaused } from '../../src/store/versions/rollout.js'
 import { changesOf } from '../base/rx/hotInternals.js'
-import { currentServer, milestonesOf } from '../raft/server/milestones.js'
-import type { StoreHooks } from '../raft/server/createRaft.js'
+import { milestonesOf, type ServerStates } from '../raft/server/milestones.js'
 import { defaultTuning, type Tuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { createExecutor, type Execute } from './dispatch/executor.js'
@@ -34,12 +33,13 @@ import { reduceWhileLeading } from './lead/lead.js'
 import { proposeSweeps } from './lead/sweeping.js'
 import { createElectionGrace } from './lead/electionGrace.js'
 import { dutyTriggers, ownFieldWarnings, performDuties } from './lead/upkeep.js'
-import { bothBeside } from '../raft/loop/sources.js'
+import { type Beside, bothBeside } from '../raft/loop/sources.js'
 import { storeMilestones } from './log/milestones.js'
 
+type StoreRaft = Raft<Uint8Array, StoreResult>
+
 export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
-  /** The Raft server is made later, with the hooks. */
-  readonly raft: () => Raft<Uint8Array, StoreResult>
+  readonly state$: ServerStates
   readonly machine: Pick<StoreMachine, 'store$' | 'result$' | 'isRestoring' | 'write'>
   readonly reducedHere: Record<string, ReducedBatch>
   /** False while a condition of this replica forbids reducers. Emits at once. */
@@ -53,18 +53,20 @@ export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electi
 
 /** Wires up a server's writes: it sends batches to the leader, and while it leads, it reduces and proposes them. */
 export interface WritePath {
-  readonly hooks: Required<Pick<StoreHooks, 'beside' | 'isPatient'>>
-  readonly execute: Execute
+  /** The Raft server is made from these two, and then given to the functions below. */
+  readonly beside: Beside
+  readonly isPatient: () => boolean
+  readonly executorOf: (raft: StoreRaft) => Execute
   readonly clock: ClockCheck
   /** Subscribe to it before anything is executed. Emits warnings. */
-  readonly run: () => Observable<string>
+  readonly run: (raft: StoreRaft) => Observable<string>
 }
 
 export const createWritePath = (options: WriteOptions): WritePath => {
-  const { raft, machine, scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = options
+  const { machine, scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = options
   const { maxUncommittedBytes = defaultTuning.maxUncommittedBytes } = options
   const { store$, result$, isRestoring } = machine
-  const server = (): Server | null => currentServer(raft().state$)
+  const server = (): Server | null => options.state$.current
   const channel = createBatchChannel(server)
   const clock = new ClockCheck(server, scheduler)
   const route$ = new ReplaySubject<Route | null>(1)
@@ -80,8 +82,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   const isReducible = (replica: ReplicaState): boolean =>
     supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)
 
-  const run = (): Observable<string> => {
-    const state$ = milestonesOf(raft().state$)
+  const run = (raft: StoreRaft): Observable<string> => {
+    const state$ = milestonesOf(raft.state$)
     const isCurrent$ = combineLatest([state$, store$]).pipe(
       changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
       shareReplay({ bufferSize: 1, refCount: true }),
@@ -89,15 +91,15 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     const mayReduce$ = combineLatest([isCurrent$, options.reduces$, dutyTriggers(store$)]).pipe(
       map(([isCurrent, reduces]) => isCurrent && reduces && isReducible(store$.value)),
     )
-    const leader = { ...options, ...options.timed, raft: raft(), store$, clock }
+    const leader = { ...options, ...options.timed, raft, store$, clock }
     return merge(
       // The leader listens before its own dispatchers learn that it leads.
       reduceWhileLeading({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
       performDuties({ ...leader, isCurrent$ }),
       proposeSweeps({ ...leader, isCurrent$ }),
-      compactAfterSweeps(raft(), machine, scheduler),
+      compactAfterSweeps(raft, machine, scheduler),
       ownFieldWarnings(options, store$, scheduler),
-      wrongClockWarnings(raft(), clock, scheduler),
+      wrongClockWarnings(raft, clock, scheduler),
       routes(state$, store$).pipe(
         tap((route) => route$.next(route)),
         ignoreElements(),
@@ -106,8 +108,9 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   }
   return {
     clock,
-    hooks: { beside: bothBeside(clock, bothBeside(channel, grace))!, isPatient: grace.isPatient },
-    execute: createExecutor({ propose: (entry) => raft().propose(entry), submit, store$, scheduler }),
+    beside: bothBeside(clock, bothBeside(channel, grace))!,
+    isPatient: grace.isPatient,
+    executorOf: (raft) => createExecutor({ propose: (entry) => raft.propose(entry), submit, store$, scheduler }),
     run,
   }
 }

@@ -4,7 +4,7 @@ import { anonymous, key, type KvCommand } from '../../src/kv/index.js'
 import { hashingKeys } from '../../src/kv/keysHash.js'
 import { paced } from '../../streams/service/hashCheck/paced.js'
 import { memoryNetwork, memoryStorage, VirtualScheduler } from '../../streams/index.js'
-import { createRaft } from '../../streams/raft/server/createRaft.js'
+import { createWiredRaft } from '../../streams/raft/server/createRaft.js'
 import { kvServerOver } from '../../streams/kv/server/kvServer.js'
 import { bytes, ids, record, virtualCluster } from '../kvService/cluster.js'
 import { differingReplica } from '../mutations/scenarios/differingReplica.js'
@@ -39,7 +39,7 @@ describe('a healthy cluster', () => {
     const scheduler = new VirtualScheduler()
     const network = memoryNetwork({ scheduler })
     const options = { id: 'n1', network: network.join('n1'), storage: memoryStorage(['n1']), scheduler, hashCheckMs: 100 }
-    const server = kvServerOver((given) => createRaft({ ...given, stateMachineVersion: 6 }), options)
+    const server = kvServerOver((given, wiring) => createWiredRaft({ ...given, stateMachineVersion: 6 }, wiring), options)
     server.start()
     scheduler.runUntil(2_000)
     server.submit(put('a', 'b'))

@@ -24,12 +24,15 @@ const refusing: Codec<Tickets> = {
 
 const serverHeldUpBy =
   (isApplying$: Observable<boolean>): typeof createScanServer =>
-  (options, createServer) =>
-    createScanServer(options, (given) =>
-      createServer({
-        ...given,
-        ...(typeof given.stateMachine === 'function' && { stateMachine: heldUp(given.stateMachine, isApplying$) }),
-      }),
+  (options, wiring, createServer) =>
+    createScanServer(options, wiring, (given, ofScan) =>
+      createServer(
+        {
+          ...given,
+          ...(typeof given.stateMachine === 'function' && { stateMachine: heldUp(given.stateMachine, isApplying$) }),
+        },
+        ofScan,
+      ),
     )
 
 export const openScanShop: OpenShop = async ({ platform, options, release, isApplying$ }) => {

@@ -6,11 +6,11 @@ import { answer } from '../../src/store/reduce/reply.js'
 import { present } from '../../streams/base/rx/present.js'
 import { storeAnswers } from '../../streams/open/admin/storeAnswers.js'
 import { openStoreOn } from '../../streams/open/open.js'
-import { createRaft } from '../../streams/raft/server/createRaft.js'
-import { storeOver, type StoreWiring } from '../../streams/store/createStore.js'
+import { createWiredRaft } from '../../streams/raft/server/createRaft.js'
+import type { MakeRaft } from '../../streams/raft/server/wiring.js'
+import { storeOf } from '../../streams/store/createStore.js'
 import { slice } from '../../streams/store/define/slice.js'
 import type { createStoreMachine } from '../../streams/store/log/machine.js'
-import type { StoreOptions } from '../../streams/store/options.js'
 import type { AnySlices } from '../../streams/testing/app/application.js'
 import { heldUp } from '../../streams/testing/app/cluster/replica.js'
 import { type OpenShop, rightPrice } from './application.js'
@@ -43,14 +43,15 @@ export const openStoreShop: OpenShop = async ({ platform, options, release, isAp
   let machine: ReturnType<typeof createStoreMachine>
   const mustStop = (): boolean => stopIfOutvoted && isOutvoted(machine.store$.value.hashCheck, present(store.raft.state$)!)
   const [main, side] = [deskOf('main', mustStop), deskOf('side', mustStop)]
-  const makeRaft: typeof createRaft<Uint8Array, StoreResult> = (given) =>
-    createRaft({ ...given, ...(typeof given.stateMachine === 'function' && { stateMachine: heldUp(given.stateMachine, isApplying$) }) })
-  const createStore = (given: StoreOptions<AnySlices> & { readonly createMachine?: typeof createStoreMachine }, wiring: StoreWiring) => {
-    const watched: typeof given = { ...given, createMachine: (...parts) => (machine = given.createMachine!(...parts)) }
-    return storeOver(makeRaft, watched, wiring)
-  }
+  const makeRaft: MakeRaft<Uint8Array, StoreResult> = (given, wiring) =>
+    createWiredRaft(
+      { ...given, ...(typeof given.stateMachine === 'function' && { stateMachine: heldUp(given.stateMachine, isApplying$) }) },
+      wiring,
+    )
+  const watchedStore: typeof storeOf<AnySlices> = (given, wiring) =>
+    storeOf(given, { ...wiring, createMachine: (...parts) => (machine = wiring.createMachine!(...parts)) }, makeRaft)
   const store = await openStoreOn<AnySlices>(
-    { ...platform, createStore },
+    { ...platform, storeOf: watchedStore },
     { ...options, slices: lacksSlice ? { side } : { main, side }, stopIfOutvoted, hashCheckMs },
   )
   const desks = () => Object.values(machine.store$.value.state) as ReadonlyArray<Desk>

@@ -167,6 +167,17 @@ describe('openStore over TCP and real disks', () => {
     expect(lines.filter((line) => line.includes('ignores'))).toEqual(warnings)
   })
 
+  it('openStore names all options that it ignores in one warning', async () => {
+    const lines: string[] = []
+    const more = { keepMs: 1, größe: 2, stateMachine: 3, constructor: 4, archive: undefined, heartbeatMs: 50, drainMs: 9, heal: false }
+    opened.push(
+      await openStore({ ...more, id: 'n1', peers: 'local', data: root, slices: { counter }, log: ({ message }) => lines.push(message) }),
+    )
+    expect(lines.filter((line) => line.includes('ignores'))).toEqual([
+      expect.stringContaining('ignores keepMs, größe, stateMachine, constructor.'),
+    ])
+  })
+
   it('finishes a directory that a crash left half made, and removes nothing else', async () => {
     const fill = (id: string, record: object | null): void => {
       mkdirSync(join(root, id, 'lost+found'), { recursive: true })

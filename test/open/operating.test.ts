@@ -9,9 +9,9 @@ import { buffer } from 'node:stream/consumers'
 import { BehaviorSubject, filter, firstValueFrom, interval, lastValueFrom, map, of } from 'rxjs'
 import { json, type Snapshot, type StateMachine } from '../../streams/index.js'
 import { openRaft, openStore, restoreReplica } from '../../streams/node.js'
+import { storeOf } from '../../streams/store/createStore.js'
 import { openStoreOn } from '../../streams/open/open.js'
 import { type FileSystem, nodeFileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
-import { createStore } from '../../streams/store/createStore.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter, ids } from '../store/cluster.js'
@@ -149,7 +149,7 @@ it('a leader whose disk is full hands over, and goes on when there is room', asy
   const stores = await Promise.all(
     ids.map((id) => {
       const write: FileSystem['write'] = (...args) => (full.has(id) ? args[5](noSpace) : nodeFileSystem.write(...args))
-      return openStoreOn({ createStore, disk: { fileSystem: { ...nodeFileSystem, write } } }, { ...options, id, data: join(root, id) })
+      return openStoreOn({ storeOf, disk: { fileSystem: { ...nodeFileSystem, write } } }, { ...options, id, data: join(root, id) })
     }),
   )
   opened.push(...stores)
@@ -167,9 +167,9 @@ it('a leader whose disk is full hands over, and goes on when there is room', asy
 
 it('the metrics of a store show a hash alarm', async () => {
   const hashAlarm$ = new BehaviorSubject<object | null>(null)
-  const alarmed: typeof createStore<{ counter: typeof counter }> = (options) => Object.assign(createStore(options), { hashAlarm$ })
+  const alarmed: typeof storeOf<{ counter: typeof counter }> = (...given) => Object.assign(storeOf(...given), { hashAlarm$ })
   const store = await openStoreOn(
-    { createStore: alarmed },
+    { storeOf: alarmed },
     { id: 'n1', peers: 'local', data: join(root, 'n1'), log: null, slices: { counter } },
   )
   opened.push(store)

@@ -1,8 +1,9 @@
 import * as t from 'io-ts'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
-import { createStore, type Store } from '../../streams/store/createStore.js'
+import { type Store, storeOf } from '../../streams/store/createStore.js'
 import type { StoreOptions } from '../../streams/store/options.js'
+import type { StoreWiring } from '../../streams/store/wiring.js'
 import { reducer } from '../../src/store/reduce/reducer.js'
 import { slice, type StateOf } from '../../streams/store/define/slice.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
@@ -51,9 +52,9 @@ export const storeCluster = <S extends Slices>(slices: S, options: Partial<Store
   /** By the server: changes the entries that it receives, from its next start on. */
   const tamperers = new Map<string, (text: string) => string>()
 
-  const make = (id: string, own: Partial<StoreOptions<S>> = {}): Store<StateOf<S>> => {
+  const make = (id: string, own: Partial<StoreOptions<S>> = {}, wiring: StoreWiring = {}): Store<StateOf<S>> => {
     const joined = tamperers.has(id) ? tampering(network.join(id), tamperers.get(id)!) : network.join(id)
-    const store = createStore({ slices, storage: disks.get(id)!, scheduler, ...options, ...own, id, network: joined, random })
+    const store = storeOf({ slices, storage: disks.get(id)!, scheduler, ...options, ...own, id, network: joined, random }, wiring)
     stores.set(id, store)
     return store
   }

@@ -20,9 +20,9 @@ import type { KvStore } from '../../../src/kv/store.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import { commandVersion } from '../../../src/kv/versions.js'
-import { createRaft, type Raft, type StopReason } from '../../raft/server/createRaft.js'
-import type { Conditions } from '../../raft/server/conditions.js'
+import { createWiredRaft, type Raft, type StopReason } from '../../raft/server/createRaft.js'
 import { reporting } from '../../raft/server/reports.js'
+import type { MakeRaft, SharedWiring } from '../../raft/server/wiring.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
@@ -133,7 +133,7 @@ export interface KvServer extends Disposing {
  * const client = createClient({ transport: memoryTransport(servers), endpoints: cluster })
  * await client.put('greeting', 'hello')
  */
-export const createKvServer = (options: KvServerOptions): KvServer => kvServerOver(createRaft, options)
+export const createKvServer = (options: KvServerOptions): KvServer => kvServerOver(createWiredRaft, options)
 
 /** The services that a group of a sharded store needs from the other groups. */
 export interface Sharding {
@@ -147,9 +147,9 @@ export interface Sharding {
 
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const kvServerOver = (
-  makeRaft: typeof createRaft<Uint8Array, KvResult>,
+  makeRaft: MakeRaft<Uint8Array, KvResult>,
   options: KvServerOptions,
-  { prefix$, usersTaken, others, conditions }: Sharding & { readonly conditions?: Conditions } = {},
+  { prefix$, usersTaken, others, ...wiring }: Sharding & SharedWiring = {},
 ): KvServer => {
   const tuned = tunedKvServer(options)
   const { scheduler, maxBatchReplyBytes } = tuned
@@ -171,7 +171,15 @@ export const kvServerOver = (
       stateMachine,
       snapshots,
     },
-    { makeRaft, snapshot, conditions, reports, checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }) },
+    wiring,
+    {
+      makeRaft,
+      store$,
+      stopIfOutvoted: true,
+      snapshot,
+      reports,
+      checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }),
+    },
   )
   const store = (): KvStore => store$.value
   const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken, others)

@@ -6,6 +6,7 @@ import {
   endWith,
   ignoreElements,
   merge,
+  type MonoTypeOperatorFunction,
   type Observable,
   of,
   repeat,
@@ -15,19 +16,17 @@ import {
   takeUntil,
   timer,
 } from 'rxjs'
-import type { Server } from '../../../src/raft/state/server.js'
-import type { Unarchived } from '../../../src/store/archive/progress.js'
-import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { disposing } from '../../base/dispose.js'
-import { IterableObservable } from '../../base/rx/iterable.js'
 import { present } from '../../base/rx/present.js'
 import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
+import type { ServerStates } from '../../raft/server/milestones.js'
 import { countSubscribers } from '../../raft/server/warnings.js'
+import type { Snapshot } from '../../raft/stateMachine/stateMachine.js'
 import type { OpenStorage, SnapshotStorage, Storage } from '../../raft/storage/storage.js'
 import type { Store } from '../../store/createStore.js'
 import { internalsOfStore } from '../../store/internals.js'
 import type { createStoreMachine, StoreMachine } from '../../store/log/machine.js'
+import type { Backlog } from '../archive/archiving.js'
 import { type IndexedSnapshots, indexedSnapshots, type IndexedSnapshotsOptions } from './indexedSnapshots.js'
 import type { RestartFile } from './restartFile.js'
 import { RestartSnapshots } from './restartSnapshots.js'
@@ -36,16 +35,15 @@ import { restoringMachine } from './restoringMachine.js'
 type RestartedStore = Pick<Store<unknown>, 'raft' | 'hashAlarm$'>
 
 export interface QuickRestartsOptions extends IndexedSnapshotsOptions {
-  /** The store is made later, from the storage and the state machine that this class offers. */
-  readonly store: () => RestartedStore
+  readonly state$: ServerStates
   readonly storage: Storage
   readonly restartFile: RestartFile
   /** Emits when the log or Raft's snapshot waits for space. */
   readonly diskFull$: Observable<unknown>
   /** A store that says when to take snapshots takes no others. */
   readonly snapshots?: { readonly everyEntries?: number; readonly everyBytes?: number } | undefined
-  /** Returns null while the archive needs a replay at the next start. */
-  readonly unarchived: () => Unarchived | null
+  /** Left out: the store has no archive. */
+  readonly backlog?: Backlog | undefined
   /** The snapshot of `close()` is given up after this time, counted from the call. */
   readonly drainMs: number
 }
@@ -57,7 +55,7 @@ const cleanUpMs = 300
 export class QuickRestarts {
   private readonly snapshots: IndexedSnapshots
   private readonly restarts: RestartSnapshots
-  private readonly skipped = new WeakMap<ReplicaState, Unarchived>()
+  private readonly store$ = new ReplaySubject<RestartedStore>(1)
   /** Emits the snapshots of Raft's storage once that is open. */
   private readonly stored$ = new ReplaySubject<SnapshotStorage>(1)
   private machine: StoreMachine | undefined
@@ -74,20 +72,17 @@ export class QuickRestarts {
     this.machine = restoringMachine(config, scheduler, {
       snapshots: this.snapshots,
       restarts: this.restarts,
-      server: () => this.server,
+      server: () => this.options.state$.value!,
       readBytes: (...range) =>
         this.stored$.pipe(
           take(1),
           concatMap((stored) => stored.read(...range)),
         ),
       needsBytes: () => this.needsBytes(),
-      onRestart: ({ replica, unarchived }) => this.skipped.set(replica, unarchived),
+      onRestart: ({ replica, unarchived }) => this.options.backlog?.restore(replica, unarchived),
     })
     return this.machine
   }
-
-  /** The entries in a restart snapshot that the archive may lack. */
-  readonly unarchivedIn = (replica: ReplicaState): Unarchived | undefined => this.skipped.get(replica)
 
   /** The files are touched only while this storage holds the lock of their directory. */
   readonly storage: Storage = {
@@ -102,38 +97,32 @@ export class QuickRestarts {
       ),
   }
 
-  /** Call it before the store starts. */
-  attach(): void {
-    const { raft } = this.store
-    const closeRaft = raft.close.bind(raft)
-    const close: typeof closeRaft = () => {
-      this.closedAt ??= this.options.scheduler.now()
-      return closeRaft()
-    }
-    const restores = countSubscribers(raft.restore$)
-    this.needsBytes = restores.isObserved
-    Object.assign(raft, { close, ...disposing(close), restore$: new IterableObservable(restores.stream$) })
+  /** A program that subscribes to `restore$` needs the bytes of each snapshot. */
+  readonly watchRestores: MonoTypeOperatorFunction<Snapshot> = (restore$) => {
+    const { stream$, isObserved } = countSubscribers(restore$)
+    this.needsBytes = isObserved
+    return stream$
   }
 
-  private get store(): RestartedStore {
-    return this.options.store()
+  readonly onClose = (): void => {
+    this.closedAt ??= this.options.scheduler.now()
   }
 
-  private get server(): Server {
-    return present(this.store.raft.state$)!
-  }
-
-  private get replica(): ReplicaState {
-    return internalsOfStore(this.store).replica$.value
-  }
+  readonly attach = (store: RestartedStore): void => this.store$.next(store)
 
   /** Emits when the server has left its cluster, and only its storage is still open. */
   private readonly closing$ = new ReplaySubject<void>(1)
 
-  /** It polls, so that a command costs nothing here. */
-  private readonly upkeep$: Observable<never> = defer(() => {
+  private readonly upkeep$: Observable<never> = this.store$.pipe(
+    take(1),
+    concatMap((store) => this.upkeep(store)),
+    share({ resetOnComplete: false }),
+  )
+
+  /** Writes each restart snapshot that is due, and a last one at `close()`. It polls, so a command costs nothing. */
+  private upkeep(store: RestartedStore): Observable<never> {
     const { scheduler, drainMs } = this.options
-    const pause$ = this.store.raft.state$.pipe(
+    const pause$ = store.raft.state$.pipe(
       take(1),
       concatMap(({ settings }) => timer(settings.electionTimeoutMs.max, scheduler)),
       takeUntil(this.closing$),
@@ -145,21 +134,23 @@ export class QuickRestarts {
         return leftMs <= 0 || runsOnFakeTimers(scheduler) ? of(0) : merge(timer(leftMs, scheduler), whenTimeStandsStill(scheduler))
       }),
     )
-    const running$ = this.tend(false).pipe(repeat({ delay: () => pause$ }))
-    return concat(pause$, running$, this.tend(true)).pipe(ignoreElements(), takeUntil(deadline$))
-  }).pipe(share({ resetOnComplete: false }))
+    const running$ = this.tend(store, false).pipe(repeat({ delay: () => pause$ }))
+    return concat(pause$, running$, this.tend(store, true)).pipe(ignoreElements(), takeUntil(deadline$))
+  }
 
-  private tend(isClosing: boolean): Observable<never> {
+  private tend(store: RestartedStore, isClosing: boolean): Observable<never> {
     const { restarts, options } = this
+    const { backlog = { unarchived: () => [] } } = options
     const isSet = (options.snapshots?.everyEntries ?? options.snapshots?.everyBytes) !== undefined
     return defer(() => {
-      const { server, replica } = this
-      const { isRestoring, hasCaughtUp$ } = internalsOfStore(this.store)
+      const { replica$, isRestoring, hasCaughtUp$ } = internalsOfStore(store)
+      const server = options.state$.value!
+      const replica = replica$.value
       // A replay may heal a state that differs from the other replicas, and a snapshot would keep it.
-      if (replica.mismatch !== null || present(this.store.hashAlarm$) !== null) restarts.pause()
+      if (replica.mismatch !== null || present(store.hashAlarm$) !== null) restarts.pause()
       const isSettled = isClosing || (hasCaughtUp$.value && server.snapshots.taking === null)
       const isDue = !isSet && isSettled && !isRestoring() && restarts.isDue(server, replica, isClosing)
-      const unarchived = isDue ? options.unarchived() : null
+      const unarchived = isDue ? backlog.unarchived() : null
       return concat(restarts.prune(server), unarchived === null ? EMPTY : restarts.write(server, { replica, unarchived }))
     })
   }

@@ -9,10 +9,11 @@ import { completeSafely } from '../../base/rx/watcher.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import { plainSteps } from '../loop/throughImmer.js'
-import { type ScanHooks, type ServerHooks, warnOf } from '../server/hooks.js'
 import { type RaftOptions, tuned, type Tuning } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
+import { consoleOf } from '../server/warnings.js'
 import { caughtUp } from '../server/whileLeading.js'
+import type { MakeRaft, ScanWiring, Wiring } from '../server/wiring.js'
 import type { ReadEvent } from '../sinks/reading.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import { defaultSnapshots, type SnapshotOptions } from '../sinks/snapshotPolicy.js'
@@ -69,8 +70,8 @@ export interface ScanServerFactory {
   readonly createServer: typeof createScanServer
 }
 
-/** The options that only the tools for tests give to a server with a `scanMachine`. */
-export interface ScanTestHooks {
+/** The wiring that only the tools for tests give to a server with a `scanMachine`. */
+export interface ScanTestWiring {
   /** True: each server computes the outcome of each command, so that they can be compared. */
   readonly isJudged?: boolean
   /** True: the leader appends no entry of its own, also if the first log has commands without outcomes. */
@@ -79,16 +80,17 @@ export interface ScanTestHooks {
 
 /** Makes the server of a `scanMachine` from a plain one. */
 export const createScanServer = <C, S, R>(
-  options: ScanRaftOptions<C, S, R, C, unknown> & ServerHooks & ScanTestHooks,
-  createServer: (options: RaftOptions<C, Outcome> & ServerHooks) => Raft<C, Outcome>,
+  options: ScanRaftOptions<C, S, R, C, unknown>,
+  wiring: Wiring & ScanTestWiring,
+  makeRaft: MakeRaft<C, Outcome>,
 ): ScanRaft<C, S, R> => {
   checkSnapshots(options.snapshots)
-  const { codec = json<C>(), isJudged = false, keepsIndexes = false } = options
+  const { codec = json<C>() } = options
+  const { conditions, warn = consoleOf(options.id), isJudged = false, keepsIndexes = false } = wiring
   const tuning = tuned(options)
   const { heartbeatMs, maxLogBytes, leaderNoop } = tuning
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const now = wallNowOf(scheduler)
-  const warn = warnOf(options)
   const maxEntryBytes = maxEntryBytesOf(tuning, options.snapshots)
   let isAwaited = (): boolean => false
   let termOfWork = 0
@@ -96,10 +98,9 @@ export const createScanServer = <C, S, R>(
   const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, codec, warn)
   const scan = new RunningScan(code, now, () => isJudged || isAwaited())
   const hasWorked = (term: number): boolean => term === termOfWork
-  const conditions = options.handOver?.conditions
   conditions?.follow(unreadableCondition(scan))
   const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep: leaderNoop && !keepsIndexes })
-  const hooks: ScanHooks = {
+  const ofScan: ScanWiring = {
     message$: gate.message$,
     takes: gate.takes,
     proposals: (how) => {
@@ -108,18 +109,13 @@ export const createScanServer = <C, S, R>(
       return clients
     },
     changeOf: scan.changeOf,
+    maxApplyMsPerTurn,
   }
   const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > maxLogBytes
-  const server = createServer({
-    ...options,
-    codec,
-    // With these hooks the state machine gets bytes. It has an outcome for each command that a client waits for.
-    stateMachine: scan.stateMachine as unknown as StateMachine<C, Outcome>,
-    scan: hooks,
-    isPatient: gate.isPatient,
-    snapshots: { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true },
-    maxApplyMsPerTurn,
-  })
+  // With this wiring the state machine gets bytes. It has an outcome for each command that a client waits for.
+  const stateMachine = scan.stateMachine as unknown as StateMachine<C, Outcome>
+  const snapshots = { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true }
+  const server = makeRaft({ ...options, codec, stateMachine, snapshots }, { ...wiring, scan: ofScan, isPatient: gate.isPatient })
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)
   Object.assign(server.role$, { [caughtUp]: whenCaughtUp(server, gate, scan).pipe(tap((term) => (termOfWork = term))) })

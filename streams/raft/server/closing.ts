@@ -1,45 +1,24 @@
-import {
-  BehaviorSubject,
-  concat,
-  defer,
-  EMPTY,
-  interval,
-  map,
-  type Observable,
-  type SchedulerLike,
-  takeUntil,
-  takeWhile,
-  timer,
-} from 'rxjs'
+import { concat, defer, EMPTY, interval, NEVER, type Observable, type SchedulerLike, startWith, takeUntil, takeWhile, timer } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
-import { leads, type Server } from '../../../src/raft/state/server.js'
+import { leads } from '../../../src/raft/state/server.js'
 import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
-import type { TransfersSink } from '../sinks/transfer.js'
-import type { Linger } from './hooks.js'
+import type { ClientSinks } from './clientSinks.js'
+import type { ServerConfig } from './config.js'
 import type { Lifecycle } from './lifecycle.js'
-import type { Tuning } from './options.js'
+import type { Draining } from './wiring.js'
 
-export interface ClosingOptions {
+export interface ClosingParts<R> {
+  readonly clients: Pick<ClientSinks<R>, 'proposals' | 'reads' | 'transfers'>
+  readonly draining: Draining | undefined
   readonly lifecycle: Pick<Lifecycle, 'close'>
-  readonly operators: Pick<TransfersSink, 'transfer'>
-  readonly state$: { readonly value: Server | null }
-  /** True while a proposal or a read is in flight. */
-  readonly isBusy: () => boolean
-  readonly scheduler: SchedulerLike
-  /** A store refuses new commands itself, and its leader proposes those of the other servers. */
-  readonly isStore?: boolean
-  readonly linger?: Linger | undefined
-  /** Settling gets one election timeout, and the rest another. Then the server closes anyway. */
-  readonly tuning: Pick<Tuning, 'electionTimeoutMs' | 'heartbeatMs'>
 }
 
 export interface Closing {
   /** A second call does nothing. */
   readonly close: () => void
-  /** True while new calls must be refused, so that those in flight come to an end. */
-  readonly isSettling: () => boolean
-  readonly isClosing$: Observable<boolean>
+  /** True while new calls must end as `Stopped`, so that those in flight come to an end. */
+  readonly refusesCalls: () => boolean
 }
 
 type Phase = 'serving' | 'settling' | 'handingOver' | 'lingering'
@@ -59,33 +38,43 @@ export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observa
   )
 
 /**
- * Closes a server in good order. First the calls in flight end. Then a leader hands over (thesis §3.10), so that the
- * others need not wait for an election timeout. If no other voter answers, the transfer is refused at once.
- * A server that lingers after that may become the successor of one that closes too, and commit its last commands.
+ * The order in which a server closes. Settling gets one election timeout, and the next two stages share another.
+ *
+ *   work       --|               the users' work in `whileLeading` ends
+ *   settle     --^--|            the proposals and reads in flight end
+ *   hand over  -----^--|         a leader spares the others an election timeout (thesis §3.10)
+ *   linger     --------^--|      a voter stays for the last commands of others that close too
+ *   storage    -----------^      the loop ends, the write in flight finishes, and the files close
  */
-export const closing = ({ lifecycle, operators, state$, isBusy, scheduler, linger, tuning, isStore = false }: ClosingOptions): Closing => {
+export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, lifecycle }: ClosingParts<R>): Closing => {
+  const { id, wiring, observed, state$, tuning, scheduler } = config
+  const { proposals, reads, transfers } = clients
   let phase: Phase = 'serving'
-  const isClosing$ = new BehaviorSubject(false)
-  const inTime = takeUntil(timer(tuning.electionTimeoutMs.max, scheduler))
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)
+  const isBusy = (): boolean => draining?.drainFollowers() === true || proposals.counts().pending + reads.counts().pending > 0
+  const inTime = takeUntil(timer(tuning.electionTimeoutMs.max, scheduler))
   const enter = (next: Phase, work: () => Observable<unknown>): Observable<unknown> =>
     defer(() => {
       phase = next
-      isClosing$.next(true)
       return work()
     })
   const settle$ = enter('settling', () => settle(isBusy, scheduler))
-  const handOver$ = enter('handingOver', () => (isLeader() ? operators.transfer(null) : EMPTY))
-  const linger$ = enter('lingering', () => linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
+  const handOver$ = enter('handingOver', () => (isLeader() ? transfers.transfer(null) : EMPTY))
+  const linger$ = enter('lingering', () => wiring.linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
+  // A store refuses new commands itself. If it is elected while it lingers, it must propose those of the others.
+  const leadsStore = (): boolean => wiring.store !== undefined && isLeader()
   return {
-    isClosing$,
-    isSettling: () => phase === 'settling' || (phase === 'lingering' && !(isStore && isLeader())),
+    // During the hand-over, Raft refuses proposals itself, and names the successor.
+    refusesCalls: () => phase === 'settling' || (phase === 'lingering' && !leadsStore()),
     close: () => {
-      if (phase === 'serving') concat(inTime(settle$), inTime(concat(handOver$, linger$))).subscribe({ complete: () => lifecycle.close() })
+      observed.endOfWork$.next()
+      if (phase !== 'serving') return
+      wiring.conditions?.follow(closingCondition(id))
+      concat(inTime(settle$), inTime(concat(handOver$, linger$))).subscribe({ complete: () => lifecycle.close() })
     },
   }
 }
 
-/** It has no successors, because `close()` hands over by itself, once the calls in flight have ended. */
-export const closingCondition = (id: string, isClosing$: Observable<boolean>): Observable<Condition | null> =>
-  isClosing$.pipe(map((isClosing) => (isClosing ? { _tag: 'Closing', message: `${id} is closing.`, successors: [] } : null)))
+/** It never ends. It has no successors, because `close()` hands over by itself, once the calls in flight have ended. */
+export const closingCondition = (id: string): Observable<Condition> =>
+  NEVER.pipe(startWith<Condition>({ _tag: 'Closing', message: `${id} is closing.`, successors: [] }))

@@ -7,7 +7,7 @@ import { leaderOf, leads } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
 import { areFollowersSettled } from '../../../src/raft/successors.js'
 import { isMember } from './asks.js'
-import type { DrainingOf } from './hooks.js'
+import type { DrainingOf } from './wiring.js'
 
 /**
  * Followers of `openRaft` forward proposals without a session, so they cannot repeat them at the next leader. A leader

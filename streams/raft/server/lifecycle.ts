@@ -17,28 +17,25 @@ import type { Recovered } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
 import { endedBy } from '../../base/rx/hotInternals.js'
 import { completeSafely, tearDownSafely } from '../../base/rx/watcher.js'
-import { type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
+import { withoutRecovered } from '../storage/runningStorage.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
+import type { Observed } from './observed.js'
 import { reasonOf, type StopReason } from './stopReason.js'
 
 /** The parts of an open storage that the loop needs. */
 export type LoopStorage = Pick<OpenStorage, 'write' | 'snapshots'>
 
 export interface LifecycleOptions {
-  readonly storage: Storage
+  readonly machine: { readonly storage: Storage; readonly applied: Record<'apply$' | 'restore$', { complete(): void }> }
   /** The server's loop on an open storage: subscribing to it runs the server. */
   readonly loop: (recovered: Recovered, storage: LoopStorage) => Observable<Inspection>
-  readonly onStep: (inspection: Inspection) => void
-  /** These streams complete when the server stops, before `stopped$` emits the reason. */
-  readonly completes: ReadonlyArray<{ complete(): void }>
+  readonly observed: Observed
 }
 
 /** Opens the storage, runs the server, and stops it. Each of these happens once. */
 export class Lifecycle {
   /** Emits why the server stopped, and completes; replays. */
   readonly stopped$ = new ReplaySubject<StopReason>(1)
-  /** The open storage while the server runs; null before it is open. */
-  storage: RunningStorage | null = null
   /** What has made the server fail, for the errors of its callers. */
   failure: { readonly cause: unknown } | undefined
   #phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
@@ -56,7 +53,7 @@ export class Lifecycle {
     if (this.#phase !== 'built') return
     this.#phase = 'running'
     // Do not use `take(1)`: the storage is open only while it is subscribed to.
-    defer(() => this.options.storage.open())
+    defer(() => this.options.machine.storage.open())
       .pipe(
         throwIfEmpty(() => new Error('The storage completed without an OpenStorage: open() must emit one.')),
         tap((opened) => this.#run(opened)),
@@ -72,8 +69,8 @@ export class Lifecycle {
     // Subscribe before the loop ends. Otherwise the write would lose its last subscriber and be cancelled.
     this.#finishing.add(this.#writing$.subscribe({ error: () => undefined }))
     this.haltLoop$.next()
-    if (this.storage === null) this.#stop({ _tag: 'Closed' })
-    else this.#finish(this.storage)
+    if (this.options.observed.storage === null) this.#stop({ _tag: 'Closed' })
+    else this.#finish(this.options.observed.storage)
   }
 
   kill(): void {
@@ -100,15 +97,15 @@ export class Lifecycle {
   }
 
   #run(opened: OpenStorage): void {
-    if (this.storage !== null) return
-    this.storage = withoutRecovered(opened)
+    if (this.options.observed.storage !== null) return
+    this.options.observed.storage = withoutRecovered(opened)
     const loop$ = this.options.loop(opened.recovered, { write: this.#write, snapshots: opened.snapshots })
     if (this.#phase !== 'running') return
-    loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: this.options.onStep, error: this.#fail })
+    loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: this.options.observed.onStep, error: this.#fail })
   }
 
   readonly #write: OpenStorage['write'] = (batch) => {
-    const done$ = this.storage!.write(batch)
+    const done$ = this.options.observed.storage!.write(batch)
     if (done$ === EMPTY) return EMPTY // It is done already, so there is nothing to finish.
     // `close` waits for the write too, and must not repeat it. The `AsyncSubject` of `diskStorage` is shared already.
     this.#writing$ = done$ instanceof AsyncSubject ? done$ : from(done$).pipe(share({ resetOnError: false, resetOnComplete: false }))
@@ -124,7 +121,9 @@ export class Lifecycle {
     this.haltLoop$.next()
     tearDownSafely(() => this.#finishing.unsubscribe())
     tearDownSafely(() => this.#releaseStorage$.next())
-    for (const stream$ of this.options.completes) stream$.complete()
+    const { state$, rejected$, inspect$ } = this.options.observed
+    const { apply$, restore$ } = this.options.machine.applied
+    for (const stream$ of [state$, apply$, restore$, rejected$, inspect$]) stream$.complete()
     this.stopped$.next(reason)
     completeSafely(this.stopped$)
   }

@@ -2,7 +2,7 @@ import { EMPTY, interval, map, pairwise, startWith, take, takeWhile } from 'rxjs
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { isMachineClock } from '../../base/time/defaultClock.js'
-import type { Linger } from './hooks.js'
+import type { Linger } from './wiring.js'
 
 /** The log of a busy cluster never rests. */
 const maxHeartbeats = 4

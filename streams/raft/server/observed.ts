@@ -1,12 +1,13 @@
-import type { SchedulerLike } from 'rxjs'
+import { type Observable, ReplaySubject, type SchedulerLike } from 'rxjs'
 import { byCodeUnit } from '../../../src/raft/ids.js'
+import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { Run } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import type { Inspection } from '../loop/run.js'
 import type { NetworkUser, Rejected } from '../network/network.js'
 import { changesOf, Hot } from '../../base/rx/hotInternals.js'
-import type { OpenStorage } from '../storage/storage.js'
+import type { RunningStorage } from '../storage/runningStorage.js'
 import { counting } from './metrics.js'
 import { ServerStates } from './milestones.js'
 
@@ -22,13 +23,16 @@ const withKnown = ({ number, nonce, found, written }: Run, { version, stateMachi
 /** A copy calls about every second. */
 const copyReportedMs = 10_000
 
-/** The state, the refusals and the steps of a running server. */
+/** The state, the storage, the refusals and the steps of a server. It is made before the parts that read them. */
 export class Observed {
-  readonly state$ = new ServerStates()
+  /** The open storage while the server runs; null before it is open. */
+  storage: RunningStorage | null = null
+  /** Emits when the work of users in `whileLeading` must end, and replays that. */
+  readonly endOfWork$ = new ReplaySubject<void>(1)
   readonly rejected$ = new Hot<Rejected>()
   readonly inspect$ = new Hot<Inspection>()
-  readonly configuration$ = this.state$.milestone$.pipe(changesOf(({ log }) => log.configuration))
-  readonly lastRuns$ = this.state$.milestone$.pipe(changesOf(({ lastRuns }) => lastRuns))
+  readonly configuration$: Observable<Configuration>
+  readonly lastRuns$: Observable<Server['lastRuns']>
   readonly counters = counting()
   readonly #copies = new Map<string, number>()
 
@@ -36,16 +40,16 @@ export class Observed {
   constructor(
     private readonly scheduler: Pick<SchedulerLike, 'now'>,
     readonly group = 0,
-  ) {}
+    readonly state$ = new ServerStates(),
+  ) {
+    this.configuration$ = state$.milestone$.pipe(changesOf(({ log }) => log.configuration))
+    this.lastRuns$ = state$.milestone$.pipe(changesOf(({ lastRuns }) => lastRuns))
+  }
 
   /** The facts that the network needs. */
-  user(
-    { incarnation, settings }: Server,
-    disk: Pick<OpenStorage, 'run' | 'directory'>,
-    constants: Readonly<Record<string, number>>,
-    answers: boolean,
-  ): NetworkUser {
+  user({ incarnation, settings }: Server, constants: Readonly<Record<string, number>>, answers: boolean): NetworkUser {
     const { configuration$, lastRuns$ } = this
+    const disk = this.storage!
     const announced = { version: newestVersion, stateMachineVersion: settings.stateMachineVersion, answers }
     const directory = disk.directory === undefined ? {} : { directory: disk.directory }
     const known = { incarnation, ...directory, configuration$, lastRuns$, constants }

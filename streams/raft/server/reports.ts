@@ -10,7 +10,7 @@ import { byFitness, fit, type Fitness } from '../../../src/raft/successors.js'
 import type { Beside } from '../loop/sources.js'
 import { isMember } from './asks.js'
 import type { Conditions } from './conditions.js'
-import type { HandOverContext } from './hooks.js'
+import type { ServerContext } from './wiring.js'
 
 /*
  * A follower that would not lead well says so to its leader, once a heartbeat. A fit follower sends nothing. If a report
@@ -27,7 +27,7 @@ export interface Reports extends Beside {
 }
 
 /** Makes the `Reports` of a server. Pages do without them, and so do not bundle them. */
-export type ReportsOf = (context: HandOverContext, conditions: Conditions) => Reports
+export type ReportsOf = (context: ServerContext, conditions: Conditions) => Reports
 
 export interface ReportOptions {
   /** True while the state machine reads a snapshot, which Raft counts as applied already. */

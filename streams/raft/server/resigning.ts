@@ -22,7 +22,7 @@ import { step } from '../../../src/raft/step.js'
 import { present } from '../../base/rx/present.js'
 import { sinkOf } from '../loop/sink.js'
 import { settle } from './closing.js'
-import type { Draining, DrainingOf } from './hooks.js'
+import type { Draining, DrainingOf } from './wiring.js'
 
 const keepsVote = ({ id, log }: Server): boolean => voterSets(log.configuration).every((voters) => voters.includes(id))
 
@@ -49,14 +49,14 @@ const hasOtherVoter = ({ id, log }: Server): boolean =>
 export const withResigning =
   (drainingOf: DrainingOf): DrainingOf =>
   (context) => {
-    const { state$: observed$, tuning, scheduler, transfer } = context
+    const { state$: observed$, tuning, scheduler } = context
     const draining = drainingOf(context)
     let resignedTerm: Term | null = null
     const isResigning = (server: Server | null): boolean => server?.currentTerm === resignedTerm && leads(server)
     const isBusy = (server: Server): boolean =>
       isResigning(server) && (draining.drainFollowers() || server.commitIndex < server.log.lastIndex)
 
-    const aroundMembers: Draining['aroundMembers'] = (members) =>
+    const aroundMembers: Draining['aroundMembers'] = (members, transfer) =>
       sinkOf(['ConfigurationAppended', 'MembershipRefused'], (effect$, state$) => {
         const server = (): Server => present(state$)!
         const timeoutMs = tuning.electionTimeoutMs.max

@@ -22,7 +22,11 @@ export interface StateLocation<C, R> {
 
 /** Makes those parts. `opened` gives the snapshots of the storage, once that is open. */
 export type Locate = <C, R>(
-  options: Pick<RaftOptions<C, R>, 'storage' | 'stateMachine' | 'snapshots'>,
+  options: {
+    readonly storage: Storage
+    readonly stateMachine: RaftOptions<C, R>['stateMachine']
+    readonly snapshots: RaftOptions['snapshots']
+  },
   server: {
     readonly state$: Observable<Server>
     readonly scheduler: SchedulerLike

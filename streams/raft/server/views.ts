@@ -1,40 +1,34 @@
-import { filter, map, type Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
+import { filter, identity, map, type Observable, takeUntil, timer } from 'rxjs'
 import { contentIn } from '../../../src/raft/annotated.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
 import { disposing } from '../../base/dispose.js'
-import { changesOf } from '../../base/rx/hotInternals.js'
+import { changesOf, filterMap } from '../../base/rx/hotInternals.js'
 import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { type States, withPlainSteps } from '../loop/throughImmer.js'
-import type { AppliedSink } from '../sinks/applied.js'
-import type { ProposalsSink } from '../sinks/proposals.js'
-import type { ReadsSink } from '../sinks/reads.js'
-import type { Codec } from '../wire/codec.js'
 import { applyFrom } from './applyFrom.js'
 import { changes, type ChangesSources } from './changes.js'
+import type { ClientSinks } from './clientSinks.js'
+import type { Closing } from './closing.js'
+import type { ServerConfig } from './config.js'
 import type { Lifecycle } from './lifecycle.js'
-import { metricsOf } from './metrics.js'
+import type { MachineSinks } from './machineSinks.js'
+import { type Metrics, metricsOf } from './metrics.js'
 import { statesBehind } from './milestones.js'
-import type { Observed } from './observed.js'
 import type { Raft } from './raftServer.js'
 import type { StopReason } from './stopReason.js'
-import { type Warn, warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
-import { endWork, withEndOfWork } from './whileLeading.js'
+import { warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
+import { withEndOfWork } from './whileLeading.js'
 
-export interface ViewsOptions<C> extends Pick<ChangesSources<C>, 'readState' | 'readIndex' | 'scan'> {
-  readonly observed: Observed
+interface ViewParts<C, R> {
   /** The states as users get them. */
   readonly states: States
-  readonly machine: Pick<AppliedSink<C, never>, 'apply$' | 'restore$' | 'givenIndex'>
-  readonly codec: Codec<C>
-  readonly scheduler: SchedulerLike
-  readonly metricsMs: number
-  readonly clients: Pick<ProposalsSink<never>, 'counts'>
-  readonly readers: Pick<ReadsSink, 'counts'>
-  readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'storage' | 'haltLoop$' | 'isEnding'>
-  readonly close: () => void
-  readonly warn: Warn
+  readonly machine: Pick<MachineSinks<C, R>, 'applied' | 'readState'>
+  readonly clients: Pick<ClientSinks<R>, 'proposals' | 'reads'>
+  readonly calls: Pick<ChangesSources<C>, 'readIndex'>
+  readonly closer: Pick<Closing, 'close'>
+  readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
 }
 
 type Views<C> = Omit<
@@ -42,21 +36,22 @@ type Views<C> = Omit<
   'id' | 'start' | 'ask' | 'kill' | 'propose' | 'readIndex' | 'read$' | 'changeMembership' | 'transferLeadership' | 'snapshot'
 >
 
-/** The streams of a server for its users. Subscribing only watches. */
-export const views = <C>(options: ViewsOptions<C>): Views<C> => {
-  const { observed, machine, lifecycle } = options
-  const { state$, rejected$ } = observed
-  const stopped$ = warnOfUnseenFailure(lifecycle.stopped$, options.warn)
-  const { apply$, restore$ } = warnOfSkippedCommands(machine, options.warn)
+/** The streams of a server for its users, and `close()`, which returns `stopped$`. Subscribing only watches. */
+export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>): Views<C> => {
+  const { observed, state$, codec, scheduler, warn } = config
+  const { scan, reword = identity } = config.wiring
+  const { states, calls, closer, lifecycle } = parts
+  const { applied: machine, readState } = parts.machine
+  const stopped$ = warnOfUnseenFailure(lifecycle.stopped$, warn)
+  const { apply$, restore$ } = warnOfSkippedCommands(machine, warn)
   // A codec may return the bytes that it gets, and a subscriber must not reach those of the log.
-  const decode = (command: Uint8Array): C => options.codec.decode(new Uint8Array(contentIn(command)))
-  const role$ = withEndOfWork(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))))
+  const decode = (command: Uint8Array): C => codec.decode(new Uint8Array(contentIn(command)))
+  const role$ = withEndOfWork(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), observed.endOfWork$)
   const close = (): Observable<StopReason> => {
-    endWork(role$)
-    options.close()
+    closer.close()
     return iterable(stopped$)
   }
-  const shown$ = replaying(options.states.state$)
+  const shown$ = replaying(states.state$)
   statesBehind.set(shown$, state$)
   return {
     close,
@@ -69,12 +64,13 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
       state$.milestone$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
     apply$: iterable(apply$),
-    changes: (how) => changes({ ...options, state$, givenIndex: machine.givenIndex, decode }, how),
+    changes: (how) =>
+      changes({ state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }, how),
     applyFrom: (index) => iterable(applyFrom(index, { state$, machine, decode })),
     restore$: iterable(restore$),
-    rejected$: iterable(rejected$),
-    metrics$: iterable(metrics(options)),
-    inspect$: withPlainSteps(iterable(options.states.inspect$), observed.inspect$),
+    rejected$: iterable(observed.rejected$.pipe(filterMap(reword))),
+    metrics$: iterable(metrics(config, parts)),
+    inspect$: withPlainSteps(iterable(states.inspect$), observed.inspect$),
     stopped$: iterable(stopped$),
   }
 }
@@ -84,18 +80,18 @@ const iterable = <T>(stream$: Observable<T>): IterableObservable<T> => new Itera
 /** The replayed value comes outside of the server's loop, so a call of its subscriber causes the next one at once. */
 const replaying = <T>(stream$: Observable<T>): IterableObservable<T> => iterable(stream$.pipe(inOrder()))
 
-const metrics = <C>({ observed, scheduler, metricsMs, clients, readers, lifecycle }: ViewsOptions<C>) =>
-  timer(0, metricsMs, scheduler).pipe(
+const metrics = <C, R>({ observed, tuning, scheduler }: ServerConfig<C, R>, { clients, lifecycle }: ViewParts<C, R>): Observable<Metrics> =>
+  timer(0, tuning.metricsMs, scheduler).pipe(
     map(() => observed.state$.value),
     filter((server) => server !== null),
     map((server) =>
       metricsOf(server, {
         group: observed.group,
-        proposals: clients.counts(),
-        reads: readers.counts(),
+        proposals: clients.proposals.counts(),
+        reads: clients.reads.counts(),
         counts: observed.counters.counts(),
         copies: observed.refusedCopies(),
-        storageBytes: lifecycle.storage?.sizeBytes() ?? 0,
+        storageBytes: observed.storage?.sizeBytes() ?? 0,
         nowMs: scheduler.now(),
       }),
     ),

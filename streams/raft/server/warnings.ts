@@ -1,5 +1,6 @@
 import { defer, finalize, type Observable } from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
+import { warn as warnOnConsole } from '../../base/warn.js'
 import type { AppliedSink } from '../sinks/applied.js'
 import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
 import { describeFailure, type StopReason } from './stopReason.js'
@@ -10,6 +11,12 @@ import { describeFailure, type StopReason } from './stopReason.js'
 
 /** Writes a line to the log of a server. */
 export type Warn = (message: string) => void
+
+/** The log of a server whose wiring names no other. */
+export const consoleOf =
+  (id: string): Warn =>
+  (message) =>
+    warnOnConsole(`${id}: ${message}`)
 
 interface Counted<T> {
   readonly stream$: Observable<T>

@@ -7,7 +7,6 @@ import {
   NEVER,
   type Observable,
   type ObservableInput,
-  ReplaySubject,
   type Subject,
   switchMap,
   takeUntil,
@@ -31,8 +30,8 @@ interface Roles {
 const attachedTo = <Key extends keyof Roles>(role$: Roles | undefined, key: Key): Roles[Key] | undefined =>
   role$ && (role$[key] ?? attachedTo(role$.source, key))
 
-/** Prepares the `role$` of a server for `endWork`. */
-export const withEndOfWork = <R extends Roles>(role$: R): R => Object.assign(role$, { [endOfWork]: new ReplaySubject<void>(1) })
+/** Lets `whileLeading` find the end of work through the `role$` of a server. */
+export const withEndOfWork = <R extends Roles>(role$: R, end$: Subject<void>): R => Object.assign(role$, { [endOfWork]: end$ })
 
 /** Ends the work in each `whileLeading` of this server, for good. */
 export const endWork = (role$: Roles): void => role$[endOfWork]?.next()

@@ -13,7 +13,7 @@ import {
   tap,
 } from 'rxjs'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
-import { type Condition, meanings, ranks } from '../../../src/raft/conditions.js'
+import type { Condition } from '../../../src/raft/conditions.js'
 import { membersOf } from '../../../src/raft/state/configuration.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
@@ -42,10 +42,6 @@ export interface HashChecks {
   readonly isStopped$: BehaviorSubject<boolean>
   /** Null unless this replica is outvoted. */
   readonly condition$: Observable<Condition | null>
-  /** The rank that the last verdict gives another member, if that has the same `stopIfOutvoted`. */
-  readonly rankOf: (id: string) => number
-  /** True while no snapshot may leave this server. */
-  readonly withholds: () => boolean
   /** Does the work. Emits nothing. */
   readonly run$: Observable<never>
 }
@@ -99,9 +95,6 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
     alarm$: new IterableObservable(alarm$.pipe(takeUntil(raft.stopped$))),
     isStopped$,
     condition$: change$.pipe(map(() => (isOutvoted(check(), self()) ? outvoted : null))),
-    rankOf: (id) => (alarm()?.outvoted.includes(id) === true ? meanings[outvoted._tag].rank : ranks.wanted),
-    // A server that has not read its own snapshot yet does not know its status.
-    withholds: () => isStopped$.value || (stopIfOutvoted && store$.value.appliedIndex === 0),
     run$: merge(announcing$, keeping$, checking(options)).pipe(ignoreElements()),
   }
 }

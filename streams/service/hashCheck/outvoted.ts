@@ -1,18 +1,39 @@
 import { filter } from 'rxjs'
-import type { Condition } from '../../../src/raft/conditions.js'
+import { type Condition, meanings, ranks } from '../../../src/raft/conditions.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { memberOf } from '../../../src/raft/state/configuration.js'
+import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import type { Network } from '../../raft/network/network.js'
+import type { ServerStates } from '../../raft/server/milestones.js'
+import type { HashChecked } from './checking.js'
 
 /*
  * The Raft server of an outvoted replica. Its log is whole, so it goes on to vote and to acknowledge entries. It may
  * even be elected: if it alone has the newest entry, no other server can be. Then it passes on its log and hands over.
  */
 
-/** The same network, which loses every snapshot while `withholds` is true. */
-export const withholdingSnapshots = (network: Network, withholds: () => boolean): Network => {
+/** Where a server finds the verdict of the last hash check, and what it does about it. */
+export interface Verdicts {
+  readonly store$: { readonly value: HashChecked }
+  readonly state$: ServerStates
+  readonly stopIfOutvoted: boolean
+}
+
+/** The same network, which loses every snapshot of a replica that has stopped serving. */
+export const withholdingSnapshots = (network: Network, { store$, state$, stopIfOutvoted }: Verdicts): Network => {
+  // A server that has not read its own snapshot yet does not know its verdict.
+  const withholds = (): boolean => stopIfOutvoted && (store$.value.appliedIndex === 0 || isOutvoted(store$.value.hashCheck, state$.value!))
   const withholding: Network = (message$, user) =>
     network(message$.pipe(filter(({ _tag }) => _tag !== 'InstallSnapshot' || !withholds())), user)
   // `createRaft` says what is wrong with anything else.
   return typeof network === 'function' ? Object.assign(withholding, network) : network
+}
+
+/** The rank that the verdict gives another member, if that has the same `stopIfOutvoted`. */
+export const rankByHash = ({ store$, state$, stopIfOutvoted }: Verdicts, id: NodeId): number => {
+  const member = memberOf(state$.value!.log.configuration, id)
+  if (member === undefined || !isOutvoted(store$.value.hashCheck, member)) return ranks.wanted
+  return stopIfOutvoted ? meanings.Outvoted.rank : meanings.OutvotedServing.rank
 }
 
 const advice = 'See docs/hash-checks.md, "End an alarm".'

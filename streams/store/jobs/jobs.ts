@@ -35,7 +35,6 @@ import type { ClockCheck } from '../lead/clockCheck.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
-import { type DrainOptions, withDrain } from './draining.js'
 import { type DueContext, dueRuns, indexIn } from './due/due.js'
 import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
 import { DueReport } from './due/report.js'
@@ -88,17 +87,16 @@ interface JobsContext {
   readonly version: number
   readonly maxPending: number
   readonly runs: Runs
-  readonly settleCommands: DrainOptions['settleCommands']
   readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
   readonly codeMonitor?: CodeMonitor
   readonly random?: (() => number) | undefined
 }
 
-interface Jobs {
-  readonly jobs: StoreJobs<State>
-  /** The server that programs get: it lets runs end before it closes or hands over. */
-  readonly raft: JobsContext['raft']
+export interface Jobs {
+  readonly api: StoreJobs<State>
+  /** Stops all jobs for good. */
+  readonly resign: () => void
   /** One for each `due` that is subscribed. */
   readonly dueReports: ReadonlySet<DueReport>
 }
@@ -170,7 +168,7 @@ export const createJobs = (context: JobsContext): Jobs => {
     },
     claimTick: createClaimTick(context, propose),
   }
-  return { jobs, dueReports, raft: withDrain(raft, runs, { ...context, resign: () => singletons.resign() }) }
+  return { api: jobs, dueReports, resign: () => singletons.resign() }
 }
 
 /** Says what the error of a singleton leads to. The process may end before a log is written. */

@@ -15,7 +15,7 @@ interface CatchUpOptions extends Requests {
   readonly isRestoring: () => boolean
 }
 
-interface CatchUp extends Requests {
+export interface CatchUp extends Requests {
   readonly hasCaughtUp$: BehaviorSubject<boolean>
   /** Watches the steps of the server until it has caught up. Emits nothing. */
   readonly watch$: Observable<never>

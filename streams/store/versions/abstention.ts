@@ -2,12 +2,13 @@ import {
   BehaviorSubject,
   catchError,
   concat,
+  concatMap,
   defer,
-  EMPTY,
   filter,
   from,
   map,
   type Observable,
+  ReplaySubject,
   type SchedulerLike,
   switchMap,
   take,
@@ -17,11 +18,12 @@ import type { Condition } from '../../../src/raft/conditions.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { isVoter, versionOf } from '../../../src/raft/state/configuration.js'
 import { allows } from '../../../src/raft/state/version.js'
+import { encodeEntry } from '../../../src/store/log/entry.js'
 import type { StoreResult } from '../../../src/store/log/replica.js'
 import { migrateState } from '../../../src/store/versions/migration.js'
-import { present } from '../../base/rx/present.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
 import type { Network } from '../../raft/network/network.js'
+import type { ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { alreadyApplied } from '../../raft/stateMachine/stateMachine.js'
 import { shrinking } from '../../service/shrinking.js'
@@ -38,43 +40,52 @@ interface AbstentionOptions {
   readonly id: string
   readonly mayVote?: boolean | undefined
   readonly network: Network
-  readonly raft: () => Pick<Raft<Uint8Array, StoreResult>, 'state$' | 'propose' | 'snapshot'>
+  readonly state$: ServerStates
   readonly warn: (message: string) => void
   readonly createMachine?: typeof createStoreMachine
   readonly scheduler?: SchedulerLike
 }
 
-interface Abstention {
-  /** Further options of the store. A voter needs them too, because it serves the snapshot when it leads. */
-  readonly hooks: {
-    readonly network: Network
-    readonly createMachine: typeof createStoreMachine
-    readonly abstains: () => boolean
-  }
+type Leader = Pick<Raft<Uint8Array, StoreResult>, 'state$' | 'propose' | 'snapshot'>
+
+/** The store is made from the first three. A voter needs them too, because it serves the snapshot when it leads. */
+export interface Abstention {
+  readonly network: Network
+  readonly createMachine: typeof createStoreMachine
+  readonly abstains: () => boolean
   readonly condition$: Observable<Condition | null>
+  /** Call it before the store starts. */
+  readonly attach: (store: { readonly raft: Leader }) => void
 }
 
 export const createAbstention = (options: AbstentionOptions): Abstention => {
-  const { id, mayVote = true, raft, warn, scheduler = defaultClock } = options
+  const { id, mayVote = true, state$, warn, scheduler = defaultClock } = options
   const reason = `${id} waits for the leader's snapshot, because its migration does not give the state of the voters.`
   const isWaiting$ = new BehaviorSubject(false)
   let machine: StoreMachine | undefined
   isWaiting$.pipe(filter(Boolean)).subscribe(() => warn(reason))
 
   const abstains = (): boolean => {
-    const server = present(raft().state$)!
+    const server = state$.value!
     const { configuration } = server.log
     return !mayVote && !isVoter(configuration, server) && allows(versionOf(configuration), 'snapshotRequests')
   }
   const createMachine: typeof createStoreMachine = (config, clock) => {
     const migrate = markingFailures(config.migrate ?? migrateState, abstains)
     machine = (options.createMachine ?? createStoreMachine)({ ...config, migrate }, clock)
-    return mayVote ? machine : awaitingSnapshots(machine, { raft, isWaiting$ })
+    return mayVote ? machine : awaitingSnapshots(machine, { state$, isWaiting$ })
   }
-  const takeSnapshot = (): Observable<unknown> => (machine === undefined ? EMPTY : shrinking(raft(), machine.take))
-  const network = withSnapshotRequests(options.network, { raft, isNeeded$: isWaiting$, takeSnapshot, scheduler })
+  const raft$ = new ReplaySubject<Leader>(1)
+  const newSnapshot$ = raft$.pipe(
+    take(1),
+    // The log of an idle leader ends where the follower's log ends. An entry without an effect makes it longer.
+    concatMap((raft) => concat(raft.propose(encodeEntry({ _tag: 'Expire', unusedSince: 0, limit: 0 })), shrinking(raft, machine!.take))),
+  )
   return {
-    hooks: { network, createMachine, abstains },
+    network: withSnapshotRequests(options.network, { state$, isNeeded$: isWaiting$, newSnapshot$, scheduler }),
+    createMachine,
+    abstains,
+    attach: ({ raft }) => raft$.next(raft),
     condition$: isWaiting$.pipe(map((isWaiting) => (isWaiting ? { _tag: 'AwaitingSnapshot', message: reason } : null))),
   }
 }
@@ -91,12 +102,12 @@ const markingFailures = (migrate: typeof migrateState, abstains: () => boolean):
     }
   }
 
-interface Waiting extends Pick<AbstentionOptions, 'raft'> {
+interface Waiting extends Pick<AbstentionOptions, 'state$'> {
   readonly isWaiting$: BehaviorSubject<boolean>
 }
 
 /** The same machine, which waits from such a failure until it begins again with a snapshot. */
-const awaitingSnapshots = (machine: StoreMachine, { raft, isWaiting$ }: Waiting): StoreMachine => ({
+const awaitingSnapshots = (machine: StoreMachine, { state$, isWaiting$ }: Waiting): StoreMachine => ({
   ...machine,
   isRestoring: () => isWaiting$.value || machine.isRestoring(),
   readIndexOf: (server) => () =>
@@ -108,7 +119,7 @@ const awaitingSnapshots = (machine: StoreMachine, { raft, isWaiting$ }: Waiting)
     const unanswered: LogIndex[] = []
     const given$ = apply$.pipe(tap(({ index }) => unanswered.push(index)))
     // Raft hands a snapshot over only when all earlier entries are answered.
-    const skipped$ = raft().state$.pipe(
+    const skipped$ = state$.pipe(
       filter(({ log }) => log.base.index >= unanswered.at(-1)!),
       take(1),
       switchMap(() => concat(unanswered, apply$.pipe(map(({ index }) => index)))),

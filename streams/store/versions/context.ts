@@ -15,7 +15,7 @@ export interface VersionContext extends AppCode {
   readonly execute: Execute
   readonly activation: 'automatic' | 'manual'
   /** True if the result of this member's trials does not count (abstention.ts). */
-  readonly abstains?: () => boolean
+  readonly abstains?: (() => boolean) | undefined
   readonly heartbeatMs: number
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike

@@ -1,7 +1,5 @@
 import {
   type BehaviorSubject,
-  concatWith,
-  defer,
   EMPTY,
   exhaustMap,
   from,
@@ -19,11 +17,9 @@ import {
 import type { Message } from '../../../src/raft/messages.js'
 import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
-import { encodeEntry } from '../../../src/store/log/entry.js'
-import { present } from '../../base/rx/present.js'
 import type { Network, NetworkEvent } from '../../raft/network/network.js'
 import { isMember } from '../../raft/server/asks.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import type { ServerStates } from '../../raft/server/milestones.js'
 
 /*
  * Not in the paper: a follower asks for the leader's snapshot. Raft sends a snapshot only to a follower whose log ends
@@ -32,10 +28,11 @@ import type { Raft } from '../../raft/server/raftServer.js'
  */
 
 interface SnapshotRequests {
-  readonly raft: () => Pick<Raft, 'state$' | 'propose'>
+  readonly state$: ServerStates
   /** True while this server needs the leader's snapshot. */
   readonly isNeeded$: BehaviorSubject<boolean>
-  readonly takeSnapshot: () => Observable<unknown>
+  /** Takes a snapshot beyond the present log, each time that it is subscribed. */
+  readonly newSnapshot$: Observable<unknown>
   readonly scheduler: SchedulerLike
 }
 
@@ -44,18 +41,13 @@ const repeatMs = 1_000
 
 /** The same network, which also sends this server's requests, and serves the requests of other members. */
 export const withSnapshotRequests = (network: Network, options: SnapshotRequests): Network => {
-  const { raft, isNeeded$, takeSnapshot, scheduler } = options
-  const server = (): Server => present(raft().state$)!
+  const { state$, isNeeded$, newSnapshot$, scheduler } = options
+  const server = (): Server => state$.value!
   const request$ = isNeeded$.pipe(
     switchMap((isNeeded) => (isNeeded ? timer(0, repeatMs, scheduler) : EMPTY)),
     mergeMap(() => requestsOf(server())),
   )
-  // The log of an idle leader ends where the follower's log ends. An entry without an effect makes it longer.
-  const snapshot$ = defer(() => raft().propose(encodeEntry({ _tag: 'Expire', unusedSince: 0, limit: 0 }))).pipe(
-    concatWith(defer(takeSnapshot)),
-    subscribeOn(scheduler),
-    ignoreElements(),
-  )
+  const snapshot$ = newSnapshot$.pipe(subscribeOn(scheduler), ignoreElements())
   const asked$ = new Subject<void>()
   const receive = (event: NetworkEvent): NetworkEvent => {
     if (asksForNewerSnapshot(event, server)) asked$.next()

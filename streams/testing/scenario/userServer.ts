@@ -4,7 +4,7 @@ import { isScanMachine } from '../../raft/scan/definition.js'
 import { scanMachine } from '../../raft/scan/scanMachine.js'
 import type { ScanRaft } from '../../raft/scan/scanServer.js'
 import { json } from '../../raft/wire/codec.js'
-import { createRaft } from '../../raft/server/createRaft.js'
+import { createWiredRaft } from '../../raft/server/createRaft.js'
 import type { MarbleCluster } from './options.js'
 import type { ServerParts } from './player.js'
 
@@ -32,17 +32,13 @@ export const createUserServer = (options: MarbleCluster, parts: ServerParts, eve
   const made = options.snapshotMachine?.()
   const lastCommand = options.codec === undefined ? scanMachine<unknown, unknown>((_, command) => command, 0) : undefined
   const stateMachine = made?.stateMachine ?? options.stateMachine ?? lastCommand
-  const common = {
-    ...parts,
-    keepsIndexes: true,
-    codec: options.codec ?? json(),
-    logWarning: (message: string) => warnOnce(options, message),
-  }
+  const common = { ...parts, codec: options.codec ?? json() }
+  const wiring = { keepsIndexes: true, warn: (message: string) => warnOnce(options, message) }
   if (isScanMachine(stateMachine))
-    return createRaft({ ...common, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries } }) }) as UserServer
+    return createWiredRaft({ ...common, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries } }) }, wiring) as UserServer
   if (everyEntries !== null && made === undefined)
     throw new Error('snapshot every: this row needs a scanMachine, or the option snapshotMachine')
   const snapshots = everyEntries !== null && made && { snapshots: { everyEntries, take: made.take } }
-  const server = createRaft({ ...common, ...(stateMachine && { stateMachine }), ...snapshots })
+  const server = createWiredRaft({ ...common, ...(stateMachine && { stateMachine }), ...snapshots }, wiring)
   return Object.defineProperties(server, { value$: { get: needsScan }, readValue: { value: needsScan } }) as UserServer
 }

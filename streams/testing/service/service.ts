@@ -59,7 +59,7 @@ const serve = (
   const snapshots = everyEntries === null ? {} : { snapshots: { everyEntries } }
   // The machine says which release runs there, and so which commands its server knows.
   const release = { stateMachineVersion: options.stateMachineVersion ?? 1 }
-  const server = kvServerOver((raftOptions) => applier.createRaft({ ...raftOptions, ...release }, portable), {
+  const server = kvServerOver((raftOptions, wiring) => applier.createRaft({ ...raftOptions, ...release }, wiring, portable), {
     ...options,
     ...tuning,
     ...snapshots,

@@ -2,8 +2,9 @@ import { from, Observable, tap } from 'rxjs'
 import { logIndex, type NodeId } from '../../../src/raft/ids.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { createRaft, type Raft } from '../../raft/server/createRaft.js'
+import { createWiredRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
+import type { Wiring } from '../../raft/server/wiring.js'
 import { type Applied, hadBefore, type StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import { type Range, whole } from './random.js'
 import type { Gate } from './gate.js'
@@ -28,11 +29,11 @@ export class Applier {
   ) {}
 
   /** Makes the server to which this state machine belongs. `comparable` gives equal bytes for equal states. */
-  createRaft<C, R>(options: RaftOptions<C, R>, comparable: Comparable = (data) => data): Raft<C, R> {
+  createRaft<C, R>(options: RaftOptions<C, R>, wiring: Wiring = {}, comparable: Comparable = (data) => data): Raft<C, R> {
     const { stateMachine, snapshots } = options
     const answering = stateMachine && { stateMachine: this.answering(stateMachine as StateMachine<unknown>) as StateMachine<C, R> }
     const take = snapshots?.take && { snapshots: { ...snapshots, take: this.taking(snapshots.take, comparable) } }
-    return createRaft<C, R>({ step: checkedStep, ...options, ...answering, ...take })
+    return createWiredRaft<C, R>({ step: checkedStep, ...options, ...answering, ...take }, wiring)
   }
 
   /** The index of the first command that the server has given to it, and that it has not answered; null if none. */

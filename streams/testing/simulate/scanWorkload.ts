@@ -50,11 +50,11 @@ const serveScan = (
 ): Process => {
   let raft!: Raft<unknown>
   const snapshots = { everyEntries: snapshotEvery ?? Number.MAX_SAFE_INTEGER }
-  createScanServer({ ...options, codec, stateMachine, snapshots, isJudged: true, logWarning: noop }, (inner) => {
+  createScanServer({ ...options, codec, stateMachine, snapshots }, { isJudged: true, warn: noop }, (inner, wiring) => {
     const machine = inner.stateMachine as StateMachine<unknown, Outcome | undefined>
     const plain: StateMachine<unknown> = (apply$, snapshot) =>
       from(machine(apply$, snapshot)).pipe(map(({ index, result }) => ({ index, result: result && resultOf(result) })))
-    raft = applier.createRaft({ ...inner, stateMachine: plain })
+    raft = applier.createRaft({ ...inner, stateMachine: plain }, wiring)
     return raft as Raft<unknown, Outcome>
   })
   return { raft, start: () => raft.start() }

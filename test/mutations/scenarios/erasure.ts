@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { EMPTY, of } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
-import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
+import { archiving } from '../../../streams/open/archive/archiving.js'
 import { bootstrap } from '../../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
 import { SimulatedDirectory } from '../../../streams/raft/storage/simulated/simulatedDirectory.js'
@@ -81,7 +81,7 @@ export const erasure: Scenario = {
         const scheduler = schedulerAt(id)
         const storage = diskStorage(simulatedPath, { fileSystem, scheduler, growBytes: 4_096 })
         const store = cluster.make(id, { storage, scheduler })
-        attachArchive(store, { ...context, ...archiveOptions, notice: context.warn })
+        archiving({ ...context, ...archiveOptions, notice: context.warn }).attach(store)
         store.start()
       }
     }

@@ -2,13 +2,14 @@ import { tap, timer } from 'rxjs'
 import {
   type Change,
   concatMapWithBackpressure,
-  createRaft,
   memoryNetwork,
   memoryStorage,
   scanMachine,
   type ScanRaft,
+  type ScanRaft,
   VirtualScheduler,
 } from '../../../streams/index.js'
+import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { checks, runModel } from '../../raft/scan/model.js'
 import { findings, type Scenario, spread } from './scenario.js'
@@ -33,7 +34,7 @@ export const replicatedScan: Scenario = {
     const scheduler = new VirtualScheduler()
     const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 20 } })
     const { say, violations } = findings()
-    const options = { scheduler, random, forwardProposals: true, leaderWaitMs: 500, logWarning: () => undefined }
+    const options = { scheduler, random, forwardProposals: true, leaderWaitMs: 500 }
 
     const machines = ids.map((id) => {
       const storage = memoryStorage(ids, { scheduler, random, writeMs: 5 })
@@ -44,14 +45,17 @@ export const replicatedScan: Scenario = {
         saved.position = change.position
       }
       const start = (): ScanRaft<number, number[]> => {
-        const server = createRaft({
-          ...options,
-          id,
-          storage,
-          network: network.join(id),
-          stateMachine: list,
-          snapshots: { everyEntries: 12 },
-        })
+        const server = createWiredRaft(
+          {
+            ...options,
+            id,
+            storage,
+            network: network.join(id),
+            stateMachine: list,
+            snapshots: { everyEntries: 12 },
+          } as never,
+          { warn: () => undefined },
+        ) as ScanRaft<number, number[]>
         let lastRead = saved.position
         const checkPause = ({ position }: Change<number>): void => {
           if (lastRead !== saved.position) say('backpressure', `${id} reads on while its projection is busy`)

@@ -5,7 +5,7 @@ import { openStoreOn } from '../../../streams/open/open.js'
 import { SimulatedDirectory } from '../../../streams/raft/storage/simulated/simulatedDirectory.js'
 import { type DiskCall, type Fate, SimulatedFiles, simulatedPath } from '../../../streams/raft/storage/simulated/simulatedFiles.js'
 import { slice, type Table, table } from '../../../streams/store.js'
-import { createStore } from '../../../streams/store/createStore.js'
+import { storeOf } from '../../../streams/store/createStore.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 
 export interface Note {
@@ -73,7 +73,7 @@ export class Machine {
   }
 
   /** Opens a replica. `replayed` gets each command that it applies. */
-  async open(options: object = {}, onCreated?: (store: ReturnType<typeof createStore<{ notes: typeof notes }>>) => void) {
+  async open(options: object = {}, onCreated?: (store: ReturnType<typeof storeOf<{ notes: typeof notes }>>) => void) {
     const { scheduler } = this
     const { fileSystem: files } = new SimulatedFiles(this.directory, true, (call) => {
       const fate = this.fateOf(call)
@@ -85,15 +85,15 @@ export class Machine {
       unlink: (path, done) => (path.includes(this.hangsAt) ? undefined : files.unlink(path, done)),
     }
     const replayed: unknown[] = []
-    const watchedStore: typeof createStore<{ notes: typeof notes }> = (given) => {
-      const made = createStore(given)
+    const watchedStore: typeof storeOf<{ notes: typeof notes }> = (given, wiring) => {
+      const made = storeOf(given, wiring)
       internalsOfStore(made).replica$.subscribe(({ changes }) => replayed.push(...changes.flatMap(({ command }) => command ?? [])))
       scheduler.schedule(() => onCreated?.(made))
       return made
     }
     const log = ({ level, message }: { level: string; message: string }) =>
       void (level !== 'info' && !message.startsWith('Founding') && this.warnings.push(message))
-    const platform = { createStore: watchedStore, stall$: NEVER, port: port as never, disk: { fileSystem, scheduler, growBytes: 4_096 } }
+    const platform = { storeOf: watchedStore, stall$: NEVER, port: port as never, disk: { fileSystem, scheduler, growBytes: 4_096 } }
     const place = { id: 'n1', peers: 'local', data: simulatedPath, recorderBytes: 0 }
     const store = await this.settle(openStoreOn(platform, { ...place, slices: { notes }, scheduler, log, ...options }))
     const read = () => this.settle(store.read((state) => state.notes))

@@ -1,7 +1,8 @@
 import { map, mergeMap, of, timer } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
-import { createRaft, memoryNetwork, memoryStorage, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import { memoryNetwork, memoryStorage, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
 import { carryingAsk, type Network } from '../../../streams/raft/network/network.js'
 import { seeded } from '../../../streams/testing/random.js'
@@ -11,8 +12,9 @@ import { now } from '../server/cluster.js'
 export type Server = ScanRaft<unknown, unknown, unknown, unknown, unknown>
 export const ids = ['n1', 'n2', 'n3']
 
-export type Create = (options: { readonly network: Network }) => Server
-export const thisRelease = createRaft as unknown as Create
+export type Create = (options: { readonly network: Network; readonly logWarning: (message: string) => void }) => Server
+/** Former releases read their log from the options. */
+export const thisRelease: Create = ({ logWarning: warn, ...options }) => createWiredRaft(options as never, { warn }) as Server
 
 /** Stands in for 0.5.0: while a follower reports cluster version 5, the leader appends commands without outcomes. */
 export const asVersion5: Create = ({ network, ...options }) =>

@@ -82,7 +82,11 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
   const start = (i: number, release = releases[i]!, isFormer = false) => {
     const build = (isFormer && former) || present
     const stateMachine = machineOf(build, (releases[i] = release), styles[release]!, (ms) => cluster.block(i, ms))
-    const server = cluster.start(i, { ...tuning, stateMachine }, isFormer && !former ? asVersion5 : (build.createRaft as unknown as Create))
+    const server = cluster.start(
+      i,
+      { ...tuning, stateMachine },
+      isFormer ? ((former?.createRaft as Create | undefined) ?? asVersion5) : undefined,
+    )
     const projection = projections[i]!
     server.changes({ after: projection.position }).subscribe({
       next: (change) => {

@@ -2,10 +2,11 @@ import { map, type Observable } from 'rxjs'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import type { ApplyMsg, StateMachine } from '../../../streams/raft/stateMachine/stateMachine.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { createRaft, type Raft } from '../../../streams/raft/server/createRaft.js'
+import { createWiredRaft, type Raft } from '../../../streams/raft/server/createRaft.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
 import type { RaftOptions } from '../../../streams/raft/server/options.js'
+import type { Wiring } from '../../../streams/raft/server/wiring.js'
 import type { ProposalEvent } from '../../../streams/raft/sinks/proposal.js'
 import { memoryStorage, type MemoryStorage, type MemoryStorageOptions } from '../../../streams/raft/storage/memory/memoryStorage.js'
 
@@ -39,27 +40,38 @@ export interface ClusterOptions {
   readonly storage?: MemoryStorageOptions
   /** Options that differ from the defaults of the tests. A function gets the scheduler and the disk. */
   readonly server?: Partial<Options> | ((given: Given) => Partial<Options>)
+  readonly wiring?: Wiring
 }
 
 /** Servers with their network and disks in memory and in virtual time, not started. */
-export const cluster = ({ ids = ['n1', 'n2', 'n3'], seed = 1, network: faults, storage: disk, server: different }: ClusterOptions = {}) => {
+export const cluster = ({
+  ids = ['n1', 'n2', 'n3'],
+  seed = 1,
+  network: faults,
+  storage: disk,
+  server: different,
+  wiring: shared = {},
+}: ClusterOptions = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seededRandom(seed)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 }, ...faults })
   const disks = new Map<string, MemoryStorage>(ids.map((id) => [id, memoryStorage(ids, { scheduler, random, ...disk })]))
-  const create = (id: string, options: Partial<Options> = {}): Server => {
+  const create = (id: string, options: Partial<Options> = {}, wiring = shared): Server => {
     const disk = disks.get(id)!
-    return createRaft<string, string>({
-      id,
-      network: network.join(id),
-      storage: disk,
-      stateMachine: shouting,
-      codec: utf8,
-      scheduler,
-      random,
-      ...(typeof different === 'function' ? different({ scheduler, disk }) : different),
-      ...options,
-    })
+    return createWiredRaft<string, string>(
+      {
+        id,
+        network: network.join(id),
+        storage: disk,
+        stateMachine: shouting,
+        codec: utf8,
+        scheduler,
+        random,
+        ...(typeof different === 'function' ? different({ scheduler, disk }) : different),
+        ...options,
+      },
+      wiring,
+    )
   }
   const servers = ids.map((id) => create(id))
   const run = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)

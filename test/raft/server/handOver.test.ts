@@ -5,13 +5,15 @@ import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { drainingFollowers } from '../../../streams/raft/server/draining.js'
 import { reporting, type ReportOptions } from '../../../streams/raft/server/reports.js'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
-import type { ServerHooks } from '../../../streams/raft/server/hooks.js'
+import type { Wiring } from '../../../streams/raft/server/wiring.js'
 import { virtualCluster } from '../../kvService/cluster.js'
 import { cluster, leading, now, type Options, seen, story } from './cluster.js'
 
-type Hooked = Partial<Options> & ServerHooks
+type Hooked = Partial<Options> & Wiring
 
-const reports = (options: ReportOptions = {}): Hooked => ({ handOver: createHandOver({ reports: reporting(options) }) })
+const reports = (options: ReportOptions = {}): Hooked => ({
+  handOver: createHandOver({ conditions: new Conditions(), reports: reporting(options) }),
+})
 const having = (_tag: ConditionTag): Hooked => {
   const conditions = new Conditions()
   conditions.follow(new BehaviorSubject({ _tag, message: '' }))
@@ -43,8 +45,9 @@ describe('close()', () => {
   })
 
   it.each([1, 2, 3, 4, 5])('of a leader fails no proposal that its followers forward, with seed %i', (seed) => {
-    const server: Hooked = { forwardProposals: true, leaderWaitMs: 10_000, draining: drainingFollowers }
-    const { elect, run, scheduler } = cluster({ seed, server, network: { delayMs: { min: seed, max: seed } } })
+    const server = { forwardProposals: true, leaderWaitMs: 10_000 }
+    const wiring = { draining: drainingFollowers }
+    const { elect, run, scheduler } = cluster({ seed, server, wiring, network: { delayMs: { min: seed, max: seed } } })
     const { leader, followers } = elect()
     const end$ = interval(1, scheduler).pipe(
       take(300),
@@ -78,8 +81,8 @@ describe('the successor of n1', () => {
   it.each(cases)('%s', (_, ofN2, ofN3, successor) => {
     const { create, run } = cluster()
     const ofN1: Hooked = { ...reports(), random: () => 0 }
-    const n1 = create('n1', ofN1)
-    const others = [create('n2', { ...ofN2, random: () => 0.9 }), create('n3', { ...ofN3, random: () => 0.9 })]
+    const n1 = create('n1', ofN1, ofN1)
+    const others = [create('n2', { ...ofN2, random: () => 0.9 }, ofN2), create('n3', { ...ofN3, random: () => 0.9 }, ofN3)]
     for (const server of [n1, ...others]) server.start()
     run(1_000)
     n1.propose('a')

@@ -1,14 +1,7 @@
 import { concatMap, map, NEVER, of, timer } from 'rxjs'
 import { present } from '../../../streams/base/rx/present.js'
-import {
-  createRaft,
-  memoryNetwork,
-  memoryStorage,
-  type RaftOptions,
-  type StateMachine,
-  utf8,
-  VirtualScheduler,
-} from '../../../streams/index.js'
+import { memoryNetwork, memoryStorage, type RaftOptions, type StateMachine, utf8, VirtualScheduler } from '../../../streams/index.js'
+import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 
 /** Three servers, of which n1 leads. `delayMs` is the time that a state machine takes for a command. */
 export const hangingCluster = (
@@ -25,8 +18,11 @@ export const hangingCluster = (
     const stateMachine: StateMachine<string, null> = (apply$) =>
       apply$.pipe(concatMap(({ index, command }) => after(delayMs(id, command)).pipe(map(() => ({ index, result: null })))))
     const parts = { id, network: network.join(id), storage: memoryStorage(ids), scheduler, codec: utf8, stateMachine }
-    const hooks = { logWarning: (message: string) => warnings.push(`${id}: ${message}`) }
-    const server = createRaft<string, null>({ ...parts, ...hooks, random: () => 0, electionPriority: 100 - 50 * i, ...optionsOf(parts) })
+    const warn = (message: string) => warnings.push(`${id}: ${message}`)
+    const server = createWiredRaft<string, null>(
+      { ...parts, random: () => 0, electionPriority: 100 - 50 * i, ...optionsOf(parts) },
+      { warn },
+    )
     server.role$.subscribe((role) => role === 'Leader' && leaders.push(id))
     server.start()
     return server

@@ -17,10 +17,10 @@ const concernsIn = (state$: Observable<Server>) =>
   )
 
 /** The state machine of these servers has no state, so it reads no snapshot. */
-const quiet = { logWarning: () => undefined }
+const quiet = { warn: () => undefined }
 
 it.each([1, 2, 3, 4, 5])('milestones show each change that concerns background work in its own step, seed %d', (seed) => {
-  const { servers, network, run, elect } = cluster({ seed, server: { snapshots: {}, ...quiet } })
+  const { servers, network, run, elect } = cluster({ seed, server: { snapshots: {} }, wiring: quiet })
   const random = seededRandom(seed)
   const oneOf = <T>(all: ReadonlyArray<T>) => all[Math.floor(random() * all.length)]!
   const ofSteps = servers.map(({ state$ }) => seen(concernsIn(state$)))

@@ -1,7 +1,7 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
-import { createRaft, memoryNetwork, memoryStorage, scanMachine, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import { memoryNetwork, memoryStorage, scanMachine, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 import { drainingFollowers } from '../../../streams/raft/server/draining.js'
-import type { ServerHooks } from '../../../streams/raft/server/hooks.js'
 import { withResigning } from '../../../streams/raft/server/resigning.js'
 import { now, seededRandom, seen } from './cluster.js'
 
@@ -12,17 +12,17 @@ export const tagOf = ({ _tag }: Tagged): string => _tag
 
 const sum = scanMachine((total: number, n: number) => total + n, 0)
 
-/** The servers of a scan in virtual time, with the hooks of `openRaft` and with a leader. Messages keep their order. */
+/** The servers of a scan in virtual time, with the wiring of `openRaft` and with a leader. Messages keep their order. */
 export const scanCluster = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forwardProposals = true } = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seededRandom(seed)
   const delayMs = 1 + (seed % 5)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: delayMs, max: delayMs } })
   const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`)
-  const hooks: ServerHooks = { leaderWaitMs, draining: withResigning(drainingFollowers) }
   const servers = ids.map((id): Sum => {
     const storage = memoryStorage(ids, { scheduler, random, writeMs: 3 })
-    return createRaft({ ...hooks, id, network: network.join(id), storage, stateMachine: sum, forwardProposals, scheduler, random })
+    const options = { leaderWaitMs, id, network: network.join(id), storage, stateMachine: sum, forwardProposals, scheduler, random }
+    return createWiredRaft(options as never, { draining: withResigning(drainingFollowers) }) as Sum
   })
   const run = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)
 

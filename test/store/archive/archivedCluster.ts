@@ -1,7 +1,6 @@
 import { filter } from 'rxjs'
 import { findRanges, takeInventories } from '../../../src/store/archive/ranges.js'
 import { dayMs } from '../../../src/store/archive/writerState.js'
-import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
 import type { ArchiveHealth } from '../../../streams/open/archive/health.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import type { virtualSink } from '../../open/archive/virtualSink.js'
@@ -22,12 +21,12 @@ export const archivedCluster = (sinkOf: (id: string) => Sink, { everyMs = 1_000,
   const notices: string[] = []
   const healths = new Map<string, () => ArchiveHealth>()
   const start = (id: string): void => {
-    const { store, links } = connect(id)
+    const { store, links, attachArchive } = connect(id)
     internalsOfStore(store).clock.verdict = () => ({ _tag: 'Confirmed' })
     const gossip = { ...links.gossip, heard$: links.gossip.heard$.pipe(filter(() => world.hearsGossip)) }
     const notice = (message: string): void => void notices.push(message)
     const options = { sink: sinkOf(id).context.sink, everyMs, keepMs, drainMs: 500, cluster: name, history: () => 'h', notice }
-    healths.set(id, attachArchive(store, { ...options, ...links, gossip }).health)
+    healths.set(id, attachArchive({ ...options, ...links, gossip }))
     store.start()
   }
   const restartAll = (): void => {

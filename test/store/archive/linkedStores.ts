@@ -1,5 +1,7 @@
+import { AsyncSubject } from 'rxjs'
 import type { Server } from '../../../src/raft/state/server.js'
 import { present } from '../../../streams/base/rx/present.js'
+import { archiving, type ArchivingOptions } from '../../../streams/open/archive/archiving.js'
 import { type Gossip, withGossip } from '../../../streams/open/gossip.js'
 import { memoryFile } from '../../open/archive/memoryFile.js'
 import type { counter, storeCluster } from '../cluster.js'
@@ -18,9 +20,16 @@ export const linkedStores = (cluster: Cluster, files = new Map<string, string>()
     },
   })
   return (id: string, own = {}) => {
-    const store = cluster.make(id, own)
-    const historyFile = memoryFile(id, files)
-    const agesFile = memoryFile(`${id}/ages`, files)
-    return { store, links: { gossip: gossips.get(id)!, historyFile, agesFile } }
+    const lastUpload$ = new AsyncSubject<never>()
+    const store = cluster.make(id, own, { afterStop$: lastUpload$ })
+    const links = { gossip: gossips.get(id)!, historyFile: memoryFile(id, files), agesFile: memoryFile(`${id}/ages`, files) }
+    /** Returns a function for the health of that archive. */
+    const attachArchive = (options: ArchivingOptions) => {
+      const archive = archiving(options)
+      archive.attach(store)
+      archive.lastUpload$.subscribe(lastUpload$)
+      return () => archive.health(store).archive
+    }
+    return { store, links, attachArchive }
   }
 }

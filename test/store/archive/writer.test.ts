@@ -9,7 +9,6 @@ import { stepWriter } from '../../../src/store/archive/writer.js'
 import { initialWriterState, roundDueAt } from '../../../src/store/archive/writerState.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { present } from '../../../streams/base/rx/present.js'
-import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
 import { type ArchiveHealth, archiveHealthOf } from '../../../streams/open/archive/health.js'
 import { unpackSegment } from '../../../streams/open/archive/objects.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
@@ -41,13 +40,10 @@ const archived = (keepMs = 86_400_000) => {
   } as never
   const connect = linkedStores(cluster)
   const start = (id: string, own = {}) => {
-    const { store, links } = connect(id, own)
+    const { store, links, attachArchive } = connect(id, own)
     internalsOfStore(store).clock.verdict = () => ({ _tag: world.clock }) as never
     const notice = (message: string) => void notices.push(message)
-    healths.set(
-      id,
-      attachArchive(store, { ...links, sink, everyMs: 1_000, keepMs, drainMs: 500, cluster: 'c', history: () => 'h', notice }).health,
-    )
+    healths.set(id, attachArchive({ ...links, sink, everyMs: 1_000, keepMs, drainMs: 500, cluster: 'c', history: () => 'h', notice }))
     store.start()
   }
   const restartAll = (own = {}) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { NEVER } from 'rxjs'
 import { dayMs } from '../../../src/store/archive/writerState.js'
-import { attachArchive } from '../../../streams/open/archive/attachArchive.js'
+import { archiving, type ArchivingOptions } from '../../../streams/open/archive/archiving.js'
 import { openArchive } from '../../../streams/open/archive/openArchive.js'
 import type { ArchiveSink } from '../../../streams/open/archive/sink.js'
 import { memoryFile } from '../../open/archive/memoryFile.js'
@@ -13,7 +13,7 @@ import { withSecondService } from './secondService.js'
 const waitingWithArchive = (writers: ReadonlyArray<string>) => {
   const { context, objects } = virtualSink()
   const notices: string[] = []
-  const attachment: Parameters<typeof attachArchive>[1] = {
+  const attachment: ArchivingOptions = {
     sink: context.sink,
     everyMs: 1_000,
     keepMs: dayMs,
@@ -27,7 +27,7 @@ const waitingWithArchive = (writers: ReadonlyArray<string>) => {
   }
   const { deploy, leader, run, lostMessages } = withSecondService({
     beforeStart: (store) => {
-      if (writers.includes(store.id)) attachArchive(store, attachment)
+      if (writers.includes(store.id)) archiving(attachment).attach(store)
     },
   })
   const addOne = (): void => {

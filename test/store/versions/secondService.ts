@@ -6,7 +6,8 @@ import type { Network, NetworkEvent } from '../../../streams/raft/network/networ
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { configurationOf } from '../../../streams/raft/storage/configurationOf.js'
 import type { Storage } from '../../../streams/raft/storage/storage.js'
-import { createStore, type Store } from '../../../streams/store/createStore.js'
+import { storeOf, type Store } from '../../../streams/store/createStore.js'
+import { ServerStates } from '../../../streams/raft/server/milestones.js'
 import { createAbstention } from '../../../streams/store/versions/abstention.js'
 import { last, seededRandom } from '../../kvService/cluster.js'
 import { counter, ids } from '../cluster.js'
@@ -55,9 +56,11 @@ export const withSecondService = ({ seed = 1, clusterVersion = 6, beforeStart, .
     stores.get(id)?.kill()
     const network: Network = (message$, user) =>
       from(links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)).pipe(map(withVersion))
-    const { hooks } = createAbstention({ id, mayVote: id !== 'n4', network, raft: () => store.raft, warn, scheduler })
+    const state$ = new ServerStates()
+    const abstention = createAbstention({ id, mayVote: id !== 'n4', network, state$, warn, scheduler })
     const options = { id, slices, storage: readingSlowly(disks.get(id)!, scheduler), scheduler, random, onTrouble: warn }
-    const store: Counting = createStore({ ...options, ...tuning, ...code, ...hooks })
+    const store: Counting = storeOf({ ...options, ...tuning, ...code, network: abstention.network }, { ...abstention, shared: { state$ } })
+    abstention.attach(store)
     stores.set(id, store)
     beforeStart?.(store)
     store.start()

@@ -1,4 +1,4 @@
-import { BehaviorSubject, type Subject, type SchedulerLike, Subscription, switchMap } from 'rxjs'
+import { BehaviorSubject, type Subject, type SchedulerLike, Subscription } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
@@ -198,8 +198,7 @@ export class AppMachine implements TargetMachine {
       if (this.crashAfterSteps > 0 && --this.crashAfterSteps === 0) this.crash('kept', this.downMs)
     })
     store.raft.role$.subscribe((role) => role === 'Leader' && run.story.tell(this.id, 'leads'))
-    // An archive replaces `stopped$` by one that waits for its last upload.
-    store.raft.stopped$.pipe(switchMap(() => store.stopped$)).subscribe((reason) => process.after(0, () => this.exit(reason)))
+    store.stopped$.subscribe((reason) => process.after(0, () => this.exit(reason)))
   }
 
   private opened(running: Running, scheduler: SchedulerLike): void {

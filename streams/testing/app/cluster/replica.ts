@@ -5,12 +5,12 @@ import { openStoreOn } from '../../../open/open.js'
 import type { ReplicaOptions } from '../../../open/options.js'
 import type { Replica } from '../../../open/replica.js'
 import type { PeerPort } from '../../../raft/autopilot/peerPort.js'
-import { createRaft } from '../../../raft/server/createRaft.js'
+import { createWiredRaft } from '../../../raft/server/createRaft.js'
+import type { MakeRaft } from '../../../raft/server/wiring.js'
 import type { StateMachine } from '../../../raft/stateMachine/stateMachine.js'
 import type { FileSystem } from '../../../raft/storage/disk/fileSystem.js'
 import { simulatedPath } from '../../../raft/storage/simulated/simulatedFiles.js'
-import { type Store, storeOver, type StoreWiring } from '../../../store/createStore.js'
-import type { StoreOptions } from '../../../store/options.js'
+import { type Store, storeOf } from '../../../store/createStore.js'
 import type { State } from '../../../../src/store/values/state.js'
 import { nameOf } from '../../simulate/names.js'
 import { oneOf } from '../../simulate/random.js'
@@ -63,29 +63,34 @@ export const heldUp =
 /** `openStore` on a simulated disk and port. */
 export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
   const { id, release, process, scheduler, port, fileSystem, random, watch, beforeProposal, isApplying$ } = parts
-  const makeRaft: typeof createRaft<Uint8Array, StoreResult> = (options) => {
+  const makeRaft: MakeRaft<Uint8Array, StoreResult> = (options, wiring) => {
     const { stateMachine } = options
-    const raft = createRaft({
-      ...options,
-      scheduler,
-      ...(typeof stateMachine === 'function' && { stateMachine: heldUp(stateMachine, isApplying$) }),
-    })
+    const raft = createWiredRaft(
+      {
+        ...options,
+        scheduler,
+        ...(typeof stateMachine === 'function' && { stateMachine: heldUp(stateMachine, isApplying$) }),
+      },
+      wiring,
+    )
     raft.propose = new Proxy(raft.propose.bind(raft), {
       apply: (propose, _, args: [Uint8Array]) => (beforeProposal(args[0]), propose(...args)),
     })
     return raft
   }
-  const createStore = (options: StoreOptions<AnySlices>, wiring: StoreWiring): Store<State> => {
-    const store = storeOver(makeRaft, { ...options, scheduler: process.scheduler }, wiring)
+  const watchedStore: typeof storeOf<AnySlices> = (options, wiring) => {
+    const store = storeOf({ ...options, scheduler: process.scheduler }, wiring, makeRaft)
     watch(store)
     return store
   }
   const log: ReplicaOptions['log'] = ({ _tag, level, message }) => {
-    if (_tag === 'Notice' && level !== 'info') process.run.story.warn(process.name, message)
+    // An application has more keys than the options of its store, such as its users. `checkApp` has checked those.
+    const isOfOptions = message.startsWith('openStore ignores') && !message.includes('snapshots.')
+    if (_tag === 'Notice' && level !== 'info' && !isOfOptions) process.run.story.warn(process.name, message)
   }
   const disk = { fileSystem, scheduler, segmentBytes: oneOf(random, [20_000, 1 << 20]), growBytes: 4_096 }
   const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heap: heapOf(Infinity) }
   const archive = release.archive && { ...release.archive, sink: parts.sink }
   const options = { ...defaults, ...release, ...ofMachines, id, archive, log, random, scheduler, ...parts.options }
-  return openStoreOn({ disk, port, stall$: NEVER, createStore }, options)
+  return openStoreOn({ disk, port, stall$: NEVER, storeOf: watchedStore }, options)
 }

@@ -1,40 +1,39 @@
+import { escapeMark } from '../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { type Aborted, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import type { CallHandle, CallKind } from '../../base/callHandle.js'
-import { fn, oneOf, optional } from '../../../src/options/checks.js'
-import type { MembershipSink } from '../sinks/membership.js'
+import { byteArray, fn, oneOf, optional } from '../../../src/options/checks.js'
 import { membershipKind, MembershipStory } from '../sinks/membershipProgress.js'
 import { LeadershipTransfer, transferKind } from '../sinks/leadershipTransfer.js'
 import { Proposal, proposalKind } from '../sinks/proposal.js'
-import type { ProposalsSink } from '../sinks/proposals.js'
 import { Reading, readKind } from '../sinks/reading.js'
-import type { ReadOptions, ReadsSink } from '../sinks/reads.js'
+import type { ReadOptions } from '../sinks/reads.js'
 import { stopped } from '../sinks/stopped.js'
-import type { TransfersSink } from '../sinks/transfer.js'
+import { commandBytes } from '../wire/codec.js'
 import { Abortable } from './abortable.js'
+import type { Asks } from './asks.js'
+import type { ClientSinks } from './clientSinks.js'
+import type { Closing } from './closing.js'
+import type { ServerConfig } from './config.js'
 import type { Lifecycle } from './lifecycle.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
 import type { Raft } from './raftServer.js'
 
-export interface AskingOptions<R, Input> {
-  readonly encode: (command: Input) => Uint8Array
+interface CallParts<R> {
+  readonly clients: ClientSinks<R>
+  readonly asks: Asks | undefined
+  readonly closer: Pick<Closing, 'refusesCalls'>
   readonly lifecycle: Pick<Lifecycle, 'isEnding' | 'failure'>
-  /** True while `close()` waits for the calls in flight. */
-  readonly isSettling: () => boolean
-  readonly clients: Pick<ProposalsSink<R>, 'propose'>
-  readonly readers: Pick<ReadsSink, 'read'>
-  readonly members: Pick<MembershipSink, 'changeMembership'>
-  readonly operators: Pick<TransfersSink, 'transfer'>
 }
 
 /**
  * Everything that one can ask a server for. A server that does not run yet refuses as one without a leader: ask again
  * soon. A server that has stopped says so.
  */
-export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Input> => {
-  const { lifecycle, encode, clients, readers, members, operators } = options
-  const hasStopped = (): boolean => lifecycle.isEnding || options.isSettling()
+export const callsOf = <C, R>({ codec }: ServerConfig<C, R>, { clients, asks, closer, lifecycle }: CallParts<R>): Calls<R, C> => {
+  const { proposals, reads, membership, transfers } = clients
+  const hasStopped = (): boolean => lifecycle.isEnding || closer.refusesCalls()
   const call = <Failure>(
     signal: Signal | undefined,
     kind: CallKind<Failure | Aborted>,
@@ -44,9 +43,9 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
     handle.server = lifecycle
     return handle
   }
-  const propose = (command: Uint8Array): Proposal<R> => (hasStopped() ? ended(new Proposal<R>(command)) : clients.propose(command))
+  const propose = (command: Uint8Array): Proposal<R> => (hasStopped() ? ended(new Proposal<R>(command)) : proposals.propose(command))
   const beginRead = <A>(read: (index: LogIndex) => A, how?: ReadOptions): Reading<A> => {
-    if (!hasStopped()) return readers.read(read, how)
+    if (!hasStopped()) return reads.read(read, how)
     const reading = new Reading(read)
     reading.refuse(stopped)
     return reading
@@ -59,9 +58,9 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
   }
   // Only a call with a signal can end as `Aborted`. The overloads of `Raft` say so.
   return {
-    propose: (command: Input, how?: WaitOptions) => {
+    propose: (command: C, how?: WaitOptions) => {
       const signal = signalIn(how)
-      const bytes = encode(command)
+      const bytes = escapeMark(commandBytes(codec, command))
       return call(signal, proposalKind, propose.bind(null, bytes))
     },
     read$,
@@ -69,19 +68,26 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
     changeMembership: (change: Membership, how?: WaitOptions) => {
       const signal = signalIn(how)
       const request = membershipRequest(change)
-      const begin = (): MembershipStory => (hasStopped() ? asStopped(new MembershipStory()) : members.changeMembership(request))
+      const begin = (): MembershipStory => (hasStopped() ? asStopped(new MembershipStory()) : membership.changeMembership(request))
       return call(signal, membershipKind, begin)
     },
     transferLeadership: (to?: string, how?: WaitOptions) => {
       const signal = signalIn(how)
       const id = to === undefined ? null : checkedId(to, 'to')
-      const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : operators.transfer(id))
+      const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : transfers.transfer(id))
       return call(signal, transferKind, begin)
     },
-  } as Calls<R, Input>
+    ask: (to: string, question: Uint8Array) => {
+      byteArray('question', question)
+      return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
+    },
+  } as Calls<R, C>
 }
 
-export type Calls<R, Input> = Pick<Raft<never, R, Input>, 'propose' | 'read$' | 'readIndex' | 'changeMembership' | 'transferLeadership'>
+export type Calls<R, Input> = Pick<
+  Raft<never, R, Input>,
+  'propose' | 'read$' | 'readIndex' | 'changeMembership' | 'transferLeadership' | 'ask'
+>
 
 const aConsistency = optional(oneOf('linearizable', 'lease', 'stale'))
 

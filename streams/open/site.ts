@@ -1,0 +1,48 @@
+import { BehaviorSubject, type Observable, type SchedulerLike, Subject } from 'rxjs'
+import type { NodeId } from '../../src/raft/ids.js'
+import { type Signal, signalIn } from '../base/abort.js'
+import { defaultClock } from '../base/time/defaultClock.js'
+import { Events } from '../raft/autopilot/events.js'
+import type { AdmitAdmin } from '../raft/network/tcp/options.js'
+import { Conditions } from '../raft/server/conditions.js'
+import { ServerStates } from '../raft/server/milestones.js'
+import type { SharedWiring } from '../raft/server/wiring.js'
+import type { Notify } from '../raft/storage/disk/notice.js'
+import { rewording } from './advice.js'
+import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
+import { notifying, pilotedRuntime, type Platform } from './runtime.js'
+
+/** What a replica has before its server is made: a disk, a port, an autopilot and a log. Nothing is open yet. */
+export interface Site extends ReturnType<typeof pilotedRuntime> {
+  readonly id: NodeId
+  readonly options: TunedReplica
+  /** Aborts the opening. */
+  readonly signal: Signal | undefined
+  readonly platform: Platform
+  readonly scheduler: SchedulerLike
+  readonly events: Events
+  readonly wiring: Required<SharedWiring>
+  /** Emits when the log or Raft's snapshot begins to wait for space. */
+  readonly diskFull$: Observable<void>
+  /** The port gives each connection of the command line to the last value. `openReplica` sets it before the start. */
+  readonly admin$: BehaviorSubject<AdmitAdmin | null>
+}
+
+/** Throws `InvalidOption`. */
+export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
+  const options = tunedReplica(given)
+  const { id, scheduler = defaultClock } = options
+  const signal = signalIn({ signal: options.signal })
+  const events = new Events(scheduler)
+  const conditions = new Conditions()
+  const diskFull$ = new Subject<void>()
+  const notify: Notify = (notice) => {
+    notifying(events, conditions)(notice)
+    if (notice._tag === 'Full') diskFull$.next()
+  }
+  const admin$ = new BehaviorSubject<AdmitAdmin | null>(null)
+  const admitAdmin: AdmitAdmin = (socket, mayBe) => admin$.value!(socket, mayBe)
+  const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, admitAdmin })
+  const wiring = { state$: new ServerStates(), conditions, warn: events.notice, reword: rewording(runtime.autopilot) }
+  return { ...runtime, id, options, signal, platform, scheduler, events, wiring, diskFull$, admin$ }
+}

@@ -1,0 +1,70 @@
+import { present } from '../base/rx/present.js'
+import { clockOf } from '../base/time/defaultClock.js'
+import type { Network } from '../raft/network/network.js'
+import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
+import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../raft/storage/disk/layout.js'
+import { textFile } from '../raft/storage/disk/textFile.js'
+import type { Store } from '../store/createStore.js'
+import { internalsOfStore } from '../store/internals.js'
+import { dueFamilies } from '../store/jobs/due/metrics.js'
+import { clockFamily } from '../store/lead/wrongClock.js'
+import { pageFamilies } from '../store/serve/metrics.js'
+import { type Abstention, createAbstention } from '../store/versions/abstention.js'
+import { type Archiving, archiving, type Backlog } from './archive/archiving.js'
+import { type ArchiveOptions, tunedArchive } from './archive/options.js'
+import { withGossip } from './gossip.js'
+import type { Part } from './part.js'
+import { sizeFamilies } from './probes.js'
+import { QuickRestarts, type QuickRestartsOptions } from './restart/quickRestarts.js'
+import { restartFile } from './restart/restartFile.js'
+import type { Site } from './site.js'
+
+/* The parts of `openStore`, each with its files and its share of the site. */
+
+/** The store must use the returned network, on which the replicas tell each other what they have archived. */
+export const archiveAt = (site: Site, options: ArchiveOptions, drainMs: number): Archiving & { readonly network: Network } => {
+  const { cluster, data } = site.options
+  const fileSystem = site.platform.disk?.fileSystem
+  const { gossip, network } = withGossip(site.network, () => site.wiring.state$.current)
+  const archive = archiving({
+    ...tunedArchive(options),
+    cluster,
+    history: () => site.autopilot.history(),
+    historyFile: textFile(historyFile(data), fileSystem),
+    agesFile: textFile(agesFile(data), fileSystem),
+    gossip,
+    drainMs,
+    notice: site.events.notice,
+  })
+  return { ...archive, network }
+}
+
+export const restartsAt = (
+  { id, options: { data }, platform, storage, diskFull$, wiring: { state$, warn }, scheduler }: Site,
+  { snapshots, drainMs }: Pick<QuickRestartsOptions, 'snapshots' | 'drainMs'>,
+  backlog: Backlog | undefined,
+): QuickRestarts => {
+  const files = {
+    restartFile: restartFile(restartSnapshotFile(data), platform.disk?.fileSystem),
+    wrongIndexesFile: textFile(wrongIndexesFile(data), platform.disk?.fileSystem),
+  }
+  return new QuickRestarts({ id, ...files, storage, diskFull$, state$, snapshots, drainMs, backlog, warn, scheduler: clockOf(scheduler) })
+}
+
+/** It wraps the given network and state machine. */
+export const abstentionAt = (site: Site, network: Network, createMachine: Abstention['createMachine']): Abstention => {
+  const { id, options, wiring, scheduler } = site
+  return createAbstention({ id, mayVote: options.mayVote, network, createMachine, state$: wiring.state$, warn: wiring.warn, scheduler })
+}
+
+/** What every store shows in its health and its metrics. */
+export const storeFigures: Part<Pick<Store<unknown>, 'getVersion' | 'activation' | 'formerCode' | 'size' | 'hashAlarm$'>> = {
+  health: (store) => ({ version: store.getVersion(), activation: store.activation(), formerCode: store.formerCode() }),
+  families: (store) => [
+    ...sizeFamilies(store.size()),
+    hashAlarmFamily(Number(present(store.hashAlarm$) !== null)),
+    clockFamily(internalsOfStore(store).clock.verdict()),
+    ...pageFamilies(internalsOfStore(store).pageCounts),
+    ...dueFamilies(internalsOfStore(store)),
+  ],
+}

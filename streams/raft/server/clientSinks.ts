@@ -1,0 +1,55 @@
+import { type Sink, sinkOf } from '../loop/sink.js'
+import { flush } from '../sinks/flush.js'
+import { membership, type MembershipSink } from '../sinks/membership.js'
+import { proposals, type ProposalsOptions, type ProposalsSink } from '../sinks/proposals.js'
+import { reads, type ReadsSink } from '../sinks/reads.js'
+import { transfers, type TransfersSink } from '../sinks/transfer.js'
+import type { ServerConfig } from './config.js'
+import { leasing } from './leasing.js'
+import type { Tuning } from './options.js'
+import type { Draining, HandOver } from './wiring.js'
+
+/** The sinks of the four kinds of calls. Each keeps its calls until their outcomes are known. */
+export interface ClientSinks<R> {
+  readonly sinks: ReadonlyArray<Sink>
+  readonly proposals: ProposalsSink<R>
+  readonly reads: ReadsSink
+  readonly membership: MembershipSink
+  readonly transfers: TransfersSink
+  /** The settings of leases, which must be equal at all servers. The network compares them. */
+  readonly constants: Readonly<Record<string, number>>
+}
+
+interface ClientParts<R> extends Pick<ProposalsOptions<R>, 'result$'> {
+  readonly handOver: HandOver
+  readonly draining: Draining | undefined
+}
+
+export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOver, draining }: ClientParts<R>): ClientSinks<R> => {
+  const { tuning, wiring, leaderWaitMs, scheduler } = config
+  const { maxProposals, maxCommandBytes, maxReads, catchUpTimeoutMs, electionTimeoutMs } = tuning
+  const proposalsOf = wiring.scan?.proposals ?? proposals
+  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: draining?.isLeaderClosing }
+  const leases = leasing(tuning, scheduler)
+  const calls = {
+    proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, ...forwarding }),
+    reads: reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers }),
+    membership: membership({ scheduler, catchUpTimeoutMs }),
+    transfers: transfers({ scheduler, newLeaderWithinMs: electionTimeoutMs.max, successor: handOver.successor }),
+  }
+  const { transfer } = calls.transfers
+  const sinks = [
+    calls.proposals.sink,
+    calls.reads.sink,
+    draining?.aroundMembers?.(calls.membership.sink, transfer) ?? calls.membership.sink,
+    ...leases.sinks,
+    calls.transfers.sink,
+    sinkOf([], () => handOver.run(transfer)),
+    flush({ scheduler }),
+  ]
+  return { ...calls, sinks, constants: leases.constants }
+}
+
+/** The bounds of a batch that a follower forwards, if it may. */
+const forwardsOf = (tuning: Tuning): ProposalsOptions['forwards'] =>
+  tuning.forwardProposals ? { maxCommands: tuning.maxEntriesPerMessage, maxBytes: tuning.maxBytesPerMessage } : undefined

@@ -1,0 +1,46 @@
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { Sink } from '../loop/sink.js'
+import { applied, type AppliedSink } from '../sinks/applied.js'
+import { lastRuns } from '../sinks/lastRuns.js'
+import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
+import type { ServerConfig } from './config.js'
+import { type HungMachineWatch, watchHungMachine } from './hungMachine.js'
+import type { Raft } from './raftServer.js'
+import type { Locate, StateLocation } from './stateLocation.js'
+
+/** The sinks around the state machine: they apply commands, take snapshots, and notice a machine that hangs. */
+export interface MachineSinks<C, R> extends Pick<StateLocation<C, R>, 'storage' | 'readState'> {
+  readonly sinks: ReadonlyArray<Sink>
+  readonly applied: AppliedSink<C, R>
+  readonly hung: HungMachineWatch
+  readonly snapshot: Raft['snapshot']
+}
+
+export const machineSinks = <C, R>(config: ServerConfig<C, R>, locate: Locate): MachineSinks<C, R> => {
+  const { options, snapshots, codec, tuning, wiring, observed, state$, scheduler, warn } = config
+  const { storage, stateMachine } = options
+  const location = locate({ storage, stateMachine, snapshots }, { state$, scheduler, warn, opened: () => observed.storage!.snapshots })
+  const machine = applied<C, R>({
+    ...location,
+    decode: (command) => codec.decode(command),
+    maxAppliesPerTurn: tuning.maxAppliesPerTurn,
+    maxApplyMsPerTurn: wiring.scan?.maxApplyMsPerTurn,
+    isAnnotated: wiring.scan !== undefined,
+    scheduler,
+  })
+  const maxEveryBytes = Math.max(1, tuning.maxLogBytes - tuning.maxCommandBytes)
+  const policy = snapshotPolicy({ ...location.policy, maxEveryBytes, scheduler, warn })
+  const hung = watchHungMachine(state$, options.network, scheduler, warn)
+  return {
+    sinks: [policy.sink, lastRuns({ storage: () => observed.storage!, scheduler }), machine.sink, hung.sink],
+    applied: machine,
+    hung,
+    storage: location.storage,
+    readState: location.readState,
+    snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
+  }
+}
+
+const takesNone = (): never => {
+  throw new InvalidOption('snapshots', 'is needed for taking any, on every server of the cluster')
+}

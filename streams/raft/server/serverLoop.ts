@@ -1,0 +1,55 @@
+import { maxFirstMessage } from '../../../src/raft/ids.js'
+import { frozen } from '../../../src/raft/immerStep.js'
+import { checkedStep } from '../../../src/raft/invariants.js'
+import { settingsOf } from '../../../src/raft/settings.js'
+import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
+import { givenAway } from '../../base/givenAway.js'
+import { raft } from '../loop/raft.js'
+import type { Sink } from '../loop/sink.js'
+import { type Beside, bothBeside } from '../loop/sources.js'
+import { electionTimer } from '../sinks/electionTimer.js'
+import { heartbeat } from '../sinks/heartbeat.js'
+import type { ClientSinks } from './clientSinks.js'
+import type { ServerConfig } from './config.js'
+import type { LifecycleOptions } from './lifecycle.js'
+import type { MachineSinks } from './machineSinks.js'
+
+interface LoopParts<C, R> {
+  readonly clients: ClientSinks<R>
+  readonly machine: MachineSinks<C, R>
+  /** The protocols that share the connections with Raft. They see each message in this order, and before Raft does. */
+  readonly beside: ReadonlyArray<Beside | undefined>
+}
+
+/** The loop of a server with all its sinks. It begins with what the storage has recovered. */
+export const serverLoop =
+  <C, R>(config: ServerConfig<C, R>, { clients, machine, beside }: LoopParts<C, R>): LifecycleOptions['loop'] =>
+  (recovered, storage) => {
+    const { options, snapshots, tuning, step, observed, scheduler } = config
+    const initial = firstState(config, recovered)
+    observed.state$.next(initial)
+    return raft(givenAway(initial), {
+      step,
+      timers: timersOf(config),
+      sinks: clients.sinks,
+      stateMachine: machine.sinks,
+      storage: { ...storage, maxWaitingSends: tuning.maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
+      network: options.network,
+      user: observed.user(initial, clients.constants, options.answer !== undefined),
+      beside: beside.reduce(bothBeside),
+      rejected: observed.onRejected,
+      maxEffectsPerTurn: tuning.maxEffectsPerTurn,
+      scheduler,
+    })
+  }
+
+const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerConfig<C, R>, recovered: Recovered): Server => {
+  const settings = wiring.store?.holdsVersion === true ? { ...settingsOf(tuning), holdsVersion: true } : settingsOf(tuning)
+  const restarted = restart(id, settings, recovered, { firstMessage: Math.floor(random() * maxFirstMessage), lost: options.lost })
+  return step === checkedStep ? restarted : frozen(restarted)
+}
+
+const timersOf = <C, R>({ options, tuning, wiring: { isPatient }, random, scheduler }: ServerConfig<C, R>): ReadonlyArray<Sink> => [
+  electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
+  heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
+]

@@ -1,0 +1,63 @@
+import { ignoreElements, tap } from 'rxjs'
+import type { States } from '../loop/throughImmer.js'
+import { Asks } from './asks.js'
+import { callsOf } from './calls.js'
+import { clientSinks } from './clientSinks.js'
+import { closing } from './closing.js'
+import { configOf, type ServerConfig } from './config.js'
+import { Lifecycle } from './lifecycle.js'
+import { machineSinks } from './machineSinks.js'
+import type { RaftOptions } from './options.js'
+import type { Raft } from './raftServer.js'
+import { Removal } from './removal.js'
+import { serverLoop } from './serverLoop.js'
+import type { Locate } from './stateLocation.js'
+import { views } from './views.js'
+import type { HandOverOf, Wiring } from './wiring.js'
+
+/** The two parts that a store does without. They are arguments, so that the bundle of its page lacks their code. */
+interface Variant {
+  /** Finds where the state machine keeps its state: in memory, or also on a disk of its own. */
+  readonly locate: Locate
+  /** Makes the states that users get, for example frozen ones. */
+  readonly shown: (states: States) => States
+}
+
+/** Puts a server together. Each part is made from the parts above it, and nothing runs before `start()`. */
+export const serverOf = <C, R>(options: RaftOptions<C, R>, wiring: Wiring, { locate, shown }: Variant): Raft<C, R> => {
+  const config = configOf(options, wiring)
+  const machine = machineSinks(config, locate)
+  const handOver = (wiring.handOver ?? onlyIfHung)(config, machine.hung)
+  const draining = wiring.draining?.(config)
+  const clients = clientSinks(config, { result$: machine.applied.result$, handOver, draining })
+  const removal = removalOf(config)
+  const asks = asksOf(config)
+  const beside = [wiring.scan, handOver.reports, draining, machine.hung, removal, asks, wiring.store?.beside]
+  const loop = serverLoop(config, { clients, machine, beside })
+  const lifecycle = new Lifecycle({ observed: config.observed, machine, loop })
+  const closer = closing(config, { clients, draining, lifecycle })
+  const calls = callsOf(config, { clients, asks, closer, lifecycle })
+  const streams = views(config, { states: shown(config.observed), machine, clients, calls, closer, lifecycle })
+  return {
+    id: config.id,
+    start: () => lifecycle.start(),
+    kill: () => lifecycle.kill(),
+    snapshot: machine.snapshot,
+    ...calls,
+    ...streams,
+  }
+}
+
+const onlyIfHung: HandOverOf = (_, hung) => ({ run: (transfer) => hung.successor$.pipe(tap(transfer), ignoreElements()) })
+
+/** The groups of a host come and go by its plan, so their servers need no notice of a removal. */
+const removalOf = <C, R>({ options: { network, group }, observed }: ServerConfig<C, R>): Removal | undefined => {
+  if (network.carriesAsk !== true || group !== undefined) return undefined
+  const removal = new Removal(observed.onRejected)
+  observed.state$.subscribe((server) => removal.follow(server))
+  return removal
+}
+
+/** Only a server with the option `answer` asks other members, and answers them. */
+const asksOf = <C, R>({ id, options: { answer, group }, tuning, state$ }: ServerConfig<C, R>): Asks | undefined =>
+  answer && new Asks({ id, answer, maxAsked: tuning.maxReads, server: () => state$.value, isOfHost: group !== undefined })

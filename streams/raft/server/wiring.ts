@@ -1,0 +1,95 @@
+import type { Observable, SchedulerLike } from 'rxjs'
+import type { NodeId } from '../../../src/raft/ids.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import type { Sink } from '../loop/sink.js'
+import type { Beside } from '../loop/sources.js'
+import type { Rejected } from '../network/network.js'
+import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
+import type { TransfersSink } from '../sinks/transfer.js'
+import type { ScanChanges } from './changes.js'
+import type { Conditions } from './conditions.js'
+import type { HungMachineWatch } from './hungMachine.js'
+import type { ServerStates } from './milestones.js'
+import type { RaftOptions, Tuning } from './options.js'
+import type { Raft } from './raftServer.js'
+import type { Warn } from './warnings.js'
+
+/** What each layer of a replica passes down to the next, as far as its Raft server. */
+export interface SharedWiring {
+  /** The server emits its states here. A part that reads them can so be made before the server. */
+  readonly state$?: ServerStates
+  readonly conditions?: Conditions
+  /** The log of the server. Default: the console. */
+  readonly warn?: Warn
+  /** Gives the rejection that users see in `rejected$`, or null to leave it out. */
+  readonly reword?: (rejected: Rejected) => Rejected | null
+}
+
+/**
+ * What a scan, a store or a replica adds to its server. It is an argument beside the user's options, so that no key of
+ * the user's becomes a hook. `createRaft` gives none of it.
+ */
+export interface Wiring extends SharedWiring {
+  /** Default: Raft chooses each successor, and only a hung state machine makes a leader hand over by itself. */
+  readonly handOver?: HandOverOf
+  /** Default: a closing leader does not wait for its followers. */
+  readonly draining?: DrainingOf
+  /** Default: a server that closes leaves at once. */
+  readonly linger?: Linger | undefined
+  /** True while the leader may block for longer than an election timeout. */
+  readonly isPatient?: () => boolean
+  readonly scan?: ScanWiring
+  readonly store?: {
+    /** The messages between the replicas of a store. */
+    readonly beside: Beside
+    /** True if the store raises `stateMachineVersion` itself, after the trials of a migration. */
+    readonly holdsVersion: boolean
+  }
+}
+
+/** Makes a server. The simulators pass one that also watches or delays the state machine. */
+export type MakeRaft<C, R> = (options: RaftOptions<C, R>, wiring: Wiring) => Raft<C, R>
+
+/** What the parts in the wiring get from their server. */
+export interface ServerContext {
+  readonly state$: ServerStates
+  readonly tuning: Tuning
+  readonly scheduler: SchedulerLike
+  readonly warn: Warn
+}
+
+export type Transfer = TransfersSink['transfer']
+
+/** When a leader hands over by itself, and to which voter. */
+export interface HandOver {
+  readonly reports?: Beside | undefined
+  /** The voter that should lead next. Null leaves the choice to Raft. */
+  readonly successor?: () => NodeId | null
+  /** Hands over whenever that is due, for as long as it is subscribed. */
+  readonly run: (transfer: Transfer) => Observable<never>
+}
+
+export type HandOverOf = (context: ServerContext, hung: HungMachineWatch) => HandOver
+
+/** How a leader that plans to leave lets the proposals of its followers end first. */
+export interface Draining extends Beside {
+  /** Asks the followers to forward nothing more. True until all that they have forwarded has ended. */
+  readonly drainFollowers: () => boolean
+  /** True if the leader of this term has asked for that. */
+  readonly isLeaderClosing: (term: number) => boolean
+  /** Wraps the sink `membership`: see `withResigning`. */
+  readonly aroundMembers?: (members: Sink, transfer: Transfer) => Sink
+}
+
+export type DrainingOf = (context: ServerContext) => Draining
+
+/** Completes when the others no longer need the vote of a server that closes. */
+export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>
+
+/** How a `scanMachine` stands between its server's clients and the loop. It takes forwarded commands as a `Beside`. */
+export interface ScanWiring extends Beside, ScanChanges {
+  /** Replaces the sink `proposals`. */
+  readonly proposals: <R>(options: ProposalsOptions<R>) => ProposalsSink<R>
+  /** The state machine gets no more commands in a turn that has taken this long. */
+  readonly maxApplyMsPerTurn: number
+}

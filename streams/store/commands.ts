@@ -1,0 +1,80 @@
+import { BehaviorSubject, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
+import { optional, whole } from '../../src/options/checks.js'
+import { refusal } from '../../src/store/dispatch/outbox.js'
+import { outdatedProblem } from '../../src/store/format/problems.js'
+import { checkUser } from '../../src/store/format/users.js'
+import { hasAppliedBatch } from '../../src/store/log/replica.js'
+import { isOutdated } from '../../src/store/reduce/conversions.js'
+import { signalIn } from '../base/abort.js'
+import { present } from '../base/rx/present.js'
+import { warn } from '../base/warn.js'
+import type { Raft } from '../raft/server/raftServer.js'
+import { stopped } from '../raft/sinks/stopped.js'
+import type { Command } from './define/slice.js'
+import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
+import type { Execute } from './dispatch/executor.js'
+import { ServerOutbox, tooManyBytes } from './dispatch/serverOutbox.js'
+import type { StoreInternals } from './internals.js'
+import { defaultStateLimit } from './log/warnings.js'
+import type { TunedStore } from './options.js'
+import type { ReplicatedStore } from './replicated.js'
+
+/** The commands that are dispatched at one server. */
+export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosing$'> {
+  readonly outbox: ServerOutbox
+  /** True while a command is in flight. */
+  readonly isBusy: () => boolean
+  /** Call it when the store starts. */
+  readonly onStart: () => void
+}
+
+/** Checks each command, and adds it to the outbox unless this server must refuse it. */
+export const createCommands = (options: TunedStore, { raft, code, machine, checks }: ReplicatedStore, execute: Execute): Commands => {
+  const { maxPending, lingerMs, maxCommandBytes, maxStateBytes, heap, scheduler } = options
+  const { rootReducer } = code
+  const { store$ } = machine
+  const bounds = { maxPending, lingerMs, maxCommandBytes: () => maxCommandBytes }
+  const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
+  raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
+  const isClosing$ = new BehaviorSubject(false)
+  let hasStarted = false
+  let warning: Subscription | undefined
+
+  const dispatchFrom: Commands['dispatchFrom'] =
+    (origin) =>
+    <V, E>(command: Command, callOptions?: DispatchOptions) => {
+      const { signal, user, version: madeFor } = checkDispatchOptions(callOptions)
+      if (!hasStarted) warning ??= warnOfStart(raft, scheduler)
+      if (checks.isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
+      if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
+      const valid = rootReducer.validate(command, maxCommandBytes)
+      if (isClosing$.value && present(raft.stopped$) === null) return new Dispatched<V, E>().end(stopped)
+      if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
+      const marked = origin ? { ...valid, sent: valid.sent && { ...valid.sent, origin } } : valid
+      return outbox.add(marked, signal, user, madeFor) as Dispatched<V, E>
+    }
+  const onStart = (): void => {
+    hasStarted = true
+    warning?.unsubscribe()
+  }
+  return { outbox, isClosing$, dispatchFrom, onStart, isBusy: () => hasStarted && outbox.size > 0 }
+}
+
+/** A command that has waited this long for `start()` causes a warning, and waits on. */
+const startWaitMs = 10_000
+
+const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler: SchedulerLike): Subscription =>
+  timer(startWaitMs, scheduler)
+    .pipe(takeUntil(stopped$))
+    .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
+
+/** Throws `InvalidOption`. */
+const checkDispatchOptions = (options: DispatchOptions | undefined): DispatchOptions => {
+  const signal = signalIn(options, 'user', 'version')
+  const { user, version } = options ?? {}
+  optional(checkUser)('user', user)
+  optional(checkMadeFor)('version', version)
+  return { signal, user, version }
+}
+
+const checkMadeFor = whole()

@@ -1,0 +1,22 @@
+import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
+import type { reporting } from '../raft/server/reports.js'
+import type { SharedWiring } from '../raft/server/wiring.js'
+import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
+import type { createStoreMachine } from './log/machine.js'
+
+/** What `openStore` adds to its store, beside the user's options. `createStore` gives none, so no page bundles it. */
+export interface StoreWiring {
+  /** It goes on to the Raft server. */
+  readonly shared?: SharedWiring
+  /** Default: followers report nothing to their leader. */
+  readonly reporting?: typeof reporting
+  readonly createMachine?: typeof createStoreMachine
+  /** True if the result of this member's trials of a migration does not count. */
+  readonly abstains?: () => boolean
+  /** Sees the subscriptions that programs make to `raft.restore$`. */
+  readonly watchRestores?: MonoTypeOperatorFunction<Snapshot>
+  /** Called at the beginning of `close()`. */
+  readonly onClose?: () => void
+  /** Work that outlasts the Raft server. The store's `stopped$` waits until it completes, unless the store is killed. */
+  readonly afterStop$?: Observable<never> | undefined
+}
