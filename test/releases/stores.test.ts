@@ -265,9 +265,8 @@ describe.each(['dd28607e', '1ff1c22b', '3303dfab'])('a log of changes and a stor
 it('a store of 3303dfab starts from its restart snapshot', async () => {
   unpack('3303dfab')
   const store = await open({ ...at('n1'), ...alone, ...app })
-  const centsOfBen = new Set<number | undefined>()
-  internalsOfStore(store).replica$.subscribe(({ state }) => centsOfBen.add((state as AppState<typeof app>).accounts?.get('$é')?.cents))
   expect(await store.read(rowsOf)).toEqual(rowsWith(112))
-  // A replay from Raft's snapshot would pass through 5.
-  expect([...centsOfBen].filter(Boolean)).toEqual([4])
+  // After a replay from Raft's snapshot, the history would have Ben's payments too.
+  const payloads = (await firstValueFrom(store.history$)).map(({ command }) => command?.payload).filter(Array.isArray)
+  expect(payloads).toEqual([10, 100].map((cents) => ['a', cents]))
 }, 60_000)
