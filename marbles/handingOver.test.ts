@@ -64,14 +64,14 @@ describe('a server hands over', () => {
       transfers: '-----2------',
     }))
 
-  it.each(['o', 'c'])('for no condition that lets it lead, or that hands over by itself: %s', (has) =>
-    expectRows({ has, state: 'L', transfers: '' }),
-  )
+  it('not for `close()`, which hands over by itself', () => expectRows({ has: 'c', state: 'L', transfers: '' }))
 
   it('to the voter of the best rank, even if that is behind', () =>
     expectRows({ has: 'w', state: 'L-f', transfers: '3' }, { n2: { rank: avoided }, n3: { unapplied: 9 } }))
 
-  it('after its jobs, if it can still commit their results', () => expectRows({ has: 'm', state: 'L-f', transfers: 'j' }))
+  it.each(['m', 'o'])('after its jobs, if it can still commit their results: %s', (has) =>
+    expectRows({ has, state: 'L-f', transfers: 'j' }),
+  )
 
   it('to a worse voter only when the others have answered', () =>
     expectRows({ has: 'w', state: 'l---L-f', transfers: '----3' }, { n2: { rank: avoided } }))
@@ -85,6 +85,7 @@ describe('a leader stays, and says so', () => {
     ['beside voters that are as unwell', 'w', { rank: unable }, { rank: unable }],
     ['beside a better voter that cannot store its vote', 'w', { rank: yielding, stores: false }, { rank: unable }],
     ['beside a voter that would yield too', 'd', { rank: yielding }, { rank: unable }],
+    ['while it serves, beside voters that lack slices', 'o', { missingSlices: 1 }, { missingSlices: 1 }],
     ['if the only voter with its slices is unwell', 'm', {}, { rank: yielding }],
   ])('%s', (_, has, n2, n3) => expectRows({ has: `0-${has}--0`, state: 'L', transfers: '', stays: 'n-y--n' }, { n2, n3 }))
 })

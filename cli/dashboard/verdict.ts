@@ -1,5 +1,6 @@
 import { meaningOf, ranks } from '../../src/raft/conditions.js'
 import type { Activity, Figures, Verdict } from '../../streams/open/admin/dashboard.js'
+import type { Status } from '../../streams/open/admin/protocol.js'
 import { twoClusters, whyNoLeader } from '../replicas/advice.js'
 import { conditionNotes, newestFirst } from '../replicas/status.js'
 import { count, counted, duration, size } from '../view/format.js'
@@ -18,19 +19,25 @@ export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): V
   const findings = [...ofMembers, ...failuresOf(figures.activities), ...backlogsOf(figures)]
   const witness = answers.find(({ role }) => role === 'Leader') ?? answers.find(({ leader, reason }) => leader !== null && reason === null)
   if (witness === undefined) return unavailable(whyNoLeader(answers), findings)
-  const { conditions = [] } = witness
-  const noCommits = conditions.find(({ _tag }) => _tag === 'NoCommits')
+  const noCommits = witness.conditions?.find(({ _tag }) => _tag === 'NoCommits')
   if (noCommits !== undefined) return unavailable(noCommits.message, findings)
-  if (witness.role === 'Leader' && (witness.reason !== null || meaningOf(conditions).rank >= ranks.yielding))
-    return { health: 'Degraded', summary: `The leader ${witness.id} is unwell, so commands may wait or fail.`, findings }
+  const voters = figures.members.flatMap(({ id, votes }) => (votes ? id : []))
+  return { health: findings.length === 0 ? 'Healthy' : 'Degraded', summary: summaryOf(witness, answers, voters), findings }
+}
 
-  const voters = figures.members.filter(({ votes }) => votes)
-  // A leader of an older release counts each voter that answers.
-  const storing = voters.filter(({ id }) => answers.some((one) => one.id === id && meaningOf(one.conditions ?? []).stores))
-  const spare = storing.length - Math.floor(voters.length / 2) - 1
+/** It counts the disks itself too, because a leader of an older release counts each voter that answers. */
+const summaryOf = (witness: Status, answers: ReadonlyArray<Status>, voters: ReadonlyArray<string>): string => {
+  const { id, role, reason, activation, conditions = [] } = witness
+  const majority = Math.floor(voters.length / 2) + 1
+  const answering = answers.filter((one) => voters.includes(one.id))
+  const notStoring = answering.filter((one) => !meaningOf(one.conditions ?? []).stores)
+  if (activation?._tag === 'Migrating') return 'Commands wait until the migration has ended.'
+  if (role === 'Leader' && (reason !== null || meaningOf(conditions).rank > ranks.wanted))
+    return `The leader ${id} is unwell, so commands may wait or fail.`
+  const spare = answering.length - notStoring.length - majority
+  if (spare < 0 && notStoring.length > 0) return 'Too few voters can store the log, so commands may wait or fail.'
   const tolerance = Math.min(spare, witness.failureTolerance ?? spare)
-  const summary = `The cluster takes commands. ${tolerance > 0 ? counted(tolerance, 'replica') : 'No replica'} may fail.`
-  return { health: findings.length === 0 ? 'Healthy' : 'Degraded', summary, findings }
+  return `The cluster takes commands. ${tolerance > 0 ? counted(tolerance, 'replica') : 'No replica'} may fail.`
 }
 
 const unavailable = (cause: string, findings: ReadonlyArray<string>): Verdict => ({

@@ -93,7 +93,9 @@ const cellsOf = (one: Asked): ReadonlyArray<string> =>
     (text) => text ?? '–',
   )
 
-/** A sentence for each condition of a replica. One about the whole cluster is the same at each, and so is shown once. */
+/**
+ * A sentence for each condition of a replica. One about the whole cluster is the same at each, and so is shown once.
+ */
 export const conditionNotes = ({ id, reason, conditions = [] }: Status): ReadonlyArray<string> => [
   ...(reason === null ? [] : [`${id} is not ready. ${reason}`]),
   ...conditions

@@ -1,5 +1,4 @@
 import { defer, filter, last, map, merge, mergeMap, type Observable, of, takeUntil, tap } from 'rxjs'
-import { meaningOf } from '../../src/raft/conditions.js'
 import { members } from '../../src/raft/state/configuration.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
@@ -122,7 +121,7 @@ const shardedService = (
   // The map decides which machine leads a group, so a machine only steps aside once for each wait of its disk.
   conditions.all$
     .pipe(
-      filter((all) => !meaningOf(all).stores),
+      filter((all) => all.length > 0),
       takeUntil(groups.raft.stopped$),
     )
     .subscribe(() => {

@@ -7,7 +7,7 @@ import type { Server } from './state/server.js'
  * condition, and this file says what each means (docs/healing.md). No condition decides a vote or a commit.
  */
 
-/** How well a server would lead. A lower rank is better, and a leader from `yielding` on hands over. */
+/** How well a server would lead. A lower rank is better, and a leader hands over to a voter of a better rank. */
 export const ranks = { wanted: 0, avoided: 1, yielding: 2, unable: 3 } as const
 
 export interface Meaning {
@@ -36,6 +36,7 @@ export const meanings = {
   DiskFull:          { isReady: true,  reduces: true,  stores: false, rank: yielding },
   NoFileDescriptors: { isReady: true,  reduces: true,  stores: false, rank: yielding },
   DiskStalled:       { isReady: true,  reduces: true,  stores: false, rank: yielding },
+  NoRoomForSnapshot: { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   HungStateMachine:  { isReady: true,  reduces: true,  stores: true,  rank: unable },
   WrongClock:        { isReady: true,  reduces: false, stores: true,  rank: unable },
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },

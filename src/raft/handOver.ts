@@ -11,7 +11,7 @@ import { awaitsAnswers, type Fitness, type Successor, successorsOf } from './suc
 
 /** The conditions for which a leader should hand over now. */
 export const causesAmong = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Condition> =>
-  conditions.filter(({ _tag, successors }) => meanings[_tag].rank >= ranks.yielding && successors?.length !== 0)
+  conditions.filter(({ _tag, successors }) => meanings[_tag].rank > ranks.wanted && successors?.length !== 0)
 
 /** The recent hand-overs of a server. They outlast its terms, because each hand-over ends a term. */
 export interface Attempts {
@@ -56,19 +56,21 @@ export type HandOverDecision =
 
 export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now }: Situation): HandOverDecision => {
   if (!leads(server) || server.role.transfer !== null) return { _tag: 'Wait' }
+  const { rank, stores } = meaningOf(causes)
+  const isUnable = rank === ranks.unable
+  const isUrgent = isUnable || !stores
   const tried = triedLately(attempts, now)
   const [best] = successorsOf(server, fitnessOf)
     .filter((successor) => causes.some((cause) => relieves(successor, cause)))
+    // A leader that still serves is better than a voter that would refuse the commands of a slice.
+    .filter(({ missingSlices }) => isUrgent || missingSlices <= fitnessOf(server.id).missingSlices)
     .sort((a, b) => turnOf(a, tried) - turnOf(b, tried))
   // A voter whose disk hangs is never silent, and never answers the first entry. So this wait has a limit.
   const mayHearBetter = awaitsAnswers(server) && now - since < server.settings.electionTimeoutMs.min
   if (best?.rank !== ranks.wanted && mayHearBetter) return { _tag: 'Wait' }
   if (best === undefined) return { _tag: 'Stay' }
 
-  const { rank, stores } = meaningOf(causes)
-  const isUnable = rank === ranks.unable
   const isPauseOver = now >= attempts.endedAt + pauseMs(tried.length, isUnable)
-  const isUrgent = isUnable || !stores
   const isDue = isPauseOver || (isUrgent && !tried.includes(best.id))
   return isDue ? { _tag: 'HandOver', to: best.id, drainsJobs: !isUrgent } : { _tag: 'Wait' }
 }
@@ -76,6 +78,8 @@ export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now
 /** Voters of one rank take turns. A voter of the next rank is tried once those have each had three attempts. */
 const turnOf = ({ id, rank }: Successor, tried: ReadonlyArray<NodeId>): number => 2 * rank + tried.filter((to) => to === id).length
 
-/** A follower that needs a snapshot cannot catch up within a transfer, and an outvoted leader does not even send one. */
+/**
+ * A follower that needs a snapshot cannot catch up within a transfer, and an outvoted leader does not even send one.
+ */
 const relieves = ({ id, rank, flow }: Successor, { _tag, successors }: Condition): boolean =>
   flow !== 'Snapshot' && (successors === undefined ? rank < meanings[_tag].rank : successors.includes(id) && rank < ranks.yielding)

@@ -41,7 +41,9 @@ export const awaitsAnswers = (server: Server): boolean => !answeringVoters(serve
 /** A voter that could take over. */
 export interface Successor extends Fitness, Pick<Progress, 'id' | 'matchIndex' | 'flow'> {}
 
-/** The voters that answer and can store their vote. The fittest is first, and of equal ones that with most of the log. */
+/**
+ * The voters that answer and can store their vote. The fittest is first, and of equal ones that with most of the log.
+ */
 export const successorsOf = (server: Server, fitnessOf: (id: NodeId) => Fitness): ReadonlyArray<Successor> => {
   const { log, commitIndex, settings } = server
   const judge = (follower: Progress): Successor => {

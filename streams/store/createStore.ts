@@ -203,7 +203,9 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts, calls: Pick<St
     dispatch: (command) => calls.dispatch(command),
   })
 
-/** `store.raft` lets the runs of jobs end before it closes or hands over. The store's own parts use the plain server. */
+/**
+ * `store.raft` lets the runs of jobs end before it closes or hands over. The store's own parts use the plain server.
+ */
 const raftForUsers = (
   { raft, runs }: ReplicatedStore,
   { closeRaft }: StoreClosing,

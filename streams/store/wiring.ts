@@ -17,6 +17,8 @@ export interface StoreWiring {
   readonly watchRestores?: MonoTypeOperatorFunction<Snapshot>
   /** Called at the beginning of `close()`. */
   readonly onClose?: () => void
-  /** Work that outlasts the Raft server. The store's `stopped$` waits until it completes, unless the store is killed. */
+  /**
+   * Work that outlasts the Raft server. The store's `stopped$` waits until it completes, unless the store is killed.
+   */
   readonly afterStop$?: Observable<never> | undefined
 }

@@ -27,6 +27,7 @@ export interface Bill {
 
 /** The ways in which the program of one replica can differ from the usual one. */
 export interface Release {
+  readonly snapshots?: { readonly everyEntries: number }
   readonly lacksSlice?: boolean
   readonly refusesState?: boolean
   readonly stopIfOutvoted?: boolean

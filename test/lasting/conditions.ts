@@ -52,6 +52,12 @@ const damagedMemory: Omit<Condition, 'leaves'> = {
 
 export const conditions: Readonly<Record<string, Condition>> = {
   fullDisk: ofDisk('full'),
+  noRoomForSnapshot: {
+    leaves: 'work',
+    options: { snapshots: { everyEntries: 40 } },
+    begin: (host) => (host.hasRoomForSnapshots = false),
+    end: (host) => (host.hasRoomForSnapshots = true),
+  },
   noDescriptors: { leaves: 'nothing', begin: (host) => (host.hasDescriptors = false), end: (host) => (host.hasDescriptors = true) },
   stalledDisk: ofDisk('hung'),
   hungMachine: {

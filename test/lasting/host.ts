@@ -27,6 +27,7 @@ export class Host {
   readonly disk: SimulatedDisk
   readonly isApplying$ = new BehaviorSubject(true)
   hasDescriptors = true
+  hasRoomForSnapshots = true
   clockErrorMs = 0
   /** Null unless its replica is open. */
   shop: Shop | null = null
@@ -72,7 +73,8 @@ export class Host {
     const platform = { port, disk: { ...fileSizes, fileSystem: this.mount(process), scheduler }, stall$: NEVER }
     const log: ReplicaOptions['log'] = ({ level, message }) =>
       level === 'info' ? run.story.tell(id, message) : run.story.warn(id, message)
-    const options = { id, peers: founders, data: simulatedPath, secret, recorderBytes: 0, log, random, scheduler }
+    const { snapshots } = release
+    const options = { id, peers: founders, data: simulatedPath, secret, recorderBytes: 0, log, random, scheduler, snapshots }
     this.shop = await openShop({ platform, options, release, isApplying$ })
     this.shop.raft.role$.subscribe((role) => role === 'Leader' && onElected())
     this.shop.replica.stopped$.subscribe((reason) => {
@@ -84,8 +86,9 @@ export class Host {
   private mount(process: Process): FileSystem {
     const files = this.disk.mount(this.directory, process)
     const open: FileSystem['open'] = (path, flags, mode, done) => {
-      if (this.hasDescriptors) files.open(path, flags, mode, done)
-      else process.after(0, () => done(systemError('EMFILE')))
+      if (!this.hasDescriptors) process.after(0, () => done(systemError('EMFILE')))
+      else if (!this.hasRoomForSnapshots && /\d\.snapshot/.test(path) && flags !== 'r') process.after(0, () => done(systemError('ENOSPC')))
+      else files.open(path, flags, mode, done)
     }
     return { ...files, open }
   }

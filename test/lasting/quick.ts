@@ -12,6 +12,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'store stalledDisk@lower missingSlices@leader',
   'scan hungMachine@leader dead@lower',
   'scan fullDisk@leader unreadable@lower',
+  'scan noRoomForSnapshot@all',
   'scan unreadable@all',
   'scan cut@lower-higher',
 ].map(sceneNamed)

@@ -30,7 +30,7 @@ it.each([
   [{ heap: 1536, codeMonitor: true, onEvent: 'log', holdsVersion: 0 }, ['heap', 'codeMonitor', 'onEvent', 'holdsVersion']],
 ])('a store serves and closes with the keys %j', (options: object, ignored) => {
   const { start, run } = storeCluster({ counter })
-  const store = start('n1', options)
+  const store = start('n1', { ...options, lingerMs: 0 })
   start('n2')
   run(2_000)
   store.dispatch(counter.added(1))

@@ -1,4 +1,4 @@
-import { type Condition, inTableOrder, meanings, withStalledDisk } from '../conditions.js'
+import { type Condition, type ConditionTag, inTableOrder, withStalledDisk } from '../conditions.js'
 import type { NodeId } from '../ids.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { type Address, addressText } from '../state/address.js'
@@ -30,9 +30,18 @@ const noCommits = (state: AutopilotState): ReadonlyArray<Condition> => {
   return message === undefined ? [] : [{ _tag: 'NoCommits', message }]
 }
 
+const causesOfLag: ReadonlyArray<ConditionTag> = [
+  'DiskFull',
+  'NoFileDescriptors',
+  'DiskStalled',
+  'NoRoomForSnapshot',
+  'HungStateMachine',
+  'NoCommits',
+]
+
 /** A replica that stores or applies nothing is not catching up, and its operator would wait in vain. */
 const withCause = (unready: Condition, id: NodeId, known: ReadonlyArray<Condition>): Condition => {
-  const cause = known.find(({ _tag }) => !meanings[_tag].stores || _tag === 'HungStateMachine' || _tag === 'NoCommits')
+  const cause = inTableOrder(known).find(({ _tag }) => causesOfLag.includes(_tag))
   if (unready._tag !== 'Lagging' || cause === undefined) return unready
   return { _tag: 'Lagging', message: `${id} cannot serve a read within a second. ${cause.message}` }
 }

@@ -5,7 +5,7 @@ import { hearsLeader } from '../rules/checkQuorum.js'
 import { isDiskStalled } from '../rules/stalledDisk.js'
 import { voterSets } from '../state/configuration.js'
 import { leads } from '../state/server.js'
-import { patienceMs, watch, type Watched } from './contacts.js'
+import { watch, type Watched } from './contacts.js'
 import { statusOfMember } from './discovery.js'
 import { failureTolerance } from './healing.js'
 import type { AutopilotState } from './state.js'
@@ -23,7 +23,8 @@ interface Voter extends Pick<Meaning, 'rank' | 'stores'> {
   readonly id: NodeId
   /** True if it has stored nothing for `diskStallMs`, although it lacks an entry. That shows without a report. */
   readonly isStalled: boolean
-  /** The followers that answer the leader, and that this voter cannot reach. */
+  /** True for a follower that has answered this leader for `cutAfterMs`. */
+  readonly isSteady: boolean
   readonly unreached: ReadonlyArray<NodeId>
 }
 
@@ -33,22 +34,21 @@ export const ownMeaning = ({ conditions = [], server, now }: AutopilotState): Me
 const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
   const { server, phase, now } = state
   const votes = ({ id }: { readonly id: NodeId }): boolean => voterSets(server.log.configuration).flat().includes(id)
-  const { watched, since: leadsSince } = phase._tag === 'Leading' ? phase : { watched: [], since: now }
-  const followers = watch(watched, server, now).filter(votes)
-  const hasJustReturned = ({ since }: Watched): boolean => since > leadsSince + patienceMs(server) && now - since < cutAfterMs
-  const isSteady = (id: NodeId): boolean => followers.some((follower) => follower.id === id && !hasJustReturned(follower))
-  const judge = ({ id, stored }: Watched): Voter => {
+  const followers = watch(phase._tag === 'Leading' ? phase.watched : [], server, now).filter(votes)
+  const judge = ({ id, since, stored }: Watched): Voter => {
     const { rank = ranks.wanted, stores = true, unreached = [] } = statusOfMember(state, id) ?? {}
     const isStalled = now - stored.at > server.settings.diskStallMs
-    return { id, rank, stores, isStalled, unreached: isSteady(id) ? unreached.filter(isSteady) : [] }
+    return { id, rank, stores, isStalled, unreached, isSteady: now - since >= cutAfterMs }
   }
-  const self: Voter = { ...ownMeaning(state), id: server.id, isStalled: isDiskStalled(server, now), unreached: [] }
+  const self: Voter = { ...ownMeaning(state), id: server.id, isStalled: isDiskStalled(server, now), unreached: [], isSteady: false }
   return [self, ...followers.map(judge)].filter(votes)
 }
 
 const isInOffice = ({ server, now }: AutopilotState): boolean => leads(server) && hearsLeader(server, now)
 
-/** The number of further voters that may fail, whichever they are. Null unless this server leads and hears a majority. */
+/**
+ * The number of further voters that may fail, whichever they are. Null unless this server leads and hears a majority.
+ */
 export const toleranceAt = (state: AutopilotState): number | null => {
   if (!isInOffice(state)) return null
   const counted = connectedAmong(votersAt(state).filter(({ stores, isStalled }) => stores && !isStalled))
@@ -57,7 +57,13 @@ export const toleranceAt = (state: AutopilotState): number | null => {
   return Math.max(0, Math.min(spareVotes, spareLeaders))
 }
 
-const areCut = (a: Voter, b: Voter): boolean => a.unreached.includes(b.id) || b.unreached.includes(a.id)
+/**
+ * A replica that has just restarted may still be unreached in an old status. Until it is steady, both ends must agree.
+ */
+const areCut = (a: Voter, b: Voter): boolean => {
+  const ends = Number(a.unreached.includes(b.id)) + Number(b.unreached.includes(a.id))
+  return ends >= (a.isSteady && b.isSteady ? 1 : 2)
+}
 
 /** Voters that all reach each other. Of the two ends of a cut, the one with more cuts is left out. */
 const connectedAmong = (voters: ReadonlyArray<Voter>): ReadonlyArray<Voter> => {

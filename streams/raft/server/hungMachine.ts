@@ -72,7 +72,7 @@ export const watchHungMachine = (
   const report = (check: number): void => {
     const server = latest$.value!
     if (check === checksBefore.condition) hung$.next(server.lastApplied)
-    if (check === checksBefore.warning) warn(sentence(server.lastApplied, check))
+    if (check === checksBefore.warning) warn(warningOf(server.lastApplied))
     if (check < checksBefore.warning || !leads(server) || server.role.followers.length === 0) return
     send(server, server.role.followers[check % server.role.followers.length]!.id, server.lastApplied)
   }
@@ -81,7 +81,7 @@ export const watchHungMachine = (
       distinct(),
       scan((successors: ReadonlyArray<NodeId>, id) => [...successors, id], []),
       startWith([]),
-      map((successors): Condition => ({ _tag: 'HungStateMachine', message: sentence(index, checksBefore.condition), successors })),
+      map((successors) => conditionOf(index, successors)),
       takeUntil(latest$.pipe(filter(({ lastApplied }) => lastApplied !== index))),
       endWith(null),
     )
@@ -118,5 +118,13 @@ export const watchHungMachine = (
   }
 }
 
-const sentence = (lastApplied: number, check: number): string =>
-  `The state machine has not answered for index ${lastApplied + 1} in ${((check + 1) * checkEveryMs) / 1_000} seconds. If it hangs, restart the server.`
+const warningOf = (lastApplied: number): string =>
+  `The state machine has not answered for index ${lastApplied + 1} in 30 seconds. If it hangs, restart the server.`
+
+const conditionOf = (lastApplied: number, successors: ReadonlyArray<NodeId>): Condition => ({
+  _tag: 'HungStateMachine',
+  message:
+    `The state machine has not answered for index ${lastApplied + 1} in 15 seconds or more. ` +
+    'Wait if it reads a large snapshot or runs a migration. Otherwise restart the server.',
+  successors,
+})

@@ -4,7 +4,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { AppendEntries, Message } from '../../../src/raft/messages.js'
 import { type Notice, noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
-import type { Server } from '../../../src/raft/state/server.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
 import { byFitness, fit, type Fitness } from '../../../src/raft/successors.js'
 import type { Beside } from '../loop/sources.js'
@@ -13,14 +13,17 @@ import type { Conditions } from './conditions.js'
 import type { ServerContext } from './wiring.js'
 
 /*
- * A follower that would not lead well says so to its leader, once a heartbeat. A fit follower sends nothing. If a report
- * is lost, a hand-over is less smooth, and as safe.
+ * A follower that would not lead well says so to its leader, once a heartbeat. A fit follower sends nothing.
+ * If a report is lost, a hand-over is less smooth, and as safe.
  */
 
-/** The lifetime of a report, in heartbeats. A follower without a newer one is fit, or silent. */
+/** A follower is fit if it has answered for so many heartbeats without a new report. */
 const reportHeartbeats = 5
-/** A follower that has recovered is avoided for so long, because a condition that has just ended often returns. */
-const avoidedMs = 10_000
+/**
+ * An unwell follower reports the lowest priority, which a leader of 0.6.0 understands too. It goes on with that for so
+ * long after it has recovered, because a condition that has just ended often returns.
+ */
+const recoveryMs = 10_000
 
 export interface Reports extends Beside {
   readonly fitnessOf: (id: NodeId) => Fitness
@@ -46,26 +49,31 @@ export const reporting =
     let lastLook: { readonly term: number; readonly leaderCommit: number; readonly at: number } | null = null
     let unwellAt = -Infinity
 
-    const reportOfFitness = (server: Server, committed: number): Report => {
-      const unapplied = Math.max(0, committed - (isRestoring?.() === true ? 0 : server.lastApplied))
-      return { _tag: 'Fitness', missingSlices: countMissingSlices(), unapplied, electionPriority }
-    }
-    const reportOfConditions = (server: Server, at: number): Report => {
+    const reportsOf = (server: Server, committed: number, at: number): ReadonlyArray<Report> => {
       const { rank, stores } = meaningOf(withStalledDisk(conditions.all, server, at))
-      if (rank >= ranks.yielding) unwellAt = at
-      return { _tag: 'Conditions', rank: at - unwellAt < avoidedMs ? Math.max(rank, ranks.avoided) : rank, stores }
+      if (rank > ranks.wanted) unwellAt = at
+      const unapplied = Math.max(0, committed - (isRestoring?.() === true ? 0 : server.lastApplied))
+      const priority = at - unwellAt < recoveryMs ? 0 : electionPriority
+      return [
+        { _tag: 'Fitness', missingSlices: countMissingSlices(), unapplied, electionPriority: priority },
+        { _tag: 'Conditions', rank, stores },
+      ]
     }
     /** The reports leave before the reply. So a leader that hears this follower knows its fitness. */
     const send = (server: Server, { from, term, leaderCommit }: AppendEntries): void => {
       const at = scheduler.now()
       if (lastLook?.term === term && at - lastLook.at < heartbeatMs) return
-      const reports = [reportOfFitness(server, lastLook?.leaderCommit ?? leaderCommit), reportOfConditions(server, at)]
+      const reports = reportsOf(server, lastLook?.leaderCommit ?? leaderCommit, at)
       lastLook = { term, leaderCommit, at }
       if (server.log.lastIndex === 0 || !allows(versionOf(server.log.configuration), 'notices')) return
       for (const report of reports) if (byFitness({ ...fit, ...report }, fit) > 0) message$.next(noticeTo(server, from, report))
     }
-    const recent = (): typeof heard =>
-      heard.filter(({ term, at }) => term === state$.value?.currentTerm && scheduler.now() - at <= reportHeartbeats * heartbeatMs)
+    const recent = (): typeof heard => {
+      const server = state$.value
+      if (server === null || !leads(server)) return []
+      const heardAt = (id: NodeId): number => server.role.follower(id)?.heardAt ?? Infinity
+      return heard.filter(({ from, term, at }) => term === server.currentTerm && heardAt(from) - at <= reportHeartbeats * heartbeatMs)
+    }
     const hear = ({ currentTerm: term }: Server, from: NodeId, report: Report): void => {
       const others = recent().filter((other) => other.from !== from || other.report._tag !== report._tag)
       heard = [...others, { from, term, report, at: scheduler.now() }]

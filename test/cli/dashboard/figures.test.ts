@@ -38,6 +38,25 @@ const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}, fo
   return overviewOf(knowledge!, false)
 }
 
+it.each([
+  [{ conditions: [{ _tag: 'NoCommits', message: 'Mend n2.' }] }, 'Unavailable', 'The cluster takes no commands.', ['Mend n2.']],
+  [
+    { conditions: [{ _tag: 'DiskFull', message: 'Full.' }] },
+    'Degraded',
+    'The leader n1 is unwell',
+    ['n1: Full.', 'n2: Full.', 'n3: Full.'],
+  ],
+  [{ conditions: [{ _tag: 'DiskFull', message: 'Full.' }], role: 'Follower' }, 'Degraded', 'Too few voters can store', expect.any(Array)],
+  [{ conditions: [{ _tag: 'Later', message: 'New.' }] }, 'Degraded', 'The cluster takes commands.', ['n1: New.', 'n2: New.', 'n3: New.']],
+  [{ activation: { _tag: 'Migrating' } }, 'Healthy', 'Commands wait until the migration', []],
+])('the verdict on replicas with %j', (more, health, summary, findings) => {
+  expect(after([['', '', '']], more).verdict).toEqual({ health, summary: expect.stringContaining(summary), findings })
+})
+
+it('a silent learner comes with the advice to remove it', () => {
+  expect(after([['', '', '', '', null]], { learners: ['n4', 'n5'] }).notes).toEqual([expect.stringContaining('`rxraft member remove n5`')])
+})
+
 describe('the overview', () => {
   it('adds the replicas up, through a silence and a restart', () => {
     const { activities } = after([

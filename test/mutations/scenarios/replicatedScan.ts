@@ -6,7 +6,6 @@ import {
   memoryStorage,
   scanMachine,
   type ScanRaft,
-  type ScanRaft,
   VirtualScheduler,
 } from '../../../streams/index.js'
 import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'

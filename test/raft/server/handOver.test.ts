@@ -93,6 +93,24 @@ describe('the successor of n1', () => {
   })
 })
 
+it.each([
+  ['loses to a healthy one', reports(), 'n3'],
+  ['beats one that is behind', { ...reports(), stateMachine: () => NEVER }, 'n2'],
+  ['beats one that is outvoted', having('OutvotedServing'), 'n2'],
+])('a follower that has just recovered %s', (_, ofN3: Hooked, successor) => {
+  const { create, run } = cluster()
+  const conditions = new Conditions()
+  const fullDisk = conditions.follow(new BehaviorSubject({ _tag: 'DiskFull', message: '' } as const))
+  const n1 = create('n1', { random: () => 0 }, reports())
+  const n2 = create('n2', { random: () => 0.9 }, { handOver: createHandOver({ conditions, reports: reporting() }) })
+  for (const server of [n1, n2, create('n3', { ...ofN3, random: () => 0.9 }, ofN3)]) server.start()
+  run(1_000)
+  n1.propose('a')
+  fullDisk.unsubscribe()
+  run(4_000)
+  expect(now(n1.transferLeadership())).toEqual({ _tag: 'Started', to: successor })
+})
+
 it('a key/value server hands over to the voter with the higher priority', () => {
   const priorities: Record<string, number> = { n1: 100, n2: 0, n3: 10 }
   const { server, servers, run } = virtualCluster(1, {}, undefined, (id) => ({ electionPriority: priorities[id] ?? 0 }))

@@ -12,7 +12,9 @@ export const tagOf = ({ _tag }: Tagged): string => _tag
 
 const sum = scanMachine((total: number, n: number) => total + n, 0)
 
-/** The servers of a scan in virtual time, with the wiring of `openRaft` and with a leader. Messages keep their order. */
+/**
+ * The servers of a scan in virtual time, with the wiring of `openRaft` and with a leader. Messages keep their order.
+ */
 export const scanCluster = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forwardProposals = true } = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seededRandom(seed)

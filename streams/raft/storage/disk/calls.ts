@@ -69,7 +69,7 @@ export class Calls {
   private perform<A>(perform: Perform<A>, answer: Done<A>, hasWaited = false): void {
     perform(this.fileSystem, (error, value) => {
       const mustWait = hasCode(error, 'EMFILE', 'ENFILE') && !this.isEnding
-      if (mustWait && !hasWaited && this.waiting++ === 0) this.endWait = notifyOfWait(this.notify, 'NoFileLeft', noFileLeft)
+      if (mustWait && !hasWaited && this.waiting++ === 0) this.endWait = notifyOfWait(this.notify, 'NoFileDescriptors', noFileLeft)
       if (!mustWait && hasWaited && --this.waiting === 0) this.endWait?.()
       if (mustWait) setTimeout(() => this.perform(perform, answer, true), callAgainMs)
       else answer(error, value)

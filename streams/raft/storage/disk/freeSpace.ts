@@ -2,7 +2,10 @@ import { catchError, concatMap, finalize, type MonoTypeOperatorFunction, type Ob
 import { isFull } from './errors.js'
 import { type Notify, notifyOfWait } from './notice.js'
 
-/** How a write waits on a full disk. The operator's notice names `path`, and what happens until there is space. */
+/**
+ * How a write waits on a full disk. The operator's notice names `path`. A write of a snapshot, beside which the log
+ * goes on, says in `meanwhile` what happens until there is space.
+ */
 export type WaitForSpace = <A>(path: string, meanwhile?: string) => MonoTypeOperatorFunction<A>
 
 /** On a full disk, a write is tried again after this time. */
@@ -25,7 +28,7 @@ export const snapshotAgainMs = (tries: number): number => Math.min(writeAgainMs 
  */
 export const waitingForSpace =
   (notify: Notify, again: (tries: number) => Observable<unknown>, closing$: Observable<unknown>): WaitForSpace =>
-  (path, meanwhile = 'this server acknowledges nothing and gives no vote') =>
+  (path, meanwhile) =>
   (write$) => {
     const pauseAfter = (error: unknown, tries: number): Observable<unknown> => {
       const failed$ = throwError(() => error)
@@ -34,7 +37,7 @@ export const waitingForSpace =
     return write$.pipe(
       catchError((first: unknown) => {
         if (!isFull(first)) throw first
-        const endWait = notifyOfWait(notify, 'Full', sentence(path, meanwhile))
+        const endWait = notifyOfWait(notify, meanwhile === undefined ? 'DiskFull' : 'NoRoomForSnapshot', sentence(path, meanwhile))
         const retried$ = write$.pipe(retry({ delay: (error: unknown, tries) => pauseAfter(error, tries + 1) }))
         return pauseAfter(first, 1).pipe(
           concatMap(() => retried$),
@@ -44,5 +47,5 @@ export const waitingForSpace =
     )
   }
 
-const sentence = (path: string, meanwhile: string): string =>
+const sentence = (path: string, meanwhile = 'this server acknowledges nothing and gives no vote'): string =>
   `No space is left to write ${path}. Make room on that disk. Until then ${meanwhile}; then it goes on by itself.`

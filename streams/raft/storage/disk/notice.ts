@@ -20,15 +20,15 @@ export interface DiskNotice {
 
 export type Notify = (notice: DiskNotice) => void
 
-const conditionTags = { Full: 'DiskFull', NoFileLeft: 'NoFileDescriptors' } as const
+const noticeTags = { DiskFull: 'Full', NoRoomForSnapshot: 'Full', NoFileDescriptors: 'NoFileLeft' } as const
 
 /** The waits are kept beside their notices, because programs get those as plain data. */
 const waits = new WeakMap<DiskNotice, Observable<Condition>>()
 
 /** Says that the disk now waits for room or for files. Call the result when that wait has ended. */
-export const notifyOfWait = (notify: Notify, _tag: keyof typeof conditionTags, message: string): (() => void) => {
-  const notice = { _tag, message }
-  const wait$ = new BehaviorSubject<Condition>({ _tag: conditionTags[_tag], message })
+export const notifyOfWait = (notify: Notify, _tag: keyof typeof noticeTags, message: string): (() => void) => {
+  const notice = { _tag: noticeTags[_tag], message }
+  const wait$ = new BehaviorSubject<Condition>({ _tag, message })
   waits.set(notice, wait$)
   notify(notice)
   return () => wait$.complete()

@@ -88,7 +88,7 @@ export class SnapshotFiles {
           throwError(() => error),
         ),
       ),
-      this.waitForSpace(snapshotFile(this.directory, piece.ref)),
+      this.waitForSpace(snapshotFile(this.directory, piece.ref), 'this server stores no snapshot, and keeps its whole log'),
     )
   }
 
