@@ -69,6 +69,24 @@ describe('a replica that differs', () => {
   })
 })
 
+it('an outvoted server that has stopped claims no tick', async () => {
+  const { run, stores } = clusterWith([1, 1, 2], { hashCheckMs: 1_000, stopIfOutvoted: true })
+  for (const { hashAlarm$ } of stores) hashAlarm$.subscribe()
+  run(5_000)
+  const claims = [stores[2]!.claimTick('cron', 5_000), stores[1]!.claimTick('other', 5_000)]
+  run(1_000)
+  expect(await Promise.all(claims)).toEqual([false, true])
+})
+
+it('an outvoted server that still serves hands over to a healthy voter', () => {
+  const { run, stores, leader } = clusterWith([1, 1, 2], { hashCheckMs: 1_000 })
+  for (const { hashAlarm$ } of stores) hashAlarm$.subscribe()
+  run(5_000)
+  const transfer = leader().raft.transferLeadership('n3')
+  run(500)
+  expect([last(transfer), leader().id]).toMatchObject([{ _tag: 'Transferred' }, expect.stringMatching(/n1|n2/)])
+})
+
 it('a change that does not fit is reported, raises the alarm, and stops no server', () => {
   const said: string[] = []
   const { run, stores, tamperers, crash, start } = clusterWith([1, 1, 1], { hashCheckMs: 1_000, onTrouble: (text) => said.push(text) })
