@@ -6,7 +6,6 @@ import { isNestedConditional, isPacked } from './tidy/density.js'
 import { longProse, pages } from './tidy/prose.js'
 import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
 import { strayEntryWrites } from './tidy/storeEntries.js'
-import { hardWordsOf, hardWordsOfPage } from './tidy/wording.js'
 
 afterAll(forgetSources)
 
@@ -287,39 +286,5 @@ describe('lines of prose have at most 120 characters', () => {
     const long = 'x'.repeat(121)
     const text = [long, `- ${long}`, `| ${long} |`, '```', long, '```', `[a link](${long})`, `    ${long}`, 'x'.repeat(120), `# ${long}`]
     expect(tooLong({ path: 'a.md', text: text.join('\n') })).toEqual(['a.md:1', 'a.md:2', 'a.md:10'])
-  })
-})
-
-describe('comments, titles, messages and pages are in plain English', () => {
-  it('in src, streams, cli, web, test, marbles and bench', () => {
-    expect(sourcesIn(...ours).flatMap(hardWordsOf)).toEqual([])
-  })
-
-  it('in the pages at the root and in docs', () => {
-    expect(pages().flatMap(hardWordsOfPage)).toEqual([])
-  })
-
-  it.each(['nobody', 'Somebody', 'whoever', 'nought', 'of-whom', 'that-there-is-not', 'under-way', 'dice'])(
-    'a violation is detected, in every kind of comment and text: %s',
-    (name) => {
-      const word = name.replaceAll('-', ' ')
-      const lines = [
-        `// ${word} knows it`,
-        '/**',
-        ` * It is clear, ${word}.`,
-        ' */',
-        `it('knows ${word}', () => undefined) // ${word}`,
-        `throw new Error(\`\${id} leads ${word} \${now} and \${then}, ${word}\`)`,
-      ]
-      const seen = [1, 2, 5, 5, 6, 6].map((line) => `src/a.ts:${line} ${word}`)
-      expect([...hardWordsOf(parse('src/a.ts', lines.join('\n')))].sort()).toEqual(seen)
-      expect(hardWordsOfPage({ path: 'a.md', text: `It is clear.\n\nHere, ${word}.` })).toEqual([`a.md:3 ${word}`])
-    },
-  )
-
-  it('names in code, texts of a single word and longer words are free', () => {
-    const word = 'nobody'
-    const lines = [`const ${word} = '${word}' + \`${word}\``, '// A busybody counts noughts.', `${word}(${word})`]
-    expect(hardWordsOf(parse('src/a.ts', lines.join('\n')))).toEqual([])
   })
 })

@@ -2,7 +2,7 @@ import ts from 'typescript'
 import { remembered, type Source } from './source.js'
 
 /** The range of each comment of a source. Texts inside strings that look like comments do not count. */
-export const commentsOf = remembered(({ text, tree }: Source): ReadonlyArray<ts.CommentRange> => {
+const commentsOf = remembered(({ text, tree }: Source): ReadonlyArray<ts.CommentRange> => {
   const comments = new Map<number, ts.CommentRange>()
   const visit = (node: ts.Node): void => {
     const children = node.getChildren(tree)
