@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { liveness } from '../../streams/testing/search/walk/liveness.js'
+import { liveness } from './walk/liveness.js'
 import { mutationsIn } from '../mutations/mutation.js'
 import { putBack } from '../mutations/putBack.js'
 

@@ -1,4 +1,4 @@
-import { walk } from '../../../streams/testing/search/walk/walk.js'
+import { walk } from '../../testing/walk/walk.js'
 import type { Scenario } from './scenario.js'
 
 /** A random walk over the model of the search. It knows of no particular mistake. */

@@ -1,8 +1,8 @@
-import type { NodeId } from '../../../../src/raft/ids.js'
-import { isElectable, tooEarly } from '../../../../src/raft/rules/membership.js'
-import { type Configuration, members, voterSets } from '../../../../src/raft/state/configuration.js'
-import { leads, type Server } from '../../../../src/raft/state/server.js'
-import { oneOf, some, whole } from '../../simulate/random.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { isElectable, tooEarly } from '../../../src/raft/rules/membership.js'
+import { type Configuration, members, voterSets } from '../../../src/raft/state/configuration.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
+import { oneOf, some, whole } from '../../../streams/testing/simulate/random.js'
 import type { Walker } from './walker.js'
 
 /**
