@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 
 /*
  * A history usually has the id of its cluster as its name. If another cluster may have the same id, the replicas write
@@ -6,17 +6,17 @@ import * as t from '../format/shape.js'
  */
 
 /** It becomes a part of a path, so nothing else is accepted from a file or a peer. */
-const Suffix: t.Shape<string> = { is: (value): value is string => typeof value === 'string' && /^(-[\da-f]{16})?$/.test(value) }
+const Suffix: shape.Shape<string> = { is: (value): value is string => typeof value === 'string' && /^(-[\da-f]{16})?$/.test(value) }
 
-export const Branch = t.type({
+export const Branch = shape.type({
   suffix: Suffix,
   /** The number of times that the cluster has chosen a name. */
-  generation: t.number,
-  begunMs: t.number,
+  generation: shape.number,
+  begunMs: shape.number,
   /** The suffix of the history that the cluster has left at a fork. Null if there was no fork. */
-  forkedFrom: t.nullable(Suffix),
+  forkedFrom: shape.nullable(Suffix),
 })
-export type Branch = t.TypeOf<typeof Branch>
+export type Branch = shape.TypeOf<typeof Branch>
 
 export const trunk: Branch = { suffix: '', generation: 0, begunMs: 0, forkedFrom: null }
 

@@ -1,5 +1,5 @@
 import { decodeUtf8, encodeUtf8 } from '../../platform.js'
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import { decodeEntry } from '../log/entry.js'
 import type { CommittedEntry } from '../log/replica.js'
 import { lineFeed } from '../rows/byteLines.js'
@@ -13,19 +13,19 @@ import { lineFeed } from '../rows/byteLines.js'
 const format = 1
 
 /** The CRC-32 of an entry. It is null if the writer knew that entry only through a snapshot. */
-const Checksum = t.nullable(t.number)
+const Checksum = shape.nullable(shape.number)
 
-const BaseHeader = t.type({ cluster: t.string, index: t.number, term: t.number, checksum: Checksum })
-export type BaseHeader = t.TypeOf<typeof BaseHeader>
+const BaseHeader = shape.type({ cluster: shape.string, index: shape.number, term: shape.number, checksum: Checksum })
+export type BaseHeader = shape.TypeOf<typeof BaseHeader>
 
 /** Names the entry before the segment's first, so that a reader detects gaps and forks. */
-const SegmentHeader = t.type({ after: t.number, afterChecksum: Checksum })
+const SegmentHeader = shape.type({ after: shape.number, afterChecksum: Checksum })
 
-const EntryHeader = t.tuple([t.number, t.number, t.number])
+const EntryHeader = shape.tuple([shape.number, shape.number, shape.number])
 
 /** A base. With `index` and `data` it is a snapshot. */
 export type BaseContents = BaseHeader & { readonly data: Uint8Array }
-export type SegmentContents = t.TypeOf<typeof SegmentHeader> & { readonly entries: ReadonlyArray<CommittedEntry> }
+export type SegmentContents = shape.TypeOf<typeof SegmentHeader> & { readonly entries: ReadonlyArray<CommittedEntry> }
 
 const encodeLine = (value: unknown): Uint8Array => encodeUtf8(`${JSON.stringify(value)}\n`)
 
@@ -40,7 +40,7 @@ export function* encodeSegment({ after, afterChecksum, entries }: SegmentContent
   for (const { index, term, command } of entries) yield* [encodeLine([index, term, command.length]), command, separator]
 }
 
-const decodeLine = <T>(codec: t.Shape<T>, bytes: Uint8Array): readonly [value: T, rest: Uint8Array] => {
+const decodeLine = <T>(codec: shape.Shape<T>, bytes: Uint8Array): readonly [value: T, rest: Uint8Array] => {
   const end = bytes.indexOf(lineFeed) + 1
   const value: unknown = JSON.parse(decodeUtf8(bytes.subarray(0, end)))
   if (!codec.is(value)) throw new Error('it has an invalid header')
@@ -48,7 +48,7 @@ const decodeLine = <T>(codec: t.Shape<T>, bytes: Uint8Array): readonly [value: T
 }
 
 const decodeHeader: typeof decodeLine = (codec, bytes) => {
-  const [found] = decodeLine(t.type({ format: t.number }), bytes)
+  const [found] = decodeLine(shape.type({ format: shape.number }), bytes)
   if (found.format !== format) throw new Error(`it has format ${found.format}, which needs a newer release of rxraft`)
   return decodeLine(codec, bytes)
 }

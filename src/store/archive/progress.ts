@@ -1,7 +1,7 @@
 import { logIndex } from '../../raft/ids.js'
 import type { Log } from '../../raft/state/log.js'
 import { supports } from '../format/formats.js'
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import { decodeEntry } from '../log/entry.js'
 import type { ReplicaState } from '../log/replica.js'
 import type { Predecessor, TailEntry } from './tail.js'
@@ -25,8 +25,8 @@ export interface Progress {
 }
 
 /** A tail as a restart snapshot keeps it: for each entry the previous index, its own index, and its commands. */
-export const Unarchived = t.readonlyArray(t.tuple([t.number, t.number, t.number]))
-export type Unarchived = t.TypeOf<typeof Unarchived>
+export const Unarchived = shape.readonlyArray(shape.tuple([shape.number, shape.number, shape.number]))
+export type Unarchived = shape.TypeOf<typeof Unarchived>
 
 /** Takes those entries from the log again. It has no migration, or the restart snapshot would not have been taken. */
 export const recallUnarchived = (

@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import { maxClockSkewMs } from '../lead/clockVerdict.js'
 import { type ArchiveObject, type Base, isBase, isSegment } from './names.js'
 
@@ -49,8 +49,8 @@ const findLongestPause = (bases: ReadonlyArray<Base>, keepMs: number, wallMs: nu
 }
 
 /** The time for which a replica has run since it first listed each base. No wall clock can make that time too long. */
-export const ProvenAges = t.readonlyArray(t.type({ name: t.string, ageMs: t.number }))
-export type ProvenAges = t.TypeOf<typeof ProvenAges>
+export const ProvenAges = shape.readonlyArray(shape.type({ name: shape.string, ageMs: shape.number }))
+export type ProvenAges = shape.TypeOf<typeof ProvenAges>
 
 /** The first base of a history replaces nothing, so it needs no age. Ages stop at `keepMs`, so an idle store rests. */
 export const advanceAges = (ages: ProvenAges, bases: ReadonlyArray<Base>, ranMs: number, keepMs: number): ProvenAges => {

@@ -1,4 +1,4 @@
-import * as t from './shape.js'
+import * as shape from './shape.js'
 
 /**
  * A request to change the state of a store. A slice has a function that creates each command, such as `todos.added`.
@@ -20,17 +20,21 @@ export interface LoggedCommand extends StoreCommand {
 }
 
 /** A reducer's answer, or the reason for which it declined. An expired reply has lost its value. */
-export const Reply = t.intersection([
-  t.type({ isDeclined: t.boolean }),
-  t.partial({
-    value: t.unknown,
-    isExpired: t.boolean,
+export const Reply = shape.intersection([
+  shape.type({ isDeclined: shape.boolean }),
+  shape.partial({
+    value: shape.unknown,
+    isExpired: shape.boolean,
   }),
 ])
-export type Reply = t.TypeOf<typeof Reply>
+export type Reply = shape.TypeOf<typeof Reply>
 
 /** The codec of a command in the log. */
-export const LoggedCommand: t.Shape<LoggedCommand> = t.type({ type: t.string, user: t.optional(t.string), version: t.optional(t.number) })
+export const LoggedCommand: shape.Shape<LoggedCommand> = shape.type({
+  type: shape.string,
+  user: shape.optional(shape.string),
+  version: shape.optional(shape.number),
+})
 
 /** The command with its fields in the order of the log, and without those that are undefined. */
 export const normalizeCommand = ({ type, payload, user, version, origin }: LoggedCommand): LoggedCommand => {

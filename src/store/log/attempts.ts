@@ -1,5 +1,5 @@
 import { firstGraceMs, type Grace, maxGraceMs } from '../../service/grace.js'
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import type { Jobs } from './jobs.js'
 
 /*
@@ -16,32 +16,32 @@ import type { Jobs } from './jobs.js'
  * The runs of jobs use the first step too. Their marker is the `grace` of a note (jobs.ts).
  */
 
-const MarkedBatch = t.intersection([
-  t.type({ session: t.number, serial: t.number }),
+const MarkedBatch = shape.intersection([
+  shape.type({ session: shape.number, serial: shape.number }),
   // `resumes` says that the leader of the last attempt has handed over. It needs cluster version 6.
-  t.partial({ resumes: t.boolean }),
+  shape.partial({ resumes: shape.boolean }),
 ])
 
 /** Announces that these batches are reduced next, or with `at` one command. It is ignored in another term. */
-export const MarkerEntry = t.intersection([
-  t.type({ _tag: t.literal('Note'), term: t.number, batches: t.readonlyArray(MarkedBatch) }),
-  t.partial({ at: t.number }),
+export const MarkerEntry = shape.intersection([
+  shape.type({ _tag: shape.literal('Note'), term: shape.number, batches: shape.readonlyArray(MarkedBatch) }),
+  shape.partial({ at: shape.number }),
 ])
-export type MarkerEntry = t.TypeOf<typeof MarkerEntry>
+export type MarkerEntry = shape.TypeOf<typeof MarkerEntry>
 
 /** The attempts at a batch that has no result yet. A session has at most one. Snapshots store these fields. */
-export const AttemptMarker = t.type({
-  session: t.number,
-  serial: t.number,
+export const AttemptMarker = shape.type({
+  session: shape.number,
+  serial: shape.number,
   /** The term of the last attempt. `terms` counts the terms that had one, without those that resumed another. */
-  term: t.number,
-  terms: t.number,
+  term: shape.number,
+  terms: shape.number,
   /** The position of the command that was marked last. Null if the batch was marked as a whole. */
-  at: t.nullable(t.number),
+  at: shape.nullable(shape.number),
   /** The position of the command that was running when a leader was lost, for each such term. */
-  suspects: t.readonlyArray(t.number),
+  suspects: shape.readonlyArray(shape.number),
 })
-export type AttemptMarker = t.TypeOf<typeof AttemptMarker>
+export type AttemptMarker = shape.TypeOf<typeof AttemptMarker>
 
 type BatchName = Pick<AttemptMarker, 'session' | 'serial'>
 

@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import type { HashCommand } from '../../service/hashCheck/hashCheck.js'
 import { Saved } from '../versions/formerCode.js'
 import { JobEntry } from './jobs.js'
@@ -17,36 +17,41 @@ import { Conversions, LoggedIndexes, VersionSpec } from '../format/versioned.js'
  * Tags and field names are stored, so they never change.
  */
 
-const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
+const Command = shape.intersection([shape.type({ type: shape.string }), shape.partial({ payload: shape.unknown, version: shape.number })])
 
 /** Opens a session. Its id is the index of this entry. */
-export const Register = t.type({ _tag: t.literal('Register') })
+export const Register = shape.type({ _tag: shape.literal('Register') })
 
 /** Commands of a session, with the serials from `serial` on. They are reduced together, and once. */
-export const Reduce = t.type({ _tag: t.literal('Reduce'), session: t.number, serial: t.number, commands: t.array(Command) })
+export const Reduce = shape.type({
+  _tag: shape.literal('Reduce'),
+  session: shape.number,
+  serial: shape.number,
+  commands: shape.array(Command),
+})
 
 /**
  * `Reduce` as the log holds it. With users it has a tag of its own, at which an older release stops: it would ignore
  * them, and reach another state. A schema may give another payload at each retry, so `hash` then names the batch as it
  * was before its schemas ran. `now` is the time at the server that proposed it.
  */
-const LoggedReduce = t.intersection([
-  t.type({
+const LoggedReduce = shape.intersection([
+  shape.type({
     ...Reduce.props,
-    _tag: t.literal('Reduce', 'ReduceWithUsers'),
-    commands: t.readonlyArray(LoggedCommand),
+    _tag: shape.literal('Reduce', 'ReduceWithUsers'),
+    commands: shape.readonlyArray(LoggedCommand),
   }),
-  t.partial({ hash: t.number, now: t.number }),
+  shape.partial({ hash: shape.number, now: shape.number }),
 ])
-export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
+export type LoggedReduce = shape.TypeOf<typeof LoggedReduce>
 
-export const Voters = t.readonlyArray(t.readonlyArray(t.string))
-export const replicaName = { id: t.string, incarnation: t.nullable(t.string) }
-export const Hash = t.nullable(t.number)
+export const Voters = shape.readonlyArray(shape.readonlyArray(shape.string))
+export const replicaName = { id: shape.string, incarnation: shape.nullable(shape.string) }
+export const Hash = shape.nullable(shape.number)
 
-const LoggedHashCommand = t.union([
-  t.type({ _tag: t.literal('CheckHashes'), voters: Voters, members: t.readonlyArray(t.type(replicaName)) }),
-  t.type({ _tag: t.literal('ReportHash'), index: t.number, server: t.string, hash: Hash }),
+const LoggedHashCommand = shape.union([
+  shape.type({ _tag: shape.literal('CheckHashes'), voters: Voters, members: shape.readonlyArray(shape.type(replicaName)) }),
+  shape.type({ _tag: shape.literal('ReportHash'), index: shape.number, server: shape.string, hash: Hash }),
 ])
 
 /**
@@ -73,14 +78,14 @@ export const encodeRecoveryEntry = (pagesKey: string): Uint8Array =>
   })
 
 /** Names a batch: a retry has the same hash, and another batch under the same serial has another. */
-export const BatchKey = t.type({ session: t.number, serial: t.number, hash: t.number })
-export type BatchKey = t.TypeOf<typeof BatchKey>
+export const BatchKey = shape.type({ session: shape.number, serial: shape.number, hash: shape.number })
+export type BatchKey = shape.TypeOf<typeof BatchKey>
 
 export const isSameBatch = (a: BatchKey, b: BatchKey): boolean => a.session === b.session && a.serial === b.serial && a.hash === b.hash
 
 /** A batch on its way to the leader. `isRetry`: a former leader may have got it. */
-const BatchRequest = t.intersection([LoggedReduce, BatchKey, t.partial({ isRetry: t.boolean })])
-export type BatchRequest = t.TypeOf<typeof BatchRequest>
+const BatchRequest = shape.intersection([LoggedReduce, BatchKey, shape.partial({ isRetry: shape.boolean })])
+export type BatchRequest = shape.TypeOf<typeof BatchRequest>
 
 /**
  * The changes that the leader has made of a batch. This is the entry's first line, and its body follows
@@ -88,55 +93,59 @@ export type BatchRequest = t.TypeOf<typeof BatchRequest>
  * entry begins in `Part`s. `part` counts those that came before. `now` is the time that the reducers got; leaders
  * before 0.5.0 leave it out.
  */
-const ChangesHead = t.intersection([
-  t.type({ _tag: t.literal('Changes', 'Part'), id: t.string, base: t.string, part: t.number }),
-  t.partial({ now: t.number }),
+const ChangesHead = shape.intersection([
+  shape.type({ _tag: shape.literal('Changes', 'Part'), id: shape.string, base: shape.string, part: shape.number }),
+  shape.partial({ now: shape.number }),
 ])
-export type ChangesEntry = t.TypeOf<typeof ChangesHead> & { readonly body: Uint8Array }
+export type ChangesEntry = shape.TypeOf<typeof ChangesHead> & { readonly body: Uint8Array }
 
-const Paths = t.readonlyArray(t.string)
+const Paths = shape.readonlyArray(shape.string)
 
 /** An entry in the log of a store, but for `ChangesEntry`. */
-export const StoreEntry = t.union([
+export const StoreEntry = shape.union([
   Register,
   LoggedReduce,
   /** Ends sessions that were not used since an index, or is a `hashEntry`, a `rolloutEntry` or that of a recovery. */
-  t.intersection([
-    t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }),
-    t.partial({ hashCheck: LoggedHashCommand, rollout: RolloutCommand, pagesKey: t.string }),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Expire'), unusedSince: shape.number, limit: shape.number }),
+    shape.partial({ hashCheck: LoggedHashCommand, rollout: RolloutCommand, pagesKey: shape.string }),
   ]),
   /** Begins the state: later servers may have other initial values. The first one counts. */
-  t.intersection([t.type({ _tag: t.literal('Begin') }), VersionSpec]),
+  shape.intersection([shape.type({ _tag: shape.literal('Begin') }), VersionSpec]),
   /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
-  t.intersection([t.type({ _tag: t.literal('Raise') }), VersionSpec, t.partial({ since: t.number, hash: t.number, now: t.number })]),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Raise') }),
+    VersionSpec,
+    shape.partial({ since: shape.number, hash: shape.number, now: shape.number }),
+  ]),
   /**
    * Raises the format. The first limit of size is this one, or twice the size of the state if that is more. `paths` are
    * those of `initial` with which the state began. A log of format 4 or later takes only `logFormat`. From format 6
    * on, `wallMs` is the time from which the first sweep is counted.
    */
-  t.intersection([
-    t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Format'), logFormat: shape.number, maxStateBytes: shape.number }),
     Conversions,
-    t.partial({ paths: Paths, wallMs: t.number }),
+    shape.partial({ paths: Paths, wallMs: shape.number }),
   ]),
   /** Adds the parts of a leader's `initial` that are new to the log. It counts only under `version`. */
-  t.intersection([t.type({ _tag: t.literal('Extend'), paths: Paths }), VersionSpec]),
+  shape.intersection([shape.type({ _tag: shape.literal('Extend'), paths: Paths }), VersionSpec]),
   /** A batch that its session has decided already. */
-  t.type({ _tag: t.literal('Retry'), ...BatchKey.props }),
+  shape.type({ _tag: shape.literal('Retry'), ...BatchKey.props }),
   /** A batch whose changes would take too much memory. The commands before `at` would fit. */
-  t.type({ _tag: t.literal('Split'), ...BatchKey.props, at: t.number }),
+  shape.type({ _tag: shape.literal('Split'), ...BatchKey.props, at: shape.number }),
   MarkerEntry,
   /** Sets the limit of size. */
-  t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),
+  shape.type({ _tag: shape.literal('Limit'), maxStateBytes: shape.number }),
   /** Names the indexes of a leader whose code has other ones, and no other version. */
-  t.type({ _tag: t.literal('Indexes'), indexes: LoggedIndexes }),
+  shape.type({ _tag: shape.literal('Indexes'), indexes: LoggedIndexes }),
   /** The key with which servers sign the sessions of pages. The first one counts. */
-  t.type({ _tag: t.literal('PagesKey'), key: t.string }),
+  shape.type({ _tag: shape.literal('PagesKey'), key: shape.string }),
   Saved,
   SweepEntry,
   JobEntry,
 ])
-export type StoreEntry = t.TypeOf<typeof StoreEntry>
+export type StoreEntry = shape.TypeOf<typeof StoreEntry>
 
 export const isReduce = (entry: StoreEntry | ChangesEntry): entry is LoggedReduce =>
   entry._tag === 'Reduce' || entry._tag === 'ReduceWithUsers'

@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 
 /* The log's part in jobs that run on one replica: fencing tokens, claims of ticks, and notes of runs (docs/jobs.md). */
 
@@ -6,44 +6,44 @@ import * as t from '../format/shape.js'
 export const maxSchedules = 1_000
 
 /** The last tick of a schedule that was claimed. `by` names the claim, so that its retry succeeds too. */
-export const TickClaim = t.type({ name: t.string, at: t.number, by: t.string, hasEnded: t.boolean })
-export type TickClaim = t.TypeOf<typeof TickClaim>
+export const TickClaim = shape.type({ name: shape.string, at: shape.number, by: shape.string, hasEnded: shape.boolean })
+export type TickClaim = shape.TypeOf<typeof TickClaim>
 
 /** The most notes of runs that a store keeps; it forgets the oldest. It is part of the log's format. */
 export const maxRunNotes = 1_000
 
 /** How often the work of a due row was begun and has not ended. A count of 0 deletes the note. */
-export const RunNote = t.intersection([
-  t.type({ row: t.string, count: t.number, pausedUntil: t.nullable(t.number) }),
+export const RunNote = shape.intersection([
+  shape.type({ row: shape.string, count: shape.number, pausedUntil: shape.nullable(shape.number) }),
   /** Makes the note an attempt marker (attempts.ts). Release 0.4.0 stores it, and does not wait. */
-  t.partial({ grace: t.type({ term: t.number, ms: t.number }) }),
+  shape.partial({ grace: shape.type({ term: shape.number, ms: shape.number }) }),
 ])
-export type RunNote = t.TypeOf<typeof RunNote>
+export type RunNote = shape.TypeOf<typeof RunNote>
 
 /** Beyond this many jobs in one term, each counts as held. */
 const maxHeld = 1_000
 
-export const Jobs = t.intersection([
-  t.type({ token: t.number, ticks: t.readonlyArray(TickClaim) }),
+export const Jobs = shape.intersection([
+  shape.type({ token: shape.number, ticks: shape.readonlyArray(TickClaim) }),
   /** The snapshots of older releases lack these. `held` names the jobs of the last term that had any. */
-  t.partial({
-    runs: t.readonlyArray(t.type({ name: t.string, note: RunNote })),
-    held: t.type({ term: t.number, names: t.readonlyArray(t.string) }),
+  shape.partial({
+    runs: shape.readonlyArray(shape.type({ name: shape.string, note: RunNote })),
+    held: shape.type({ term: shape.number, names: shape.readonlyArray(shape.string) }),
   }),
 ])
-export type Jobs = t.TypeOf<typeof Jobs>
+export type Jobs = shape.TypeOf<typeof Jobs>
 
 export const noJobs: Jobs = { token: 0, ticks: [] }
 
 /** An entry with a `term` counts only in that term. So a leader that was replaced holds and claims nothing. */
-export const JobEntry = t.union([
+export const JobEntry = shape.union([
   /** `wallMs` keeps tokens rising when a backup or a recovery has lost the last ones. */
-  t.type({ _tag: t.literal('Hold'), term: t.number, name: t.string, wallMs: t.number }),
-  t.type({ _tag: t.literal('ClaimTick'), term: t.nullable(t.number), tick: TickClaim }),
-  t.type({ _tag: t.literal('EndTick'), name: t.string, at: t.number }),
-  t.type({ _tag: t.literal('NoteRun'), term: t.number, name: t.string, note: RunNote }),
+  shape.type({ _tag: shape.literal('Hold'), term: shape.number, name: shape.string, wallMs: shape.number }),
+  shape.type({ _tag: shape.literal('ClaimTick'), term: shape.nullable(shape.number), tick: TickClaim }),
+  shape.type({ _tag: shape.literal('EndTick'), name: shape.string, at: shape.number }),
+  shape.type({ _tag: shape.literal('NoteRun'), term: shape.number, name: shape.string, note: RunNote }),
 ])
-export type JobEntry = t.TypeOf<typeof JobEntry>
+export type JobEntry = shape.TypeOf<typeof JobEntry>
 
 export interface JobResult {
   readonly _tag: 'Job'

@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import type { RememberedAnswer } from '../../service/sessions.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { Reply } from '../format/command.js'
@@ -31,13 +31,13 @@ const blockLength = 32 << 10
 const maxLineLength = 1 << 20
 
 /** The serial, the hash, the index, and the number of commands. That is null if the other ring has their outcomes. */
-const AppliedBatch = t.tuple([t.number, t.number, t.number, t.nullable(t.number)])
+const AppliedBatch = shape.tuple([shape.number, shape.number, shape.number, shape.nullable(shape.number)])
 
-const Outcomes = t.intersection([
-  t.type({ problems: t.readonlyArray(t.nullable(t.string)) }),
-  t.partial({ replies: t.readonlyArray(t.nullable(Reply)) }),
+const Outcomes = shape.intersection([
+  shape.type({ problems: shape.readonlyArray(shape.nullable(shape.string)) }),
+  shape.partial({ replies: shape.readonlyArray(shape.nullable(Reply)) }),
 ])
-type Outcomes = t.TypeOf<typeof Outcomes>
+type Outcomes = shape.TypeOf<typeof Outcomes>
 
 /** The last batch of a session. No batch with a higher serial is applied. */
 export interface LastBatch {

@@ -1,5 +1,5 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import { type Contents, counts, hashOfLine, type Index, isSameIndex, parseRow } from '../rows/contents.js'
 import { entriesOf, isLeftOut } from '../rows/entries.js'
 import { type LineReader, readLineOrRest, readTree, skipTree } from '../rows/lineReader.js'
@@ -24,14 +24,14 @@ import { indexesMark, serializeState, type StoredHashOf } from './stateLines.js'
 /** Raise this number whenever `entriesOf` gives other entries for a row. Indexes of other encodings are built anew. */
 const encoding = 1
 
-const Heading = t.type({
-  encoding: t.number,
-  writer: t.string,
-  path: t.readonlyArray(t.string),
-  name: t.string,
-  fields: t.readonlyArray(t.string),
-  withNull: t.optional(t.boolean),
-  leftOut: t.number,
+const Heading = shape.type({
+  encoding: shape.number,
+  writer: shape.string,
+  path: shape.readonlyArray(shape.string),
+  name: shape.string,
+  fields: shape.readonlyArray(shape.string),
+  withNull: shape.optional(shape.boolean),
+  leftOut: shape.number,
 })
 
 /** The lines of a state, with its hashes and all its built indexes. `writer` is the id of this server. */
@@ -47,7 +47,7 @@ export function* serializeWithIndexes(state: State, writer: string): Generator<s
     }
 }
 
-const StoredHash = t.type({ writer: t.string, hash: t.number })
+const StoredHash = shape.type({ writer: shape.string, hash: shape.number })
 
 /** Takes the stored hashes of the servers for which `isTrusted` returns true. */
 export const storedHashesOf =

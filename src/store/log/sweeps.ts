@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 
 /*
  * A deleted value has copies: in the log, in the last snapshot, and in the replies that are kept for retries. A sweep
@@ -12,28 +12,28 @@ import * as t from '../format/shape.js'
  * The times are replicated, so neither a restart nor an election postpones a sweep.
  */
 
-export const SweepEntry = t.type({
-  _tag: t.literal('Sweep'),
+export const SweepEntry = shape.type({
+  _tag: shape.literal('Sweep'),
   /** The leader's checked time. */
-  wallMs: t.number,
+  wallMs: shape.number,
   /** The replies of all entries before this index expire. */
-  expiresBefore: t.number,
+  expiresBefore: shape.number,
   /** Replicas keep the log for up to this time, because a follower or a reader may still lack the latest changes. */
-  graceMs: t.number,
+  graceMs: shape.number,
 })
-export type SweepEntry = t.TypeOf<typeof SweepEntry>
+export type SweepEntry = shape.TypeOf<typeof SweepEntry>
 
-const Sweep = t.type({ index: t.number, wallMs: t.number })
+const Sweep = shape.type({ index: shape.number, wallMs: shape.number })
 
-export const Sweeps = t.type({
-  last: t.type({ ...Sweep.props, graceMs: t.number }),
+export const Sweeps = shape.type({
+  last: shape.type({ ...Sweep.props, graceMs: shape.number }),
   /** The sweeps that have dated changes whose replies are still kept, the oldest first. */
-  unexpired: t.readonlyArray(Sweep),
+  unexpired: shape.readonlyArray(Sweep),
   /** The time of the first change since the last sweep. Null if there was none. */
-  changedAt: t.nullable(t.number),
-  lastChangedAt: t.number,
+  changedAt: shape.nullable(shape.number),
+  lastChangedAt: shape.number,
 })
-export type Sweeps = t.TypeOf<typeof Sweeps>
+export type Sweeps = shape.TypeOf<typeof Sweeps>
 
 export const noSweeps: Sweeps = {
   last: { index: 0, wallMs: 0, graceMs: 0 },

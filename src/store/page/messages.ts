@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import { Reduce, Register } from '../log/entry.js'
 import type { Reply } from '../format/command.js'
 
@@ -13,139 +13,142 @@ import type { Reply } from '../format/command.js'
  */
 
 /** The entry of the last change in a state. An index and a term name one entry of a log for ever (§5.3). */
-export const LogPosition = t.type({ index: t.number, term: t.number })
-export type LogPosition = t.TypeOf<typeof LogPosition>
+export const LogPosition = shape.type({ index: shape.number, term: shape.number })
+export type LogPosition = shape.TypeOf<typeof LogPosition>
 
 /** The first serial of a batch, in its session. */
-const BatchName = t.type({ session: t.number, serial: t.number })
-export type BatchName = t.TypeOf<typeof BatchName>
+const BatchName = shape.type({ session: shape.number, serial: shape.number })
+export type BatchName = shape.TypeOf<typeof BatchName>
 
 /** The hashes of the slices that a page has, by their names. They are void for another user. */
-const Holds = t.type({ user: t.nullable(t.string), hashes: t.record })
+const Holds = shape.type({ user: shape.nullable(shape.string), hashes: shape.record })
 
 /** How many results a page may follow, and how long the key of a query may be. */
-const QueryLimits = t.type({ maxQueries: t.number, maxKeyLength: t.number })
-export type QueryLimits = t.TypeOf<typeof QueryLimits>
+const QueryLimits = shape.type({ maxQueries: shape.number, maxKeyLength: shape.number })
+export type QueryLimits = shape.TypeOf<typeof QueryLimits>
 
 /** How many cached results a page may have authorized (`Right`), in addition to those that it subscribes to. */
 export const maxStoredResults = 50
 
-export const PageMessage = t.union([
-  t.intersection([
-    t.type({
-      _tag: t.literal('Hello'),
-      format: t.literal(1),
-      token: t.nullable(t.string),
-      session: t.nullable(t.number),
+export const PageMessage = shape.union([
+  shape.intersection([
+    shape.type({
+      _tag: shape.literal('Hello'),
+      format: shape.literal(1),
+      token: shape.nullable(shape.string),
+      session: shape.nullable(shape.number),
       /** The history and the log position that the page already has. */
-      has: t.nullable(t.type({ history: t.string, place: LogPosition })),
+      has: shape.nullable(shape.type({ history: shape.string, place: LogPosition })),
     }),
     /**
      * The slices that the page wants, the proof of its session, the newest format whose states it can read, and its
      * version. Older releases do not send them, and ignore them.
      */
-    t.partial({
-      slices: t.array(t.string),
-      proof: t.nullable(t.string),
-      logFormat: t.number,
-      version: t.optional(t.number),
-      holds: t.optional(Holds),
+    shape.partial({
+      slices: shape.array(shape.string),
+      proof: shape.nullable(shape.string),
+      logFormat: shape.number,
+      version: shape.optional(shape.number),
+      holds: shape.optional(Holds),
       /** True if `Ask` and `Ready` follow the welcome. */
-      asks: t.optional(t.boolean),
+      asks: shape.optional(shape.boolean),
       /** False if the page takes no batches of closed pages. Then a view names only those of its own session. */
-      inherits: t.boolean,
+      inherits: shape.boolean,
     }),
   ]),
   /**
    * What the page wants of a query from now on. `Spare`: its result, if the others leave room for it. `Right`: only its
    * refusal, if the user may not have it. `hash` is that of the result which the page has.
    */
-  t.intersection([
-    t.type({ _tag: t.literal('Ask'), query: t.string, wants: t.literal('Result', 'Spare', 'Right', 'Nothing') }),
-    t.partial({ hash: t.string }),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Ask'), query: shape.string, wants: shape.literal('Result', 'Spare', 'Right', 'Nothing') }),
+    shape.partial({ hash: shape.string }),
   ]),
   /** The page has asked for all that it shows. If its `Hello` has `asks`, the snapshot waits for this. */
-  t.type({ _tag: t.literal('Ready') }),
+  shape.type({ _tag: shape.literal('Ready') }),
   /** Proposes an entry. The proof shows that the session is the page's own. */
-  t.intersection([
-    t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.nullable(t.string) }),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Propose'), entry: shape.union([Register, Reduce]), proof: shape.nullable(shape.string) }),
     /** An earlier try may be in the log, so the answer may be `Fenced`. Older releases neither send nor read it. */
-    t.partial({ isRetry: t.boolean }),
+    shape.partial({ isRetry: shape.boolean }),
   ]),
 ])
-export type PageMessage = t.TypeOf<typeof PageMessage>
+export type PageMessage = shape.TypeOf<typeof PageMessage>
 export type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
 export type Ask = Extract<PageMessage, { readonly _tag: 'Ask' }>
 export type Ready = Extract<PageMessage, { readonly _tag: 'Ready' }>
 export type Propose = Extract<PageMessage, { readonly _tag: 'Propose' }>
 
-const Patch = t.intersection([
-  t.type({ op: t.literal('add', 'remove', 'replace'), path: t.array(t.union([t.string, t.number])) }),
-  t.partial({ value: t.unknown }),
+const Patch = shape.intersection([
+  shape.type({ op: shape.literal('add', 'remove', 'replace'), path: shape.array(shape.union([shape.string, shape.number])) }),
+  shape.partial({ value: shape.unknown }),
 ])
 
 /** The patches that the entry of a batch made. */
-const BatchPatches = t.type({ place: LogPosition, batch: BatchName, patches: t.array(Patch) })
-export type BatchPatches = t.TypeOf<typeof BatchPatches>
+const BatchPatches = shape.type({ place: LogPosition, batch: BatchName, patches: shape.array(Patch) })
+export type BatchPatches = shape.TypeOf<typeof BatchPatches>
 
-const SentReply: t.Shape<Reply> = t.type({ isDeclined: t.boolean })
+const SentReply: shape.Shape<Reply> = shape.type({ isDeclined: shape.boolean })
 
-export const ServerMessage = t.union([
+export const ServerMessage = shape.union([
   /** The page is let in. A server that is silent for three heartbeats is lost. */
-  t.intersection([
-    t.type({ _tag: t.literal('Welcome'), heartbeatMs: t.number, maxCommandBytes: t.number }),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Welcome'), heartbeatMs: shape.number, maxCommandBytes: shape.number }),
     /**
      * `isResumed`: changes follow, and no snapshot. `isRolledBack`: a majority confirms that the log ends before the
      * state of the page, as it does when all disks were replaced by older copies. `tooLong` refuses a command
      * beyond `maxCommandBytes`, if another option sets that limit. Older releases lack these.
      */
-    t.partial({
-      user: t.nullable(t.string),
-      isResumed: t.boolean,
-      isRolledBack: t.boolean,
-      tooLong: t.optional(t.string),
-      queries: t.optional(QueryLimits),
+    shape.partial({
+      user: shape.nullable(shape.string),
+      isResumed: shape.boolean,
+      isRolledBack: shape.boolean,
+      tooLong: shape.optional(shape.string),
+      queries: shape.optional(QueryLimits),
     }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
-  t.intersection([
-    t.type({
-      _tag: t.literal('Snapshot'),
-      history: t.string,
-      appliedIndex: t.number,
-      version: t.number,
-      place: t.nullable(LogPosition),
+  shape.intersection([
+    shape.type({
+      _tag: shape.literal('Snapshot'),
+      history: shape.string,
+      appliedIndex: shape.number,
+      version: shape.number,
+      place: shape.nullable(LogPosition),
       /** The last batch of the page's session that is in the state. */
-      reduced: t.nullable(BatchName),
-      parts: t.number,
+      reduced: shape.nullable(BatchName),
+      parts: shape.number,
     }),
     /**
      * `hasSession` is false if the state does not know the page's session, so that `reduced` says nothing. The text
      * lacks the parts in `kept`, whose hashes the page has shown. Older releases lack these.
      */
-    t.partial({ hasSession: t.boolean, kept: t.optional(t.readonlyArray(t.string)) }),
+    shape.partial({ hasSession: shape.boolean, kept: shape.optional(shape.readonlyArray(shape.string)) }),
   ]),
-  t.type({ _tag: t.literal('Changes'), changes: t.array(BatchPatches) }),
-  t.type({
-    _tag: t.literal('Answer'),
+  shape.type({ _tag: shape.literal('Changes'), changes: shape.array(BatchPatches) }),
+  shape.type({
+    _tag: shape.literal('Answer'),
     /** The name of `mayBeApplied` on the wire: an earlier try may have reached a log. */
-    isUnsure: t.boolean,
-    result: t.union([
-      t.type({ _tag: t.literal('Registered'), session: t.number, proof: t.string }),
-      t.intersection([
-        t.type({ _tag: t.literal('Reduced'), index: t.number, problems: t.readonlyArray(t.nullable(t.string)) }),
-        t.partial({ replies: t.readonlyArray(t.nullable(SentReply)) }),
+    isUnsure: shape.boolean,
+    result: shape.union([
+      shape.type({ _tag: shape.literal('Registered'), session: shape.number, proof: shape.string }),
+      shape.intersection([
+        shape.type({ _tag: shape.literal('Reduced'), index: shape.number, problems: shape.readonlyArray(shape.nullable(shape.string)) }),
+        shape.partial({ replies: shape.readonlyArray(shape.nullable(SentReply)) }),
       ]),
-      t.type({ _tag: t.literal('Fenced') }),
-      t.type({ _tag: t.literal('UnknownSession'), session: t.number }),
-      t.intersection([t.type({ _tag: t.literal('Refused'), at: t.number, message: t.string }), t.partial({ isFull: t.boolean })]),
+      shape.type({ _tag: shape.literal('Fenced') }),
+      shape.type({ _tag: shape.literal('UnknownSession'), session: shape.number }),
+      shape.intersection([
+        shape.type({ _tag: shape.literal('Refused'), at: shape.number, message: shape.string }),
+        shape.partial({ isFull: shape.boolean }),
+      ]),
     ]),
   }),
   /** The text of a long message follows in `parts` messages. Pages of older releases get it whole. */
-  t.type({ _tag: t.literal('Long'), parts: t.number }),
-  t.type({ _tag: t.literal('Alive') }),
+  shape.type({ _tag: shape.literal('Long'), parts: shape.number }),
+  shape.type({ _tag: shape.literal('Alive') }),
 ])
-export type ServerMessage = t.TypeOf<typeof ServerMessage>
+export type ServerMessage = shape.TypeOf<typeof ServerMessage>
 export type Welcome = Extract<ServerMessage, { readonly _tag: 'Welcome' }>
 export type Snapshot = Extract<ServerMessage, { readonly _tag: 'Snapshot' }>
 export type Changes = Extract<ServerMessage, { readonly _tag: 'Changes' }>

@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 
 /*
  * An entry that ran code of the application needs that code at each replay, until a snapshot has replaced it. Such are
@@ -6,23 +6,23 @@ import * as t from '../format/shape.js'
  * server can say when the code may go.
  */
 
-const Members = t.readonlyArray(t.string)
+const Members = shape.readonlyArray(shape.string)
 
 /** The code that the entries up to the log index `since` need. */
-export const CodeInLogs = t.type({
-  since: t.number,
+export const CodeInLogs = shape.type({
+  since: shape.number,
   /** The versions whose migrations they need. */
-  versions: t.readonlyArray(t.number),
+  versions: shape.readonlyArray(shape.number),
   /** True if they include batches of a former format, whose replay runs reducers. */
-  reducers: t.boolean,
+  reducers: shape.boolean,
   /** The members that have their snapshot. Null once all had it: a later member begins with a snapshot. */
-  saved: t.nullable(Members),
+  saved: shape.nullable(Members),
 })
-export type CodeInLogs = t.TypeOf<typeof CodeInLogs>
+export type CodeInLogs = shape.TypeOf<typeof CodeInLogs>
 
 /** `member` has its snapshot, and knows these `members`. It counts only for the code of `since`. */
-export const Saved = t.type({ _tag: t.literal('Saved'), since: t.number, member: t.string, members: Members })
-export type Saved = t.TypeOf<typeof Saved>
+export const Saved = shape.type({ _tag: shape.literal('Saved'), since: shape.number, member: shape.string, members: Members })
+export type Saved = shape.TypeOf<typeof Saved>
 
 /** The versions after `from`, up to `to`. */
 export const versionsAfter = (from: number, to: number): ReadonlyArray<number> => Array.from({ length: to - from }, (_, i) => from + 1 + i)

@@ -1,4 +1,4 @@
-import * as t from '../format/shape.js'
+import * as shape from '../format/shape.js'
 import { supports } from '../format/formats.js'
 
 /*
@@ -22,33 +22,36 @@ export type Stage =
   /** The migration has failed at this member, or has given another state than at `other`. The former version stays. */
   | { readonly _tag: 'Failed'; readonly version: number; readonly member: string; readonly problem: string; readonly other?: string }
 
-const ofMembers = { version: t.number, members: t.readonlyArray(t.string) }
-const Stage: t.Shape<Stage> = t.union([
-  t.type({ _tag: t.literal('Waiting'), ...ofMembers }),
-  t.type({ _tag: t.literal('Ready'), version: t.number }),
-  t.type({ _tag: t.literal('Trying'), ...ofMembers }),
-  t.type({ _tag: t.literal('Migrating'), ...ofMembers }),
-  t.intersection([
-    t.type({ _tag: t.literal('Failed'), version: t.number, member: t.string, problem: t.string }),
-    t.partial({ other: t.string }),
+const ofMembers = { version: shape.number, members: shape.readonlyArray(shape.string) }
+const Stage: shape.Shape<Stage> = shape.union([
+  shape.type({ _tag: shape.literal('Waiting'), ...ofMembers }),
+  shape.type({ _tag: shape.literal('Ready'), version: shape.number }),
+  shape.type({ _tag: shape.literal('Trying'), ...ofMembers }),
+  shape.type({ _tag: shape.literal('Migrating'), ...ofMembers }),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Failed'), version: shape.number, member: shape.string, problem: shape.string }),
+    shape.partial({ other: shape.string }),
   ]),
 ])
 
 /** The stage, and the index at which it began. `result` is that of the first member that has passed `Migrating`. */
-export const Rollout = t.intersection([
-  t.type({ stage: t.nullable(Stage), since: t.number }),
-  t.partial({ result: t.type({ member: t.string, hash: t.number }) }),
+export const Rollout = shape.intersection([
+  shape.type({ stage: shape.nullable(Stage), since: shape.number }),
+  shape.partial({ result: shape.type({ member: shape.string, hash: shape.number }) }),
 ])
-export type Rollout = t.TypeOf<typeof Rollout>
+export type Rollout = shape.TypeOf<typeof Rollout>
 
 export const noRollout: Rollout = { stage: null, since: 0 }
 
 /** A command may reach the log late, or twice. It counts only during the stage that began at `since`. */
-export const RolloutCommand = t.union([
-  t.type({ _tag: t.literal('Enter'), since: t.number, stage: t.nullable(Stage) }),
-  t.intersection([t.type({ _tag: t.literal('Passed'), since: t.number, member: t.string }), t.partial({ hash: t.number })]),
+export const RolloutCommand = shape.union([
+  shape.type({ _tag: shape.literal('Enter'), since: shape.number, stage: shape.nullable(Stage) }),
+  shape.intersection([
+    shape.type({ _tag: shape.literal('Passed'), since: shape.number, member: shape.string }),
+    shape.partial({ hash: shape.number }),
+  ]),
 ])
-export type RolloutCommand = t.TypeOf<typeof RolloutCommand>
+export type RolloutCommand = shape.TypeOf<typeof RolloutCommand>
 
 export const isInProgress = (stage: Stage | null): stage is Extract<Stage, { readonly _tag: 'Trying' | 'Migrating' }> =>
   stage?._tag === 'Trying' || stage?._tag === 'Migrating'

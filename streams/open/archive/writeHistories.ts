@@ -31,7 +31,7 @@ import { type Progress, recallUnarchived, trackProgress, type Unarchived } from 
 import { describeForkedHistory } from '../../../src/store/archive/warnings.js'
 import type { WriterEvent } from '../../../src/store/archive/writer.js'
 import { initialWriterState, relistMs, type WriterSettings, type WriterState } from '../../../src/store/archive/writerState.js'
-import * as t from '../../../src/store/format/shape.js'
+import * as shape from '../../../src/store/format/shape.js'
 import { isUsable } from '../../../src/store/lead/clockVerdict.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { present } from '../../base/rx/present.js'
@@ -120,7 +120,7 @@ const watchForkedHistory = (store: ArchivedStore, options: HistoryOptions, { for
 }
 
 /** The leader of `term` has uploaded the segment with this name. */
-const Word = t.type({ term: t.number, uploaded: t.string })
+const Word = shape.type({ term: shape.number, uploaded: shape.string })
 
 const wordsOf = ({ gossip, history }: HistoryOptions, { suffix }: Branch): Observable<WriterEvent> =>
   gossip.heard$.pipe(

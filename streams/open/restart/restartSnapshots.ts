@@ -5,7 +5,7 @@ import { logIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { Unarchived } from '../../../src/store/archive/progress.js'
-import * as t from '../../../src/store/format/shape.js'
+import * as shape from '../../../src/store/format/shape.js'
 import type { MachineConfig, ReplicaState } from '../../../src/store/log/replica.js'
 import { isRestartSnapshotDue } from '../../../src/store/log/restartPolicy.js'
 import { type LineReader, readLineOrRest, readLine } from '../../../src/store/rows/lineReader.js'
@@ -25,7 +25,7 @@ import type { RestartFile } from './restartFile.js'
  * It is removed when Raft's snapshot passes it. So a deleted value leaves it no later than it leaves the log.
  */
 
-const Header = t.type({ index: t.number, entry: t.string, unarchived: Unarchived })
+const Header = shape.type({ index: shape.number, entry: shape.string, unarchived: Unarchived })
 
 /** Names an entry in the log of one data directory, so that a file from any other log is never used. */
 const nameOfEntry = ({ log, incarnation }: Server, index: number): string | null => {

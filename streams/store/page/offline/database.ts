@@ -8,7 +8,7 @@ import {
   timeout,
   timer,
 } from 'rxjs'
-import * as t from '../../../../src/store/format/shape.js'
+import * as shape from '../../../../src/store/format/shape.js'
 import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { decodeUtf8, encodeUtf8 } from '../../../../src/platform.js'
@@ -31,47 +31,52 @@ import type { PageState } from '../pageState.js'
  *   command ID NUMBER     a pending command of that tab
  */
 
-const position = { history: t.string, appliedIndex: t.number }
+const position = { history: shape.string, appliedIndex: shape.number }
 
 /** Older releases name no tab. */
-export const StoredPosition = t.type({ ...position, tab: t.optional(t.string) })
+export const StoredPosition = shape.type({ ...position, tab: shape.optional(shape.string) })
 
 type Position = Pick<PageState, 'history' | 'appliedIndex'>
 
 export const isLater = (stored: Position | null, own: Position): boolean =>
   stored?.history === own.history && stored.appliedIndex > own.appliedIndex
 
-export const StoredState = t.type({
+export const StoredState = shape.type({
   ...position,
   /** The option `version` of the page that stored it. */
-  shape: t.number,
-  version: t.number,
-  reduced: t.nullable(t.type({ session: t.number, serial: t.number })),
+  shape: shape.number,
+  version: shape.number,
+  reduced: shape.nullable(shape.type({ session: shape.number, serial: shape.number })),
   /** Older releases have none. */
-  recent: t.optional(
-    t.type({ after: t.number, batches: t.readonlyArray(t.type({ session: t.number, serial: t.number, index: t.number })) }),
+  recent: shape.optional(
+    shape.type({
+      after: shape.number,
+      batches: shape.readonlyArray(shape.type({ session: shape.number, serial: shape.number, index: shape.number })),
+    }),
   ),
-  state: t.record,
+  state: shape.record,
   /** The paths of its tables. Older releases have none. */
-  tables: t.optional(t.readonlyArray(t.readonlyArray(t.string))),
+  tables: shape.optional(shape.readonlyArray(shape.readonlyArray(shape.string))),
 })
 
-export const StoredRow = t.tuple([t.string, t.unknown])
+export const StoredRow = shape.tuple([shape.string, shape.unknown])
 
-export const StoredResult = t.type({
-  shape: t.number,
-  history: t.string,
-  version: t.number,
-  result: t.type({ sources: t.readonlyArray(t.type({ at: t.readonlyArray(t.unknown), search: t.unknown })) }),
+export const StoredResult = shape.type({
+  shape: shape.number,
+  history: shape.string,
+  version: shape.number,
+  result: shape.type({ sources: shape.readonlyArray(shape.type({ at: shape.readonlyArray(shape.unknown), search: shape.unknown })) }),
 })
 
-export const StoredCommand = t.type({
+export const StoredCommand = shape.type({
   /** The bytes that are sent. */
-  text: t.string,
+  text: shape.string,
   /** Null: no server has it. Older releases write no `after`. */
-  batch: t.nullable(t.type({ session: t.number, proof: t.nullable(t.string), first: t.number, after: t.optional(t.number) })),
+  batch: shape.nullable(
+    shape.type({ session: shape.number, proof: shape.nullable(shape.string), first: shape.number, after: shape.optional(shape.number) }),
+  ),
 })
-export type StoredCommand = t.TypeOf<typeof StoredCommand>
+export type StoredCommand = shape.TypeOf<typeof StoredCommand>
 
 const beginningWith = (prefix: string): Range => ({ from: prefix, to: `${prefix}~` })
 
@@ -91,11 +96,11 @@ export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put',
 export const removeKey = (key: string): RecordWrite => remove({ from: key, to: `${key} ` })
 
 /** Null if there is no record, or one of another form. */
-export const valueIn = <T>(shape: t.Shape<T>, record: unknown): T | null =>
-  isBytes(record) ? parseMessage(shape, decodeUtf8(record)) : null
+export const valueIn = <T>(expected: shape.Shape<T>, record: unknown): T | null =>
+  isBytes(record) ? parseMessage(expected, decodeUtf8(record)) : null
 
-export const read = async <T>(records: Records, key: string, shape: t.Shape<T>): Promise<T | null> =>
-  valueIn(shape, (await firstValueFrom(records.get([key])))[0])
+export const read = async <T>(records: Records, key: string, expected: shape.Shape<T>): Promise<T | null> =>
+  valueIn(expected, (await firstValueFrom(records.get([key])))[0])
 
 export const write = (records: Records, changes: ReadonlyArray<RecordWrite>): Promise<unknown> =>
   lastValueFrom(records.change(changes), { defaultValue: null })

@@ -1,4 +1,4 @@
-import * as t from '../../../../src/store/format/shape.js'
+import * as shape from '../../../../src/store/format/shape.js'
 import { normalizeCommand, type StoreCommand } from '../../../../src/store/format/command.js'
 import type { Batch, BatchId, RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import { utf8Length } from '../../../../src/platform.js'
@@ -10,7 +10,7 @@ import type { PageState } from '../pageState.js'
 import { StoredCommand, valueIn } from './database.js'
 import { toJson } from '../../../../src/store/values/json.js'
 
-const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
+const Command = shape.intersection([shape.type({ type: shape.string }), shape.partial({ payload: shape.unknown, version: shape.number })])
 
 interface Found extends RestoredCommands<PendingCommand> {
   /** The commands that were never sent and do not fit this code, each with the reason. */

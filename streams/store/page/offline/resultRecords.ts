@@ -1,7 +1,7 @@
 import { freeze } from 'immer'
 import { firstValueFrom } from 'rxjs'
 import type { PackedResult } from '../../../../src/store/query/results.js'
-import * as t from '../../../../src/store/format/shape.js'
+import * as shape from '../../../../src/store/format/shape.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import type { PageState } from '../pageState.js'
 import type { KeptResults } from '../queries/types.js'
@@ -93,8 +93,8 @@ export class ResultRecords {
 
 /** The keys of the stored results. The one that was used last is the last, so a new tab drops the oldest ones first. */
 const keysIn = async (records: Records): Promise<ReadonlyArray<string>> => {
-  const order = (await read(records, 'order', t.readonlyArray(t.string))) ?? []
+  const order = (await read(records, 'order', shape.readonlyArray(shape.string))) ?? []
   return (await firstValueFrom(records.within(queries)))
-    .flatMap((record) => valueIn(t.string, record) ?? [])
+    .flatMap((record) => valueIn(shape.string, record) ?? [])
     .sort((a, b) => order.lastIndexOf(a) - order.lastIndexOf(b))
 }

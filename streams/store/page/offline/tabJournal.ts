@@ -18,7 +18,7 @@ import {
   takeUntil,
   tap,
 } from 'rxjs'
-import * as t from '../../../../src/store/format/shape.js'
+import * as shape from '../../../../src/store/format/shape.js'
 import type { StoreCommand } from '../../../../src/store/format/command.js'
 import { type Batch, type BatchId, indeterminate, type Outcomes, type RestoredCommands } from '../../../../src/store/dispatch/outbox.js'
 import type { StorageTask } from '../../../../src/store/page/storage.js'
@@ -280,7 +280,7 @@ export class TabJournal implements PageJournal {
     const outbox = this.page.outbox()
     const maxSize = this.page.maxPending + (goFirst ? outbox.size : 0)
     try {
-      for (const tab of (await firstValueFrom(records.within(tabs))).map((record) => valueIn(t.string, record))) {
+      for (const tab of (await firstValueFrom(records.within(tabs))).map((record) => valueIn(shape.string, record))) {
         if (tab === null || tab === this.tab || outbox.size >= maxSize || this.closing !== undefined) continue
         const taken$ = locked(this.lockOf(tab)).pipe(
           inTime(this.page.scheduler),
