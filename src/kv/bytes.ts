@@ -1,4 +1,4 @@
-import * as either from '../either.js'
+import { either } from 'fp-ts'
 import { type Key, key, keyOfBytes } from '../service/key.js'
 
 /** Bytes that cannot be read. */

@@ -1,4 +1,4 @@
-import * as either from '../either.js'
+import { either } from 'fp-ts'
 import type { RequestUser } from './auth/commands.js'
 import { type BadBytes, Reader, Writer } from './bytes.js'
 import type { KvRequest } from './command.js'

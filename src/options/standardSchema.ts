@@ -1,4 +1,4 @@
-import * as either from '../either.js'
+import { either } from 'fp-ts'
 
 /**
  * A schema of zod, valibot, arktype or any other library that implements Standard Schema (standardschema.dev). It takes

@@ -1,4 +1,4 @@
-import { isLeft, right } from '../either.js'
+import { either } from 'fp-ts'
 import { annotate, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
@@ -70,12 +70,13 @@ const record = <S>(
     ...((isAnswer ?? code.isLogged(result)) && { answer: { value: result } }),
   }
   const fields = hasNewSeed ? compareSeed(code.seed, seeds) : tip.fields
-  return [annotation, { origin: 'Log', stored, value: right(state), fields, pieces: noPieces, isAnnotated: true }]
+  return [annotation, { origin: 'Log', stored, value: either.right(state), fields, pieces: noPieces, isAnnotated: true }]
 }
 
 /** The state for the reducer. It lacks the fields of later seeds that this codec would not write back. */
 const knownState = <S>(code: Code<S>, { value, fields }: Replica<S>): S => {
-  if (isLeft(value)) throw new Error(`The leader cannot decode the state: deploy a codec that can. ${code.describe(value.left).text}`)
+  if (either.isLeft(value))
+    throw new Error(`The leader cannot decode the state: deploy a codec that can. ${code.describe(value.left).text}`)
   return code.isJson || fields.later.length === 0 ? value.right : code.decode(code.encode(value.right))
 }
 

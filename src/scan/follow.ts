@@ -1,4 +1,4 @@
-import { isLeft, isRight, right } from '../either.js'
+import { either } from 'fp-ts'
 import { annotationIn, contentIn, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { concatBytes } from '../store/rows/byteLines.js'
@@ -45,25 +45,26 @@ const applyChange = <S>(code: Code<S>, before: Replica<S>, annotation: Annotatio
   const read = stored === undefined || (isUnchanged && !isNew) ? before.value : readState(code, stored, fields)
   // The patches of a JSON value keep its unchanged parts by themselves.
   const isPatched = code.isJson && !isWhole && !isUnchanged && isNew
-  const value = isPatched || isLeft(read) || isLeft(before.value) ? read : right(shareParts(before.value.right, read.right, isNew))
+  const value =
+    isPatched || either.isLeft(read) || either.isLeft(before.value) ? read : either.right(shareParts(before.value.right, read.right, isNew))
   // Later patches must begin with the shared parts.
-  const shared = isRight(read) && isRight(value) && read.right === stored ? value.right : stored
+  const shared = either.isRight(read) && either.isRight(value) && read.right === stored ? value.right : stored
   return { origin: isWhole ? 'Log' : before.origin, stored: shared, value, fields, pieces: noPieces, isAnnotated: true }
 }
 
 /** A delta follows a state that is not stored only after the snapshot of a leader without the `scanMachine`. */
 const applyDeltaTo = <S>(code: Code<S>, { stored, value }: Replica<S>, { patches = [], splices = [] }: Annotation): unknown => {
-  const base = stored === undefined && isRight(value) ? storedOf(code, value.right) : stored
+  const base = stored === undefined && either.isRight(value) ? storedOf(code, value.right) : stored
   return base === undefined ? undefined : applyDelta(base, { patches, splices })[0]
 }
 
 const reduceHere = <S>(code: Code<S>, before: Replica<S>, bytes: Uint8Array): Followed<S> => {
   const replica: Replica<S> = { ...before, origin: 'Reducer', stored: undefined, pieces: noPieces }
-  if (isLeft(before.value)) return { replica, verdict: {} }
+  if (either.isLeft(before.value)) return { replica, verdict: {} }
   const command = code.decodeCommand(bytes)
   try {
     const { state, result } = code.reduce(before.value.right, command)
-    return { replica: { ...replica, value: right(state) }, verdict: { answer: { value: result } } }
+    return { replica: { ...replica, value: either.right(state) }, verdict: { answer: { value: result } } }
   } catch (thrown) {
     return { replica, verdict: verdictOf(code, thrown), thrown }
   }

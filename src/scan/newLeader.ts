@@ -1,4 +1,4 @@
-import { isLeft } from '../either.js'
+import { either } from 'fp-ts'
 import { logIndex, type NodeId } from '../raft/ids.js'
 import { answers } from '../raft/rules/checkQuorum.js'
 import { voterSets } from '../raft/state/configuration.js'
@@ -12,7 +12,7 @@ import type { Replica } from './replica.js'
 export type Finding = 'Unseen' | 'Unreadable' | 'Readable' | 'UpkeepDue' | 'UpkeepTried'
 
 export const nextFinding = (finding: Finding, { value, origin, fields }: Replica, hasUpkeep: boolean): Finding => {
-  if (isLeft(value)) return 'Unreadable'
+  if (either.isLeft(value)) return 'Unreadable'
   if (finding === 'UpkeepDue' || finding === 'UpkeepTried') return 'UpkeepTried'
   return hasUpkeep && (origin === 'Reducer' || fields.added.length > 0) ? 'UpkeepDue' : 'Readable'
 }

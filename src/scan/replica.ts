@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { freeze } from 'immer'
-import { type Either, isLeft, isRight, right, tryCatch } from '../either.js'
 import { encodeUtf8 } from '../platform.js'
 import { type Code, Declination } from './code.js'
 import type { Verdict } from './annotation.js'
@@ -19,7 +19,7 @@ export interface Replica<S = unknown> {
    */
   readonly stored: unknown
   /** The state as this server's code reads it, or what its codec has thrown. */
-  readonly value: Either<unknown, S>
+  readonly value: either.Either<unknown, S>
   readonly fields: Fields
   /** The pieces of the next annotation. */
   readonly pieces: ReadonlyArray<Uint8Array>
@@ -32,7 +32,7 @@ export const noPieces: Replica['pieces'] = []
 export const firstReplica = <S>({ seed }: Code<S>): Replica<S> => ({
   origin: 'Seed',
   stored: undefined,
-  value: right(seed),
+  value: either.right(seed),
   fields: compareSeed(seed, null),
   pieces: noPieces,
   isAnnotated: false,
@@ -44,19 +44,19 @@ const bytesOf = (stored: unknown): Uint8Array => (isBytes(stored) ? stored : enc
 
 /** The state as the bytes of its codec. */
 export const dataOf = <S>(code: Code<S>, { stored, value }: Replica<S>): Uint8Array =>
-  stored === undefined && isRight(value) ? code.encode(value.right) : bytesOf(stored)
+  stored === undefined && either.isRight(value) ? code.encode(value.right) : bytesOf(stored)
 
 /** Decodes a stored state, and adds the new fields of this server's seed. */
-export const readState = <S>(code: Code<S>, stored: unknown, { added }: Fields): Either<unknown, S> => {
-  if (code.isJson && !isBytes(stored)) return right(withFields(freeze(stored as S, true), code.seed, added))
-  const decode = (data: Uint8Array): Either<unknown, S> =>
-    tryCatch(
+export const readState = <S>(code: Code<S>, stored: unknown, { added }: Fields): either.Either<unknown, S> => {
+  if (code.isJson && !isBytes(stored)) return either.right(withFields(freeze(stored as S, true), code.seed, added))
+  const decode = (data: Uint8Array): either.Either<unknown, S> =>
+    either.tryCatch(
       () => withFields(code.decode(data), code.seed, added),
       (thrown) => thrown,
     )
   const decoded = decode(bytesOf(stored))
   // The codec may require the new fields.
-  const completed = isLeft(decoded) && added.length > 0 ? withEncodedFields(bytesOf(stored), code.encode(code.seed), added) : null
+  const completed = either.isLeft(decoded) && added.length > 0 ? withEncodedFields(bytesOf(stored), code.encode(code.seed), added) : null
   return completed === null ? decoded : decode(completed)
 }
 

@@ -1,4 +1,4 @@
-import { isLeft } from '../either.js'
+import { either } from 'fp-ts'
 import { decodeUtf8 } from '../platform.js'
 import { annotate, annotationIn, contentIn, escapeMark, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
@@ -18,7 +18,7 @@ interface SnapshotAnnotation extends Pick<Replica, 'origin' | 'pieces'> {
 /** Null if only this server's reducer could have computed the state, and its codec has prevented that. */
 export const snapshotOf = <S>(code: Code<S>, replica: Replica<S>): Uint8Array | null => {
   const { origin, stored, value, fields, pieces, isAnnotated } = replica
-  if (stored === undefined && isLeft(value)) return null
+  if (stored === undefined && either.isLeft(value)) return null
   const data = dataOf(code, replica)
   if (!isAnnotated) return escapeMark(data)
   const annotation: SnapshotAnnotation = { origin, pieces, seeds: fields.history, isJson: stored !== undefined && !isBytes(stored) }

@@ -1,4 +1,4 @@
-import * as either from '../either.js'
+import { either } from 'fp-ts'
 import type { Key } from '../service/key.js'
 import { rootGroup } from '../kv/part.js'
 import { answers, groupIn, type Machine, type NewMachine, type ShardGroup, type ShardMap, votersOf, withGroup } from './map.js'

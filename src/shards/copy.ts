@@ -1,4 +1,4 @@
-import * as either from '../either.js'
+import { either } from 'fp-ts'
 import type { CallOffReason } from '../kv/division/state.js'
 import type { Acted } from './actions.js'
 import { groupIn, type ShardGroup, type ShardMap, withGroup } from './map.js'

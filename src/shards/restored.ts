@@ -1,4 +1,4 @@
-import * as either from '../either.js'
+import { either } from 'fp-ts'
 import type { Part, Shard } from '../kv/part.js'
 import { type Acted, begin, divide } from './actions.js'
 import { noMap, type ReplicaStage, type ShardMap } from './map.js'

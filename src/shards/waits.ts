@@ -1,4 +1,4 @@
-import * as either from '../either.js'
+import { either } from 'fp-ts'
 import { mapVersion } from './checks.js'
 import { calledOffProblem, tooLate } from './copy.js'
 import { isComplete, isStale } from './duties.js'

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { Observable } from 'rxjs'
-import { type Either, isRight } from '../../src/either.js'
 import { abortedBefore, type Call, type Signal, signalIn, type WaitOptions } from './abort.js'
 import { warn } from './warn.js'
 
@@ -43,7 +43,7 @@ export abstract class CallHandle<Event, Result, Failure> extends NotAPromise<Eve
   protected abstract override get kind(): CallKind<Failure>
 
   /** @internal The result or the failure, if this event is the last one. */
-  abstract endOf(event: Event): Either<Failure, Result> | null
+  abstract endOf(event: Event): either.Either<Failure, Result> | null
 
   /** @internal What a caller knows who stops waiting now. */
   abstract indeterminate(): Failure
@@ -54,14 +54,14 @@ export abstract class CallHandle<Event, Result, Failure> extends NotAPromise<Eve
   }
 
   /** @internal */
-  protected settled<T>(options: WaitOptions | undefined, endOf: (event: Event) => Either<Failure, T> | null): Promise<T> {
+  protected settled<T>(options: WaitOptions | undefined, endOf: (event: Event) => either.Either<Failure, T> | null): Promise<T> {
     return new Promise((resolve, reject) => {
       const signal = signalIn(options)
       if (signal !== undefined) this.abortWith(signal, reject)
       const settle = (event: Event): void => {
         const end = endOf(event)
         if (end === null) return
-        if (isRight(end)) resolve(end.right)
+        if (either.isRight(end)) resolve(end.right)
         else reject(new this.kind.Error(end.left, this.abortion ?? this.server?.failure))
       }
       this.listen(settle, reject)

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { encodeUtf8 } from '../../src/platform.js'
-import * as either from '../../src/either.js'
 import { type Key, keyOfBytes } from '../../src/service/key.js'
 import { isBinary } from '../../src/shards/checks.js'
 import { isText, keyOfText, textOfKey } from './text.js'

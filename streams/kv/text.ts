@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { decodeUtf8, decodeUtf8Strictly, encodeUtf8 } from '../../src/platform.js'
-import * as either from '../../src/either.js'
 import { type Key, key, keyOfBytes, bytesOfKey } from '../../src/service/key.js'
 
 const isAscii = (text: string): boolean => {

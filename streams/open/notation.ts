@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import * as either from '../../src/either.js'
+import { either } from 'fp-ts'
 import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import { Host, Port } from '../../src/raft/state/address.js'
 import { hostName } from '../base/net/hostName.js'

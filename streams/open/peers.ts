@@ -1,4 +1,4 @@
-import * as either from '../../src/either.js'
+import { either } from 'fp-ts'
 import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import { type Address, addressText, isAddress } from '../../src/raft/state/address.js'
 import { isLoopback, isUnspecified } from '../base/net/interfaces.js'

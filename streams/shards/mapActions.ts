@@ -1,4 +1,4 @@
-import * as either from '../../src/either.js'
+import { either } from 'fp-ts'
 import { isIncarnation } from '../../src/raft/ids.js'
 import type { GroupRecovery } from '../../src/shards/actions.js'
 import {

@@ -1,6 +1,6 @@
+import { either } from 'fp-ts'
 import { type Draft, original } from 'immer'
 import * as t from 'io-ts'
-import * as either from '../../src/either.js'
 import type { Key } from '../../src/service/key.js'
 import { rootGroup } from '../../src/kv/part.js'
 import { Incarnation, isNodeId } from '../../src/raft/ids.js'

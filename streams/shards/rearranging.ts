@@ -1,3 +1,4 @@
+import { either } from 'fp-ts'
 import { combineLatest, concat, concatMap, distinctUntilChanged, EMPTY, filter, first, map, merge, mergeMap, type Observable } from 'rxjs'
 import {
   connect,
@@ -13,7 +14,6 @@ import {
   throwError,
   timer,
 } from 'rxjs'
-import * as either from '../../src/either.js'
 import { voterSets } from '../../src/raft/state/configuration.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type ShardStep, stepsBetween, type Waiting } from '../../src/shards/steps.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import * as either from '../../src/either.js'
+import { either } from 'fp-ts'
 import { key } from '../../src/service/key.js'
 import { type Acted, begin, divide, drain, join, leave, move } from '../../src/shards/actions.js'
 import { givenBy } from '../../src/shards/duties.js'

@@ -1,5 +1,5 @@
+import type { either } from 'fp-ts'
 import type { KvResult } from '../result.js'
-import type * as either from '../../either.js'
 import { crc32 } from '../../crc32.js'
 import { type BadBytes, Reader, Writer } from '../bytes.js'
 import { array, bytes, historyIdCodec, keyCodec, leaseIdCodec, natural, nullable, struct, usedAtCodec } from '../codec.js'

@@ -1,4 +1,4 @@
-import * as either from '../../either.js'
+import { either } from 'fp-ts'
 import { usesPerIndex } from '../codec.js'
 import type { Edit } from '../edit.js'
 import { leapTo } from '../histories.js'

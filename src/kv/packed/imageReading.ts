@@ -1,5 +1,5 @@
+import type { either } from 'fp-ts'
 import { crc32 } from '../../crc32.js'
-import type * as either from '../../either.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { type BadBytes, Reader } from '../bytes.js'
 import { divisionsCodec, noDivisions } from '../division/state.js'

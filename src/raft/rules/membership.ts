@@ -1,4 +1,4 @@
-import * as either from '../../either.js'
+import { either } from 'fp-ts'
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestId } from '../event.js'
 import { after, before, type Incarnation, logIndex, type LogIndex, type NodeId } from '../ids.js'

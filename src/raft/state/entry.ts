@@ -1,4 +1,4 @@
-import * as either from '../../either.js'
+import { either } from 'fp-ts'
 import { Configuration, withVersion } from './configuration.js'
 import type { Term } from '../ids.js'
 

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import * as either from '../../either.js'
 import { byCodeUnit, Incarnation, NodeId } from '../ids.js'
 import { Address } from './address.js'
 import {

@@ -1,4 +1,4 @@
-import * as either from '../../either.js'
+import { either } from 'fp-ts'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { type QueryRefused, refuseQuery } from './results.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'

@@ -1,4 +1,4 @@
-import type { Either } from '../../either.js'
+import type { either } from 'fp-ts'
 import { type Check, record } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 
@@ -40,7 +40,7 @@ export interface Query<S, User, Input, Value> extends QueryOptions<S, User, any,
   /**
    * Validates the arguments. Returns them as `allow` and `select` receive them, or a message that says what is wrong.
    */
-  readonly parse: (input: Input) => Either<string, unknown>
+  readonly parse: (input: Input) => either.Either<string, unknown>
 }
 
 /** Queries by their names. */

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { freeze, Immer } from 'immer'
-import * as either from '../../either.js'
 import { type LoggedCommand, normalizeCommand, type Reply, type StoreCommand } from '../format/command.js'
 import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.js'
 import { withCloneAdvice } from '../values/cloneAdvice.js'

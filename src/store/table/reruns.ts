@@ -1,4 +1,4 @@
-import * as either from '../../either.js'
+import { either } from 'fp-ts'
 import { isCloneError } from '../values/cloneAdvice.js'
 import type { WithCloneInput } from '../values/tableInternals.js'
 import { withoutDrafts } from './withoutDrafts.js'

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { combineLatest, distinctUntilChanged, map, type Observable, of, switchMap } from 'rxjs'
-import * as either from '../../../src/either.js'
 import { isBinary } from '../../../src/shards/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { prefixOf } from '../../kv/prefix.js'

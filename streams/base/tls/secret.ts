@@ -1,4 +1,4 @@
-import * as either from '../../../src/either.js'
+import { either } from 'fp-ts'
 import type { Check } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { textIn } from '../text/file.js'

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { defer, EMPTY, expand, lastValueFrom, map, mergeMap, type MonoTypeOperatorFunction, Observable, of, throwError } from 'rxjs'
-import * as either from '../../../src/either.js'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
 import { key as asKey, type KeyRange, withPrefix } from '../../../src/service/key.js'

@@ -1,4 +1,4 @@
-import * as either from '../../../src/either.js'
+import { either } from 'fp-ts'
 import type { Append, CompareAndSet, Delete, Get, KvCommand, Put } from '../../../src/kv/command.js'
 import { isLeaseId, type LeaseId, revision } from '../../../src/kv/ids.js'
 import { type Key, single, withPrefix } from '../../../src/service/key.js'

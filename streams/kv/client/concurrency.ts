@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { catchError, map, type Observable, takeUntil, throwError } from 'rxjs'
-import * as either from '../../../src/either.js'
 import { type Key, withPrefix } from '../../../src/service/key.js'
 import { record, whole } from '../../../src/options/checks.js'
 import { IterableObservable } from '../../base/rx/iterable.js'

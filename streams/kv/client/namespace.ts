@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { map } from 'rxjs'
-import * as either from '../../../src/either.js'
 import { type Key, key } from '../../../src/service/key.js'
 import { answerWithout, commandUnder, keyWithout, kvWithout } from '../../../src/kv/namespace.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'

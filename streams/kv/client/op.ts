@@ -1,4 +1,4 @@
-import * as either from '../../../src/either.js'
+import { either } from 'fp-ts'
 import type { KvCommand, TxnOp } from '../../../src/kv/command.js'
 import { type Key, withPrefix } from '../../../src/service/key.js'
 import type { KvAnswer } from '../../../src/kv/result.js'

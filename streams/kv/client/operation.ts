@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { AsyncSubject } from 'rxjs'
-import * as either from '../../../src/either.js'
 import { anonymous, isRead, type KvCommand } from '../../../src/kv/command.js'
 import type { HistoryId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'

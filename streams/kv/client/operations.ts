@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { interval, type Observable, of, Subscription, timer } from 'rxjs'
-import * as either from '../../../src/either.js'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { HistoryId } from '../../../src/kv/ids.js'
 import { type Part, rootGroup } from '../../../src/kv/part.js'

@@ -1,4 +1,4 @@
-import * as either from '../../../src/either.js'
+import { either } from 'fp-ts'
 import type { Txn } from '../../../src/kv/command.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { whole } from '../../../src/options/checks.js'

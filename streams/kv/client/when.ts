@@ -1,4 +1,4 @@
-import * as either from '../../../src/either.js'
+import { either } from 'fp-ts'
 import type { Compare, Relation } from '../../../src/kv/compare.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import { type KeyRange, single } from '../../../src/service/key.js'

@@ -1,6 +1,6 @@
+import { either } from 'fp-ts'
 import type * as t from 'io-ts'
 import type { Readable } from 'node:stream'
-import * as either from '../../../src/either.js'
 import { FrameReader, frameType } from '../../raft/network/tcp/frame.js'
 
 export interface Frame {

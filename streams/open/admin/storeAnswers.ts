@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { concatMap, distinctUntilChanged, firstValueFrom, ignoreElements, merge, mergeMap } from 'rxjs'
-import * as either from '../../../src/either.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { describeStage, isInProgress } from '../../../src/store/versions/rollout.js'
 import { present } from '../../base/rx/present.js'

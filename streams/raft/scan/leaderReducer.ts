@@ -1,4 +1,4 @@
-import { isRight } from '../../../src/either.js'
+import { either } from 'fp-ts'
 import { contentIn } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -57,7 +57,7 @@ export class LeaderReducer {
 
   /** Looks at the state at the end of the log. */
   look(replica: Replica): Finding {
-    if (isRight(replica.value)) warnOfFieldOfClass(this.scan.code, replica.value.right)
+    if (either.isRight(replica.value)) warnOfFieldOfClass(this.scan.code, replica.value.right)
     this.finding = nextFinding(this.finding, replica, this.options.hasUpkeep)
     return this.finding
   }

@@ -1,4 +1,4 @@
-import { isLeft, isRight } from '../../../src/either.js'
+import { either } from 'fp-ts'
 import { lazy } from '../../../src/lazy.js'
 import { contentIn } from '../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
@@ -34,7 +34,7 @@ export const outcomeOf = <S>(code: UserCode<S>, index: LogIndex, entry: Uint8Arr
 }
 
 const stateOf = <S>({ value }: Replica<S>): S => {
-  if (isLeft(value)) throw value.left
+  if (either.isLeft(value)) throw value.left
   return value.right
 }
 
@@ -46,7 +46,7 @@ const errorOf = <S>(code: UserCode<S>, entry: Uint8Array, { value }: Replica<S>,
   lazy(() => {
     if (thrown !== undefined) return thrown
     try {
-      if (isRight(value)) code.reduce(value.right, code.decodeCommand(contentIn(entry)))
+      if (either.isRight(value)) code.reduce(value.right, code.decodeCommand(contentIn(entry)))
     } catch (again) {
       if (code.describe(again).text === text) return again
     }

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { auditTime, distinctUntilChanged, map, type Observable, type SchedulerLike, skip, startWith, type Subscription } from 'rxjs'
-import { isRight } from '../../../src/either.js'
 import type { Condition } from '../../../src/raft/conditions.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
@@ -10,7 +10,7 @@ import type { RunningScan } from './runningScan.js'
 
 /** Why this server answers no read. Null if it does. */
 export const whyUnreadable = ({ replica: { value }, index }: RunningScan): string | null =>
-  isRight(value)
+  either.isRight(value)
     ? null
     : `The codec of this server cannot decode the state at index ${index}, so it answers no read and does not lead. ` +
       `It still replicates and votes, and nothing is lost: deploy a codec that accepts the state. ${describeThrown(value.left)}`
@@ -24,7 +24,7 @@ export const unreadableCondition = (scan: RunningScan): Observable<Condition | n
 /** The state for a reader. Throws a `ReadError` that sends the reader to another server. */
 export const readableState = (scan: RunningScan): unknown => {
   const { value } = scan.replica
-  if (isRight(value)) return value.right
+  if (either.isRight(value)) return value.right
   throw Object.assign(new ReadError({ _tag: 'NotLeader', leader: null }, { cause: value.left }), { message: whyUnreadable(scan) })
 }
 

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject } from 'rxjs'
-import { isLeft, isRight } from '../../../src/either.js'
 import { hasCommand, kindIn } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
@@ -91,20 +91,20 @@ export class RunningScan<S = unknown> {
     if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)
     if (before.origin === 'Log' && replica.origin === 'Reducer') this.code.warnOnce(leaderWithoutScan)
     if (verdict.threw !== undefined) this.logError(verdict.threw)
-    if (isLeft(before.value) || isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
+    if (either.isLeft(before.value) || either.isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
     return { index, result: this.isAwaited() && hasCommand(entry) ? outcomeOf(this.code, index, entry, before, followed) : undefined }
   }
 
   private show(): void {
     const { value } = this.replica
-    if (isRight(value)) this.value$.next(value.right)
-    if (isRight(value) !== this.isReadable$.value) this.isReadable$.next(isRight(value))
+    if (either.isRight(value)) this.value$.next(value.right)
+    if (either.isRight(value) !== this.isReadable$.value) this.isReadable$.next(either.isRight(value))
   }
 
   private noteWholeState(entry: Uint8Array, { origin, value }: Replica<S>): void {
     const { code, replica, index } = this
     this.wholeStates.set(entry, dataOf(code, replica))
-    if (origin !== 'Reducer' || isLeft(value) || isLeft(replica.value) || value.right === replica.value.right) return
+    if (origin !== 'Reducer' || either.isLeft(value) || either.isLeft(replica.value) || value.right === replica.value.right) return
     if (!haveEqualBytes(code, value.right, replica.value.right))
       code.warnOnce(
         `This server's own run of the commands before index ${index} gave a state that differs from the leader's. It has the leader's state now.`,

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { AsyncSubject, concat, NEVER, type Observable, takeUntil } from 'rxjs'
-import { type Either, left } from '../../../src/either.js'
 import { type Aborted, aborted, abortedBefore, type Signal } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 
@@ -34,8 +34,8 @@ export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | A
     })
   }
 
-  endOf(event: unknown): Either<Failure | Aborted, unknown> | null {
-    return this.failure === null ? this.call!.endOf(event) : left(this.failure)
+  endOf(event: unknown): either.Either<Failure | Aborted, unknown> | null {
+    return this.failure === null ? this.call!.endOf(event) : either.left(this.failure)
   }
 
   indeterminate(): Failure | Aborted {

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { ReplaySubject } from 'rxjs'
-import { type Either, left, right } from '../../../src/either.js'
 import { noLeaderSentence, type TransferRefusal } from '../../../src/raft/error.js'
 import type { NodeId, Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
@@ -111,9 +111,9 @@ export class LeadershipTransfer extends CallHandle<TransferEvent, NewLeader, Tra
   }
 
   /** @internal */
-  endOf(event: TransferEvent): Either<TransferFailure, NewLeader> | null {
+  endOf(event: TransferEvent): either.Either<TransferFailure, NewLeader> | null {
     if (event._tag === 'Started') return null
-    return event._tag === 'Transferred' ? right({ leader: event.leader, term: event.term }) : left(event)
+    return event._tag === 'Transferred' ? either.right({ leader: event.leader, term: event.term }) : either.left(event)
   }
 
   /** @internal */

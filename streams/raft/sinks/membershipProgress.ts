@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import type { Subscriber } from 'rxjs'
-import { type Either, left, right } from '../../../src/either.js'
 import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
 import { type MembershipRefusal, membershipSentence } from '../../../src/raft/membershipRefusal.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
@@ -102,9 +102,9 @@ export class MembershipStory extends CallHandle<MembershipStage, Configuration, 
   }
 
   /** @internal */
-  endOf(event: MembershipStage): Either<MembershipFailure, Configuration> | null {
+  endOf(event: MembershipStage): either.Either<MembershipFailure, Configuration> | null {
     if (isInFlight(event)) return null
-    return event._tag === 'Committed' ? right(event.configuration) : left(event)
+    return event._tag === 'Committed' ? either.right(event.configuration) : either.left(event)
   }
 
   /** @internal */

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import type { Observable, Observer, Subscriber, Subscription } from 'rxjs'
-import { type Either, left, right } from '../../../src/either.js'
 import { noLeaderSentence, type Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
@@ -136,9 +136,9 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
   }
 
   /** @internal */
-  endOf(event: ProposalEvent<R>): Either<ProposalErrorReason, R> | null {
+  endOf(event: ProposalEvent<R>): either.Either<ProposalErrorReason, R> | null {
     if (event._tag === 'Appended' || event._tag === 'Committed') return null
-    return event._tag === 'Applied' ? right(event.result) : left(event)
+    return event._tag === 'Applied' ? either.right(event.result) : either.left(event)
   }
 
   /** @internal */

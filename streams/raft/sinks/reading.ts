@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { AsyncSubject } from 'rxjs'
-import { type Either, left, right } from '../../../src/either.js'
 import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { type Aborted, aborted } from '../../base/abort.js'
@@ -65,8 +65,8 @@ export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadError['reason']>
   }
 
   /** @internal */
-  endOf(event: ReadEvent<A>): Either<ReadError['reason'], A> | null {
-    return event._tag === 'Read' ? right(event.value) : left(event)
+  endOf(event: ReadEvent<A>): either.Either<ReadError['reason'], A> | null {
+    return event._tag === 'Read' ? either.right(event.value) : either.left(event)
   }
 
   /** @internal */

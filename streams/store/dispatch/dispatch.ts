@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { takeUntil } from 'rxjs'
-import { type Either, left, right } from '../../../src/either.js'
 import { stateIsFull } from '../../../src/store/format/size.js'
 import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
@@ -155,7 +155,7 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
    */
   outcome(options?: WaitOptions): Promise<DispatchOutcome<V, E>> {
     return this.settled(options, (event: DispatchEvent) =>
-      event._tag === 'Reduced' || event._tag === 'Declined' ? right(event as DispatchOutcome<V, E>) : left(event),
+      event._tag === 'Reduced' || event._tag === 'Declined' ? either.right(event as DispatchOutcome<V, E>) : either.left(event),
     )
   }
 
@@ -165,8 +165,8 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
   }
 
   /** @internal */
-  endOf(event: DispatchEvent): Either<DispatchFailure, number> | null {
-    return event._tag === 'Reduced' ? right(event.index) : left(event)
+  endOf(event: DispatchEvent): either.Either<DispatchFailure, number> | null {
+    return event._tag === 'Reduced' ? either.right(event.index) : either.left(event)
   }
 
   /** @internal */

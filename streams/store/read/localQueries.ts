@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import { defer, EMPTY, ignoreElements, interval, map, merge, Observable, of, pairwise, shareReplay, switchMap, tap } from 'rxjs'
-import * as either from '../../../src/either.js'
 import { record } from '../../../src/options/checks.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { loadingResult, type QueryResult } from '../../../src/store/query/results.js'

@@ -1,5 +1,5 @@
+import { either } from 'fp-ts'
 import type * as t from 'io-ts'
-import * as either from '../../../src/either.js'
 import { fn, optional, record } from '../../../src/options/checks.js'
 import { explain } from '../../../src/options/explain.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'

@@ -1,4 +1,4 @@
-import * as either from '../../../../src/either.js'
+import { either } from 'fp-ts'
 import { shared, type TimeSliced } from '../../../../src/service/timeSlices.js'
 import type { ReplicaState } from '../../../../src/store/log/replica.js'
 import { parseQueryKey, type QueryRefused, refuseQuery, type WireResult } from '../../../../src/store/query/results.js'

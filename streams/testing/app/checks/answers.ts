@@ -1,4 +1,4 @@
-import * as either from '../../../../src/either.js'
+import { either } from 'fp-ts'
 import { atOnce } from '../../../../src/service/timeSlices.js'
 import { resolveSource, SelectedRows } from '../../../../src/store/page/optimisticRows.js'
 import type { AnyQuery, RunContext } from '../../../../src/store/query/query.js'
