@@ -19,10 +19,10 @@ export type { Membership, MovedServer, ServerToAdd } from './raft/server/members
 export type { StopReason } from './raft/server/stopReason.js'
 
 // A replicated scan, and operators.
-export type { ScanMachine } from './raft/scan/definition.js'
+export type { ScanMachine } from './raft/stateMachine/scanDefinition.js'
 export { scanMachine } from './raft/scan/scanMachine.js'
 export { ReducerError } from './raft/scan/scanProposal.js'
-export type { ScanRaft } from './raft/scan/scanServer.js'
+export type { ScanRaft } from './raft/server/scanRaft.js'
 export { concatMapWithBackpressure } from './base/rx/concatMapWithBackpressure.js'
 export { whileLeading } from './raft/server/whileLeading.js'
 
@@ -44,7 +44,7 @@ export type { ReadCounts, ReadOptions } from './raft/sinks/reads.js'
 export { defaultSnapshots, type SnapshotAnswer, type SnapshotOptions } from './raft/sinks/snapshotPolicy.js'
 export type { SnapshotCheck } from './raft/storage/snapshotStore.js'
 export type { AppliedCommand, DurableStateMachine, OpenStateMachine, Pieces } from './raft/stateMachine/durableStateMachine.js'
-export type { Applied, ApplyMsg, Snapshot, StateMachine, StateMachineError } from './raft/stateMachine/stateMachine.js'
+export type { Applied, ApplyMsg, StateMachine, StateMachineError } from './raft/stateMachine/stateMachine.js'
 
 // Networks, disks and codecs.
 export { type MemoryNetwork, memoryNetwork, type MemoryNetworkStats } from './raft/network/memory/memoryNetwork.js'
@@ -52,7 +52,7 @@ export type { Faults } from './raft/network/memory/faults.js'
 export type { MemoryNetworkOptions } from './raft/network/memory/options.js'
 export type { Network, NetworkError, NetworkEvent, NetworkUser, Rejected } from './raft/network/network.js'
 export { type MemoryStorage, memoryStorage, type MemoryStorageOptions } from './raft/storage/memory/memoryStorage.js'
-export type { OpenStorage, SnapshotStorage, Storage, StorageError } from './raft/storage/storage.js'
+export type { OpenStorage, Snapshot, SnapshotStorage, Storage, StorageError } from './raft/storage/storage.js'
 export { bytes, type Codec, json, utf8 } from './raft/wire/codec.js'
 export { decodeMessage, encodeMessage } from './raft/wire/message.js'
 export { inbound, type LinkEnds, type Received } from './raft/network/inbound.js'

@@ -93,6 +93,26 @@ describe('imports go one way', () => {
   })
 })
 
+describe('the rooms of streams/raft', () => {
+  /** Each may import those before it. */
+  const order = ['wire', 'storage', 'network', 'host', 'stateMachine', 'loop', 'sinks', 'server', 'scan', 'autopilot', 'tabs']
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/raft/${name}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+
+  it('hold all its files', () => {
+    expect(new Set(sourcesIn('streams/raft').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
+  })
+
+  it('import one way, so that no two import each other', () => {
+    expect(sourcesIn('streams/raft').flatMap(leadsUp)).toEqual([])
+  })
+
+  it('a violation is detected, also by a type', () => {
+    const text = "import type { A } from '../scan/gate.js'\nimport { b } from '../wire/codec.js'"
+    expect(leadsUp(parse('streams/raft/server/a.ts', text))).toEqual(['streams/raft/server/a.ts → streams/raft/scan/gate.ts'])
+  })
+})
+
 it('the rooms of streams/store import one way', () => {
   const order = ['define', 'log', 'dispatch', 'lead', 'read', 'versions', 'jobs', 'page', 'serve']
   const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/store/${name}`))

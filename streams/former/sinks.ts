@@ -2,8 +2,8 @@ import { merge, type ObservableInput } from 'rxjs'
 import type { LogIndex, SnapshotRef, Term } from '../../src/raft/ids.js'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
 import { Hot } from '../base/rx/hotInternals.js'
+import type { Snapshot } from '../raft/storage/storage.js'
 import * as sinks from '../sinks.js'
-import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
 
 /*
  * The parts of a server as the first release composed them: they called each other with functions, `settle`, `tap` and

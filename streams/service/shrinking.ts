@@ -1,7 +1,7 @@
 import { catchError, first, from, mergeMap, type Observable, type ObservableInput, of } from 'rxjs'
 import type { LogIndex } from '../../src/raft/ids.js'
 import type { Raft } from '../raft/server/raftServer.js'
-import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
+import type { Snapshot } from '../raft/storage/storage.js'
 
 /**
  * Replaces the log by a snapshot of the present store. That frees the disk space of what was deleted and compacted.

@@ -1,7 +1,7 @@
 import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
 import type { reporting } from '../raft/server/reports.js'
 import type { SharedWiring } from '../raft/server/wiring.js'
-import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
+import type { Snapshot } from '../raft/storage/storage.js'
 import type { createStoreMachine } from './log/machine.js'
 
 /** What `openStore` adds to its store, beside the user's options. `createStore` gives none, so no page bundles it. */

@@ -5,7 +5,8 @@ import type { KvStore } from '../../../src/kv/store.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
 import type { DurableStateMachine } from '../../raft/stateMachine/durableStateMachine.js'
-import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import type { Snapshot } from '../../raft/storage/storage.js'
 import type { Images } from './images.js'
 
 /**

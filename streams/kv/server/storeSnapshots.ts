@@ -5,9 +5,10 @@ import type { KvLimits } from '../../../src/kv/limits.js'
 import { blocksLayout } from '../../../src/kv/packed/imageWriting.js'
 import { type SnapshotError, snapshotErrorMessage, snapshotPieces, snapshotReading } from '../../../src/kv/snapshot.js'
 import type { KvStore } from '../../../src/kv/store.js'
-import { type Snapshot, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
+import { stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { type StateInPieces, streamedSnapshot, wholeSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
+import type { Snapshot } from '../../raft/storage/storage.js'
 import { bytesOf } from './images.js'
 
 export const inPieces = (store: KvStore): StateInPieces => ({

@@ -35,7 +35,7 @@ import { transitions } from '../../base/rx/transitions.js'
 import { ofTag } from '../loop/ofTag.js'
 import type { NetworkError, NetworkEvent, NetworkUser } from '../network/network.js'
 import type { Raft } from '../server/raftServer.js'
-import type { ClusterRecordStorage } from './clusterRecord.js'
+import type { ClusterRecordStorage } from '../storage/clusterRecord.js'
 import type { Events } from './events.js'
 import type { PeerPort } from './peerPort.js'
 

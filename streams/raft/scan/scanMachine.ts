@@ -6,13 +6,15 @@ import { classOf } from '../../../src/options/kind.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
 import type { Answer, Decline, ReasonOf } from '../../../src/store/reduce/reply.js'
 import { describeThrown } from '../../base/text/thrown.js'
+import type { ScanServerFactory } from '../server/scanRaft.js'
+import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json } from '../wire/codec.js'
-import type { ScanInternals, ScanMachine } from './definition.js'
+import type { ScanInternals } from './internals.js'
 import { copyMutableParts } from './mutableParts.js'
 import { type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
 import { notAsync, runReducer } from './runReducer.js'
-import { createScanServer, type ScanServerFactory } from './scanServer.js'
+import { createScanServer } from './scanServer.js'
 
 /** The options of `scanMachine`. */
 export interface ScanOptions<C, S, R> {

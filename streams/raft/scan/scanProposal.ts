@@ -1,24 +1,10 @@
 import { map } from 'rxjs'
-import type { LogIndex } from '../../../src/raft/ids.js'
-import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
+import type { Call, WaitOptions } from '../../base/abort.js'
 import { NotAPromise } from '../../base/callHandle.js'
 import { describeThrown } from '../../base/text/thrown.js'
-import { ProposalError, type ProposalEvent, proposalKind } from '../sinks/proposal.js'
+import type { AppliedEvent, Declined, Progress, ScanCall, Threw } from '../server/scanRaft.js'
+import { ProposalError, proposalKind } from '../sinks/proposal.js'
 import type { Outcome } from './outcome.js'
-
-/** The command is in the log, but its reducer threw `error`. It has changed nothing. */
-export interface Threw {
-  readonly _tag: 'Threw'
-  readonly index: LogIndex
-  readonly error: unknown
-}
-
-/** The command is in the log, but its reducer returned `decline(reason)`. It has changed nothing. */
-export interface Declined<E> {
-  readonly _tag: 'Declined'
-  readonly index: LogIndex
-  readonly reason: E
-}
 
 /**
  * The error of a proposal whose reducer threw or declined. `cause` is what it threw, or its reason to decline.
@@ -43,16 +29,6 @@ const sentence = (end: Threw | Declined<unknown>): string =>
   end._tag === 'Threw'
     ? `The reducer threw, so the command has changed nothing. ${describeThrown(end.error)}`
     : `The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(end.reason))}`
-
-type Progress<R> = ProposalEvent<R> | Aborted
-type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
-type DeclinedIfAny<E> = [E] extends [never] ? never : Declined<E>
-
-/** A proposal to a `scanMachine`. In place of `Applied` it may end as `Declined` or `Threw`. */
-export interface ScanCall<R, E> extends Call<Progress<R> | Threw | DeclinedIfAny<E>, R> {
-  /** Resolves with `Applied` and its `result`, or with `Declined` and its `reason`. Rejects at any other ending. */
-  outcome(options?: WaitOptions): Promise<AppliedEvent<R> | DeclinedIfAny<E>>
-}
 
 type ScanEvent<R> = Progress<R> | Threw | Declined<unknown>
 

@@ -3,80 +3,34 @@ import { fn, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { endOfPast } from '../../../src/scan/newLeader.js'
-import { type Aborted, type Call, signalIn, type WaitOptions } from '../../base/abort.js'
+import { signalIn } from '../../base/abort.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { completeSafely } from '../../base/rx/watcher.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import { plainSteps } from '../loop/throughImmer.js'
-import { type RaftOptions, tuned, type Tuning } from '../server/options.js'
+import { tuned, type Tuning } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
+import type { ScanMembers, ScanRaft, ScanRaftOptions, ScanTestWiring } from '../server/scanRaft.js'
 import { consoleOf } from '../server/warnings.js'
 import { caughtUp } from '../server/whileLeading.js'
 import type { MakeRaft, ScanWiring, Wiring } from '../server/wiring.js'
-import type { ReadEvent } from '../sinks/reading.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import { defaultSnapshots, type SnapshotOptions } from '../sinks/snapshotPolicy.js'
+import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { StateMachine } from '../stateMachine/stateMachine.js'
-import { type Codec, json } from '../wire/codec.js'
-import type { ScanMachine } from './definition.js'
+import { json } from '../wire/codec.js'
 import { Gate } from './gate.js'
 import type { Outcome } from './outcome.js'
 import { logReadability, readableState, unreadableCondition, whyUnreadable } from './readability.js'
 import { RunningScan } from './runningScan.js'
 import { scanClients } from './scanClients.js'
-import { type ScanCall, ScanProposal } from './scanProposal.js'
+import { ScanProposal } from './scanProposal.js'
 import { userCodeOf } from './userCode.js'
-
-/** The options of a server with a `scanMachine`. */
-export interface ScanRaftOptions<C, S, R = S, Input = C, E = never> extends Omit<
-  RaftOptions<C, R, Input>,
-  'stateMachine' | 'snapshots' | 'codec'
-> {
-  readonly stateMachine: ScanMachine<C, S, R, E>
-  /** The codec of the commands. Default: `json()`. */
-  readonly codec?: Codec<NoInfer<C>, Input>
-  /** When the log is compacted. By default that also happens when a restart would replay for five seconds. */
-  readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
-}
-
-/** The members that a `scanMachine` adds to its server. */
-export interface ScanMembers<S, R, Input, E = never> {
-  /**
-   * The state at this server, frozen, and then each new one. It may be behind: after a start it begins with the seed or
-   * the last snapshot, and passes the states of the log.
-   */
-  readonly value$: IterableObservable<S>
-  /** Reads the state with every command that any server acknowledged before the call (thesis §6.4). */
-  readValue(options?: ReadOptions & WaitOptions): Call<ReadEvent<S> | Aborted, S>
-  /** Proposes a command. If the reducer throws, it ends as `Threw`, and `result()` rejects with a `ReducerError`. */
-  propose(command: Input, options?: WaitOptions): ScanCall<R, E>
-  /** @internal Why this server answers no read. Null if it does. */
-  readonly whyUnreadable?: () => string | null
-}
-
-/** A server with a `scanMachine`. */
-export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & Raft<C, R, Input>
-
-/** The parameter of `propose`: the input of the codec, or the reducer's commands if the codec names no type. */
-export type InputOf<C, Input> = unknown extends Input ? C : Input
 
 /** The change of a large state may take milliseconds, so a turn ends after this time. */
 const maxApplyMsPerTurn = 8
 const maxReplayMs = 5_000
-
-/** A `scanMachine` brings the code of its server, so that a bundle without one has none of it. */
-export interface ScanServerFactory {
-  readonly createServer: typeof createScanServer
-}
-
-/** The wiring that only the tools for tests give to a server with a `scanMachine`. */
-export interface ScanTestWiring {
-  /** True: each server computes the outcome of each command, so that they can be compared. */
-  readonly isJudged?: boolean
-  /** True: the leader appends no entry of its own, also if the first log has commands without outcomes. */
-  readonly keepsIndexes?: boolean
-}
 
 /** Makes the server of a `scanMachine` from a plain one. */
 export const createScanServer = <C, S, R>(

@@ -3,8 +3,9 @@ import { isShortJson } from '../../../src/scan/shortJson.js'
 import { printable } from '../../base/text/printable.js'
 import { describeThrown, placeOf } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
+import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { Codec } from '../wire/codec.js'
-import type { ScanInternals, ScanMachine } from './definition.js'
+import type { ScanInternals } from './internals.js'
 
 /** The user's code at one server, with what only the streams need of it. */
 export type UserCode<S = unknown> = Code<S> & Pick<ScanInternals<unknown, S, unknown>, 'result'>

@@ -2,7 +2,8 @@ import { defer, finalize, type Observable } from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { warn as warnOnConsole } from '../../base/warn.js'
 import type { AppliedSink } from '../sinks/applied.js'
-import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
+import type { ApplyMsg } from '../stateMachine/stateMachine.js'
+import type { Snapshot } from '../storage/storage.js'
 import { describeFailure, type StopReason } from './stopReason.js'
 
 /*

@@ -16,18 +16,10 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import { kindOf } from '../../../src/options/kind.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import type { StorageError } from '../storage/storage.js'
+import type { Snapshot, StorageError } from '../storage/storage.js'
 import { ApplyQueue } from './applyQueue.js'
 import { MachineInput } from './machineInput.js'
-import {
-  type Applied,
-  type ApplyMsg,
-  hadBefore,
-  saysWhy,
-  type Snapshot,
-  type StateMachine,
-  stateMachineFailed,
-} from '../stateMachine/stateMachine.js'
+import { type Applied, type ApplyMsg, hadBefore, saysWhy, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
 
 /**
  * The state machine and what it needs.

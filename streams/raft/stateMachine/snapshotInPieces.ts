@@ -1,8 +1,8 @@
 import { defer, map, type Observable, of, type SchedulerLike } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
+import type { Snapshot } from '../storage/storage.js'
 import { placeholderOf, type StreamedSnapshot } from '../storage/streamedSnapshot.js'
 import { inTimeSlices } from './inTimeSlices.js'
-import type { Snapshot } from './stateMachine.js'
 
 /** A state that is an immutable value. So commands that are applied while it is written do not change its snapshot. */
 export interface StateInPieces {

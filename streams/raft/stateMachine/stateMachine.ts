@@ -1,5 +1,6 @@
 import type { Observable, ObservableInput } from 'rxjs'
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
+import type { Snapshot } from '../storage/storage.js'
 
 /** A committed command, for the state machine: in log order, each index once per run (§5.3). */
 export interface ApplyMsg<C = Uint8Array> {
@@ -15,12 +16,6 @@ export interface ApplyMsg<C = Uint8Array> {
 export interface Applied<R = unknown> {
   readonly index: LogIndex
   readonly result: R
-}
-
-/** The state of a state machine after the command at `index`, as bytes in a format of your choice (§7). */
-export interface Snapshot {
-  readonly index: LogIndex
-  readonly data: Uint8Array
 }
 
 /**

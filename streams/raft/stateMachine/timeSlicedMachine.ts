@@ -1,5 +1,6 @@
 import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscriber, type Subscription, tap } from 'rxjs'
-import { alreadyApplied, type Applied, type ApplyMsg, type Snapshot, type StateMachine } from './stateMachine.js'
+import type { Snapshot } from '../storage/storage.js'
+import { alreadyApplied, type Applied, type ApplyMsg, type StateMachine } from './stateMachine.js'
 import { TimeSlices } from './timeSlices.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */

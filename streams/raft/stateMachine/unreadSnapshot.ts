@@ -1,5 +1,6 @@
 import { from, ignoreElements, type Observable, type ObservableInput, type SchedulerLike, takeUntil, tap, timer } from 'rxjs'
-import type { Applied, Snapshot, StateMachine } from './stateMachine.js'
+import type { Snapshot } from '../storage/storage.js'
+import type { Applied, StateMachine } from './stateMachine.js'
 
 /** A state machine may open a database before it reads its snapshot. */
 const readWithinMs = 10_000

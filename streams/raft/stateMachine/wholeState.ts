@@ -1,9 +1,9 @@
 import { concat, defer, finalize, map, type Observable, of, repeat, type SchedulerLike, subscribeOn, takeWhile, toArray } from 'rxjs'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
+import type { Snapshot } from '../storage/storage.js'
 import type { OpenStateMachine } from './durableStateMachine.js'
 import { checkedPiece } from './keptSnapshots.js'
 import type { OneAtATime } from './oneAtATime.js'
-import type { Snapshot } from './stateMachine.js'
 
 /**
  * The present state of a durable state machine as one snapshot, with its exact index. No command is applied between the

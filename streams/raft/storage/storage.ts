@@ -1,6 +1,6 @@
 import type { ObservableInput } from 'rxjs'
 import type { Persist, StoreSnapshot } from '../../../src/raft/effect.js'
-import type { Incarnation, SnapshotRef } from '../../../src/raft/ids.js'
+import type { Incarnation, LogIndex, SnapshotRef } from '../../../src/raft/ids.js'
 import type { LastRun, Run } from '../../../src/raft/state/runs.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
 
@@ -53,6 +53,12 @@ export interface OpenStorage {
   close(): ObservableInput<unknown>
   /** The bytes that the storage occupies now. */
   sizeBytes(): number
+}
+
+/** The state of a state machine after the command at `index`, as bytes in a format of your choice (§7). */
+export interface Snapshot {
+  readonly index: LogIndex
+  readonly data: Uint8Array
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { Declined, Threw } from '../../raft/scan/scanProposal.js'
+import type { Declined, Threw } from '../../raft/server/scanRaft.js'
 import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import { changeIn } from '../words.js'
 import type { Player } from './player.js'

@@ -1,6 +1,7 @@
 import { map, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
-import type { ApplyMsg, Snapshot } from '../../raft/stateMachine/stateMachine.js'
+import type { ApplyMsg } from '../../raft/stateMachine/stateMachine.js'
+import type { Snapshot } from '../../raft/storage/storage.js'
 import { type Codec, json } from '../../raft/wire/codec.js'
 import { keyValueModel } from '../linearizability/keyValueModel.js'
 import { erased } from '../linearizability/model.js'

@@ -1,6 +1,7 @@
 import { map, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
-import type { Snapshot, StateMachine } from '../../../streams/raft/stateMachine/stateMachine.js'
+import type { StateMachine } from '../../../streams/raft/stateMachine/stateMachine.js'
+import type { Snapshot } from '../../../streams/raft/storage/storage.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import type { Options } from './cluster.js'
 

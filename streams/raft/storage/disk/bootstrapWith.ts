@@ -2,7 +2,7 @@ import { concat, concatMap, defer, EMPTY, from, ignoreElements, mergeMap, type O
 import { type LogIndex, snapshotRef, term } from '../../../../src/raft/ids.js'
 import { logFrom } from '../../../../src/raft/state/chunkedLog.js'
 import type { Configuration } from '../../../../src/raft/state/configuration.js'
-import type { Snapshot } from '../../stateMachine/stateMachine.js'
+import type { Snapshot } from '../storage.js'
 import { type Bootstrap, identityFor } from './bootstrap.js'
 import { copyInto, type CopySource } from '../copyInto.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'

@@ -1,4 +1,3 @@
-import type { Reduced } from '../../../src/scan/code.js'
 import type { Codec } from '../wire/codec.js'
 
 /**
@@ -15,14 +14,6 @@ export interface ScanMachine<C, S, R = S, E = never> {
   readonly codec: Codec<S>
   /** It only carries the type `E`, and has no value. */
   readonly _E?: E
-}
-
-/** The parts of a definition that only its server uses. */
-export interface ScanInternals<C, S, R> {
-  readonly isJson: boolean
-  readonly reduce: (state: S, command: C, complete?: (returned: S) => S) => Reduced<S, R>
-  /** Undefined: the result is the state. */
-  readonly result: ((state: S, command: C, previous: S) => R) | undefined
 }
 
 /** True for the definition of a replicated `scan`. */
