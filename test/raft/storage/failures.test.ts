@@ -1,10 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { EMPTY, VirtualTimeScheduler } from 'rxjs'
+import { VirtualTimeScheduler } from 'rxjs'
 import { bootstrap } from '../../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
-import { whileWriting } from '../../../streams/raft/storage/disk/errors.js'
 import type { FileSystem } from '../../../streams/raft/storage/disk/fileSystem.js'
 import {
   command,
@@ -57,14 +56,6 @@ const failing = (call: Call, code: string) => {
 const first = persist({ hardState: hardState(1, 'n1'), entries: [command(1, 'a')] })
 const second = persist({ firstIndex: 2, entries: [command(1, 'b')] })
 const third = persist({ hardState: hardState(2), firstIndex: 3, entries: [command(2, 'c')] })
-
-it('a write fails if the work after it throws, so that its caller does not hang', async () => {
-  const thrown = new Error('The scheduler has no timers left.')
-  const onWritten = () => {
-    throw thrown
-  }
-  expect(await errorOf(EMPTY.pipe(whileWriting('0000000001.log', onWritten)))).toBe(thrown)
-})
 
 describe('a call that fails', () => {
   it.each([

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import { type MonoTypeOperatorFunction, Observable } from 'rxjs'
+import { catchError, type MonoTypeOperatorFunction, throwError } from 'rxjs'
 import type { StorageError } from '../storage.js'
 import { dataDirectoryOf } from './layout.js'
 
@@ -33,23 +33,8 @@ export const isFull = (error: unknown): boolean =>
   hasCode(error, 'ENOSPC', 'EDQUOT') || (typeof error === 'object' && error !== null && '_tag' in error && error._tag === 'StorageFull')
 
 /** Turns an error of the operating system into one that says what it means here. Other errors pass unchanged. */
-const naming =
-  <A>(name: (error: unknown) => StorageError, onComplete?: () => void): MonoTypeOperatorFunction<A> =>
-  (call$) =>
-    new Observable((subscriber) =>
-      call$.subscribe({
-        next: (value) => subscriber.next(value),
-        error: (error: unknown) => subscriber.error(codeOf(error) === null ? error : name(error)),
-        complete: () => {
-          try {
-            onComplete?.()
-          } catch (error) {
-            return subscriber.error(error)
-          }
-          subscriber.complete()
-        },
-      }),
-    )
+const naming = <A>(name: (error: unknown) => StorageError): MonoTypeOperatorFunction<A> =>
+  catchError((error: unknown) => throwError(() => (codeOf(error) === null ? error : name(error))))
 
 const full = (path: string): StorageError =>
   storageError(
@@ -68,15 +53,13 @@ export const whileReading = <A>(path: string): MonoTypeOperatorFunction<A> =>
         ),
   )
 
-/** For calls that change the disk. `onWritten` is called when they have succeeded, before they complete. */
-export const whileWriting = <A>(path: string, onWritten?: () => void): MonoTypeOperatorFunction<A> =>
-  naming(
-    (error) =>
-      isFull(error)
-        ? full(path)
-        : storageError(
-            'StorageFailed',
-            `Writing ${path} failed (${messageOf(error)}). What the disk now holds is not known, so nothing more is written. Check the disk, then start the server again: it reads what is really there.`,
-          ),
-    onWritten,
+/** For calls that change the disk. */
+export const whileWriting = <A>(path: string): MonoTypeOperatorFunction<A> =>
+  naming((error) =>
+    isFull(error)
+      ? full(path)
+      : storageError(
+          'StorageFailed',
+          `Writing ${path} failed (${messageOf(error)}). What the disk now holds is not known, so nothing more is written. Check the disk, then start the server again: it reads what is really there.`,
+        ),
   )

@@ -1,4 +1,4 @@
-import { AsyncSubject, type Observable } from 'rxjs'
+import { AsyncSubject, defer, type Observable } from 'rxjs'
 
 /** Does `work` after all earlier work of this row, and emits its result. Acts when it is called. */
 export type SerialQueue = <A>(work: () => Observable<A>) => Observable<A>
@@ -31,12 +31,8 @@ export const serialQueues = (): (() => SerialQueue) => {
         ended()
       }
       const begin = (): void => {
-        if (failed !== null) return error(failed.error)
-        try {
-          work().subscribe({ next: (value) => done$.next(value), error, complete })
-        } catch (thrown) {
-          error(thrown)
-        }
+        if (failed === null) defer(work).subscribe({ next: (value) => done$.next(value), error, complete })
+        else error(failed.error)
       }
       if (row.push(begin) === 1) begin()
       return done$

@@ -1,5 +1,5 @@
 import { constants } from 'node:fs'
-import { concat, concatMap, defer, EMPTY, from, merge, mergeMap, type Observable, takeUntil } from 'rxjs'
+import { concat, concatMap, defer, EMPTY, from, merge, mergeMap, type Observable, takeUntil, tap } from 'rxjs'
 import type { HardState, Persist } from '../../../../src/raft/effect.js'
 import { type LogIndex, logIndex, maxIndex, writeSeq } from '../../../../src/raft/ids.js'
 import { type BatchSize, encodeBatch, sizeOfBatch } from './batch.js'
@@ -196,7 +196,10 @@ export class Writer {
       this.size = Math.max(this.size, fileSize)
       this.armMarker()
     }
-    return (size.hardState === null ? logged : merge(logged, this.saveVote(size.hardState))).pipe(whileWriting(this.path, advance))
+    return (size.hardState === null ? logged : merge(logged, this.saveVote(size.hardState))).pipe(
+      whileWriting(this.path),
+      tap({ complete: advance }),
+    )
   }
 
   /**
