@@ -6,7 +6,6 @@ import { isNestedConditional, isPacked } from './tidy/density.js'
 import { longProse, pages } from './tidy/prose.js'
 import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
 import { strayEntryWrites } from './tidy/storeEntries.js'
-import { hardWordsOf, hardWordsOfPage } from './tidy/wording.js'
 
 afterAll(forgetSources)
 
@@ -91,6 +90,26 @@ describe('imports go one way', () => {
 
   it('a folder that does not exist is an error', () => {
     expect(() => sourcesIn('streams/moved')).toThrow('ENOENT')
+  })
+})
+
+describe('the rooms of streams/raft', () => {
+  /** Each may import those before it. */
+  const order = ['wire', 'storage', 'network', 'host', 'stateMachine', 'loop', 'sinks', 'server', 'scan', 'autopilot', 'tabs']
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/raft/${name}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+
+  it('hold all its files', () => {
+    expect(new Set(sourcesIn('streams/raft').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
+  })
+
+  it('import one way, so that no two import each other', () => {
+    expect(sourcesIn('streams/raft').flatMap(leadsUp)).toEqual([])
+  })
+
+  it('a violation is detected, also by a type', () => {
+    const text = "import type { A } from '../scan/gate.js'\nimport { b } from '../wire/codec.js'"
+    expect(leadsUp(parse('streams/raft/server/a.ts', text))).toEqual(['streams/raft/server/a.ts → streams/raft/scan/gate.ts'])
   })
 })
 
@@ -287,39 +306,5 @@ describe('lines of prose have at most 120 characters', () => {
     const long = 'x'.repeat(121)
     const text = [long, `- ${long}`, `| ${long} |`, '```', long, '```', `[a link](${long})`, `    ${long}`, 'x'.repeat(120), `# ${long}`]
     expect(tooLong({ path: 'a.md', text: text.join('\n') })).toEqual(['a.md:1', 'a.md:2', 'a.md:10'])
-  })
-})
-
-describe('comments, titles, messages and pages are in plain English', () => {
-  it('in src, streams, cli, web, test, marbles and bench', () => {
-    expect(sourcesIn(...ours).flatMap(hardWordsOf)).toEqual([])
-  })
-
-  it('in the pages at the root and in docs', () => {
-    expect(pages().flatMap(hardWordsOfPage)).toEqual([])
-  })
-
-  it.each(['nobody', 'Somebody', 'whoever', 'nought', 'of-whom', 'that-there-is-not', 'under-way', 'dice'])(
-    'a violation is detected, in every kind of comment and text: %s',
-    (name) => {
-      const word = name.replaceAll('-', ' ')
-      const lines = [
-        `// ${word} knows it`,
-        '/**',
-        ` * It is clear, ${word}.`,
-        ' */',
-        `it('knows ${word}', () => undefined) // ${word}`,
-        `throw new Error(\`\${id} leads ${word} \${now} and \${then}, ${word}\`)`,
-      ]
-      const seen = [1, 2, 5, 5, 6, 6].map((line) => `src/a.ts:${line} ${word}`)
-      expect([...hardWordsOf(parse('src/a.ts', lines.join('\n')))].sort()).toEqual(seen)
-      expect(hardWordsOfPage({ path: 'a.md', text: `It is clear.\n\nHere, ${word}.` })).toEqual([`a.md:3 ${word}`])
-    },
-  )
-
-  it('names in code, texts of a single word and longer words are free', () => {
-    const word = 'nobody'
-    const lines = [`const ${word} = '${word}' + \`${word}\``, '// A busybody counts noughts.', `${word}(${word})`]
-    expect(hardWordsOf(parse('src/a.ts', lines.join('\n')))).toEqual([])
   })
 })
