@@ -99,7 +99,7 @@ export const unshardedService = (
     server,
     groups: null,
     raft: server.raft,
-    view$: defer(() => merge(viewEventsOf(server.raft, Date.now), alarmEvents(server, Date.now))),
+    view$: merge(viewEventsOf(server.raft, Date.now), alarmEvents(server, Date.now)),
     warning$: memoryWarnings(of([server]), memory, tuning),
     start: () => server.start(),
     close: () => server.close(),

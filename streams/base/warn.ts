@@ -17,16 +17,18 @@ export const warnOfMisspelling = (options: object, added: ReadonlyArray<string>)
  * The same options without the hooks that fail their checks. These hooks are in released types and in no guide, so such
  * a key is probably the program's own. It is therefore ignored with a warning, and causes no error.
  */
-export const withValidHooks = <O extends object>(options: O, hooks: Readonly<Record<string, Check>>, log = warn): O => {
+export const withValidHooks = <O extends object>(options: O, hooks: Readonly<Record<string, Check>>, log = warn, path = ''): O => {
   const isValid = ([name, value]: [string, unknown]): boolean => {
     try {
       if (value !== undefined && Object.hasOwn(hooks, name)) hooks[name]!(name, value)
       return true
     } catch {
-      log(`The option ${name} is ignored, because rxraft expects another kind of value under that name. Leave it out.`)
+      log(`The option ${path}${name} is ignored, because rxraft expects another kind of value under that name. Leave it out.`)
       return false
     }
   }
   const valid = Object.entries(options).filter(isValid)
-  return valid.length === Object.keys(options).length ? options : (Object.fromEntries(valid) as O)
+  return valid.length === Object.keys(options).length
+    ? options
+    : (Object.setPrototypeOf(Object.fromEntries(valid), Reflect.getPrototypeOf(options)) as O)
 }

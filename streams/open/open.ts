@@ -59,6 +59,7 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => {
   const site = siteOf(platform, given)
   const options = storeOptionsIn(given, site)
+  // The network is wrapped by the archive and then the abstention, and the machine by the restarts and the abstention.
   const archive = given.archive === undefined ? undefined : archiveAt(site, given.archive, options.drainMs)
   const restarts = restartsAt(site, options, archive?.backlog)
   const abstention = abstentionAt(site, archive?.network ?? site.network, restarts.createMachine)
@@ -78,7 +79,7 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
   return openReplica(site, {
     server: store,
     raft: store.raft,
-    parts: [storeFigures, restarts, abstention, archive ?? {}, monitor],
+    parts: [storeFigures, restarts, abstention, monitor, archive ?? {}],
     readIndex: internalsOfStore(store).settledReadIndex,
     missingSlices: () => missingSlicesOf(internalsOfStore(store)),
     contents: (how) => storeContents(store, how),
@@ -93,7 +94,7 @@ const storeOptionsIn = <O extends OpenStoreOptions & Omit<StoreOptions<never>, O
   warnOfIgnoredStoreOptions(given, events.notice)
   const options = withDefaults(
     { onTrouble: events.notice, lingerMs: 2, drainMs: defaultDrainMs },
-    withValidStoreHooks(othersIn(given), events.notice),
+    withValidStoreHooks({ ...othersIn(given), codeMonitor: undefined }, events.notice),
   )
   return { oneWayCommits: true, onEvent: events.report.bind(events), heap: heapOf(oldSpaceHere()), ...options }
 }

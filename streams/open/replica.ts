@@ -91,7 +91,7 @@ export const openReplica = async <S extends Startable>(site: Site, service: Serv
   attachParts(site, service)
   site.autopilot.steer({ ...raft, readIndex, missingSlices })
   site.admin$.next(admin)
-  keepLog(site, service)
+  logEvents(site, service)
   await start(site, service)
   await serveLocally(site, admin, raft.stopped$)
   return Object.assign(server, { event$: new IterableObservable(site.events.event$), health, backup: backups.counted, ...probes })
@@ -128,8 +128,8 @@ const adminOf = <S extends Startable>(
 const shown = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
   listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
 
-/** Writes the events and rejections to the log, and the steps to the flight recorder. */
-const keepLog = <S extends Startable>(
+/** Gives the events and rejections to the option `log`, and the steps to the flight recorder. */
+const logEvents = <S extends Startable>(
   { id, options: { log, data, recorderBytes }, events }: Site,
   { raft, failure$ }: Service<S>,
 ): void => {
@@ -138,7 +138,7 @@ const keepLog = <S extends Startable>(
   recorded(raft, { ...recordingIn(data, recorderBytes), failure$ }).subscribe(events.notice)
 }
 
-/** Rejects with an `OpenError` if the server stops while it starts. A later failure goes to the log. */
+/** Rejects with an `OpenError` if the server stops while it starts. A later failure becomes an event. */
 const start = async <S extends Startable>(site: Site, { server, raft }: Service<S>): Promise<void> => {
   const { id, signal, platform, events } = site
   const error = await firstValueFrom(

@@ -18,14 +18,15 @@ export interface StoreClosingParts {
 
 export interface StoreClosing {
   readonly close: () => Observable<StopReason>
-  /** The same for `store.raft`. Its result does not wait for the last stage. */
-  readonly closeRaft: Raft['close']
+  /** The `close` of `store.raft`. It begins the same stages, and its result does not wait for `afterStop$`. */
+  readonly beginClose: Raft['close']
   readonly kill: () => void
   readonly stopped$: Observable<StopReason>
 }
 
 /**
  * The order in which a store closes. The first two stages share `drainMs`, and commands get an election timeout more.
+ * While no leader is known, the wait for commands ends after two election timeouts.
  *
  *   runs        --^--|               the runs of jobs end, and may still dispatch
  *   commands    -----^--|            jobs stop for good, new commands are refused, and those in flight end
@@ -46,12 +47,12 @@ export const storeClosing = (
   const settleCommands = (deadline: number): Observable<unknown> => {
     endWork(raft.role$)
     jobs.resign()
-    conditions.follow(closingCondition(raft.id))
+    if (!commands.isClosing$.value) conditions.follow(closingCondition(raft.id))
     commands.isClosing$.next(true)
     return settle(commands.isBusy, scheduler).pipe(takeUntil(merge(timer(deadline - scheduler.now(), scheduler), noLeader$)))
   }
   const closeServer$ = defer(() => raft.close())
-  const closeRaft = (): Observable<StopReason> => {
+  const beginClose = (): Observable<StopReason> => {
     onClose?.()
     const deadline = scheduler.now() + drainMs + electionTimeoutMs.max
     runs.drain(() => concat(settleCommands(deadline), closeServer$)).subscribe()
@@ -62,9 +63,9 @@ export const storeClosing = (
   const stopped$ = afterStop$ === undefined ? raft.stopped$ : concat(afterStop$.pipe(takeUntil(killed$)), raft.stopped$)
   return {
     stopped$,
-    closeRaft,
+    beginClose,
     close: () => {
-      closeRaft()
+      beginClose()
       return stopped$
     },
     kill: () => {

@@ -110,12 +110,12 @@ export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
   const versions = versionsOf({ tuned, replicated, requests }, wiring)
   const commands = createCommands(tuned, replicated, requests.execute)
   const parts = { tuned, replicated, requests, versions, commands }
-  // Jobs and queries call these two through the store itself, so a test that watches the store sees their calls too.
-  const calls = { dispatch: commands.dispatchFrom(), ...readsOf(parts) }
-  const queries = queriesOf(parts, calls)
-  const jobs = jobsOf(parts, calls)
+  // This object grows into the store. So a test that spies on `dispatch` or `read` sees the calls of jobs and queries.
+  const core = { dispatch: commands.dispatchFrom(), ...readsOf(parts) }
+  const queries = queriesOf(parts, core)
+  const jobs = jobsOf(parts, core)
   const closer = storeClosing(tuned, wiring, { replicated, jobs, commands })
-  const store: Store<State> = Object.assign(calls, {
+  const store: Store<State> = Object.assign(core, {
     id: replicated.raft.id,
     raft: raftForUsers(replicated, closer, wiring),
     hashAlarm$: replicated.checks.alarm$,
@@ -189,7 +189,7 @@ const queriesOf = ({ tuned, replicated: { raft, writes, checks }, requests }: Pa
     scheduler: tuned.scheduler,
   })
 
-const jobsOf = ({ tuned, replicated, requests, versions }: Parts, calls: Pick<Store<State>, 'dispatch'>): Jobs =>
+const jobsOf = ({ tuned, replicated, requests, versions }: Parts, core: Pick<Store<State>, 'dispatch'>): Jobs =>
   createJobs({
     ...tuned,
     raft: replicated.raft,
@@ -200,7 +200,7 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts, calls: Pick<St
     isStopped$: replicated.checks.isStopped$,
     settled$: versions.settled$,
     execute: requests.execute,
-    dispatch: (command) => calls.dispatch(command),
+    dispatch: (command) => core.dispatch(command),
   })
 
 /**
@@ -208,12 +208,12 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts, calls: Pick<St
  */
 const raftForUsers = (
   { raft, runs }: ReplicatedStore,
-  { closeRaft }: StoreClosing,
+  { beginClose }: StoreClosing,
   { watchRestores = identity }: StoreWiring,
 ): typeof raft => ({
   ...raft,
-  close: closeRaft,
-  ...disposing(closeRaft),
+  close: beginClose,
+  ...disposing(beginClose),
   transferLeadership: transferAfterRuns(raft, runs),
   restore$: new IterableObservable(watchRestores(raft.restore$)),
 })

@@ -162,6 +162,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     { slices, version, maxPending, maxHistory, sessionTtlMs, snapshots },
     { slices: record, version: whole(), maxPending: whole(), maxHistory: whole(0), sessionTtlMs: whole(), snapshots: record },
   )
+  checkSpelling(snapshots, ['everyEntries', 'everyBytes'], 'snapshots.')
   orNull(whole())('hashCheckMs', tuned.hashCheckMs)
   optional(whole())('maxStateBytes', tuned.maxStateBytes)
   oneOf('automatic', 'manual')('activation', tuned.activation)

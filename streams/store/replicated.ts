@@ -1,4 +1,5 @@
 import { enablePatches } from 'immer'
+import { given } from '../../src/options/given.js'
 import { Hot } from '../base/rx/hotInternals.js'
 import { replicatedService } from '../service/replicatedService.js'
 import type { Raft } from '../raft/server/createRaft.js'
@@ -45,10 +46,11 @@ export const createReplicatedStore = (
   const { stateMachine, store$, take, check, readStored, isRestoring, mayHash$ } = machine
   const leading = { reduces$: conditions.reduces$, defaultMaxStateBytes: defaultStateLimit(heap), reducedHere, timed }
   const writes = createWritePath({ ...options, ...code, ...leading, state$, machine })
+  const snapshotLimits = given({ everyEntries: snapshots.everyEntries, everyBytes: snapshots.everyBytes }) as typeof snapshots
   const runs = new Runs(drainMs, scheduler)
   const countMissingSlices = (): number => missingSlicesOf({ replica$: store$, rootReducer: code.rootReducer }).length
   const { raft, checks } = replicatedService(
-    { ...options, stateMachine, stateMachineVersion: version, snapshots: { ...snapshots, take, check, readStored } },
+    { ...options, stateMachine, stateMachineVersion: version, snapshots: { ...snapshotLimits, take, check, readStored } },
     { ...wiring.shared, state$, conditions, isPatient: writes.isPatient, store: { beside: writes.beside, holdsVersion } },
     {
       makeRaft,

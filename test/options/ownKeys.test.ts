@@ -14,7 +14,7 @@ const warningsOf = (names: ReadonlyArray<string>) => names.map((name) => [expect
 
 it.each([
   [ownKeys, []],
-  [{ leaderWaitMs: 'long', snapshots: { sink: 's3', isReplayLong: true } }, ['sink', 'isReplayLong', 'leaderWaitMs']],
+  [{ leaderWaitMs: 'long', snapshots: { sink: 's3', isReplayLong: true } }, ['snapshots.sink', 'snapshots.isReplayLong', 'leaderWaitMs']],
 ])('a server serves and closes with the keys %j', (server: object, ignored) => {
   const { elect, run } = cluster({ ids: ['n1'], server })
   const { leader } = elect()

@@ -43,7 +43,7 @@ export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWai
     codec: options.codec ?? (bytes as unknown as Codec<C>), // `commandBytes` checks each command.
     random: options.random ?? Math.random,
     step: options.step ?? checkedStep,
-    snapshots: options.snapshots && withValidHooks(options.snapshots, snapshotHooks, warn),
+    snapshots: options.snapshots && withValidHooks(options.snapshots, snapshotHooks, warn, 'snapshots.'),
     leaderWaitMs: withValidHooks(options, { leaderWaitMs: aDuration }, warn).leaderWaitMs,
     wiring,
     warn,

@@ -70,8 +70,8 @@ const hasScanMachine = <C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>)
   isScanMachine(options.stateMachine)
 
 const createPlainServer = <C, R>(options: RaftOptions<C, R>, wiring: Wiring): Raft<C, R> =>
-  serverOf(options, wiring, { locate: inMemoryOrOnDisk, shown: options.step === undefined ? throughImmer : identity })
+  serverOf(options, wiring, { locateState: inMemoryOrOnDisk, statesForUsers: options.step === undefined ? throughImmer : identity })
 
 /** The server of a store, which has its state in memory and gives a `step`. */
 export const createStoreRaft = <R>(options: RaftOptions<Uint8Array, R>, wiring: Wiring): Raft<Uint8Array, R> =>
-  serverOf(options, wiring, { locate: inMemory, shown: identity })
+  serverOf(options, wiring, { locateState: inMemory, statesForUsers: identity })

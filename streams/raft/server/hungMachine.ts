@@ -1,5 +1,4 @@
 import {
-  distinct,
   endWith,
   filter,
   ignoreElements,
@@ -78,8 +77,7 @@ export const watchHungMachine = (
   }
   const whileHungAfter = (index: number): Observable<Condition | null> =>
     successor$.pipe(
-      distinct(),
-      scan((successors: ReadonlyArray<NodeId>, id) => [...successors, id], []),
+      scan((successors: ReadonlyArray<NodeId>, id) => [...new Set([...successors, id])], []),
       startWith([]),
       map((successors) => conditionOf(index, successors)),
       takeUntil(latest$.pipe(filter(({ lastApplied }) => lastApplied !== index))),

@@ -26,7 +26,8 @@ import { reasonOf, type StopReason } from './stopReason.js'
 export type LoopStorage = Pick<OpenStorage, 'write' | 'snapshots'>
 
 export interface LifecycleOptions {
-  readonly machine: { readonly storage: Storage; readonly applied: Record<'apply$' | 'restore$', { complete(): void }> }
+  readonly storage: Storage
+  readonly applied: Record<'apply$' | 'restore$', { complete(): void }>
   /** The server's loop on an open storage: subscribing to it runs the server. */
   readonly loop: (recovered: Recovered, storage: LoopStorage) => Observable<Inspection>
   readonly observed: Observed
@@ -53,7 +54,7 @@ export class Lifecycle {
     if (this.#phase !== 'built') return
     this.#phase = 'running'
     // Do not use `take(1)`: the storage is open only while it is subscribed to.
-    defer(() => this.options.machine.storage.open())
+    defer(() => this.options.storage.open())
       .pipe(
         throwIfEmpty(() => new Error('The storage completed without an OpenStorage: open() must emit one.')),
         tap((opened) => this.#run(opened)),
@@ -69,8 +70,8 @@ export class Lifecycle {
     // Subscribe before the loop ends. Otherwise the write would lose its last subscriber and be cancelled.
     this.#finishing.add(this.#writing$.subscribe({ error: () => undefined }))
     this.haltLoop$.next()
-    if (this.options.observed.storage === null) this.#stop({ _tag: 'Closed' })
-    else this.#finish(this.options.observed.storage)
+    if (this.options.observed.openStorage === null) this.#stop({ _tag: 'Closed' })
+    else this.#finish(this.options.observed.openStorage)
   }
 
   kill(): void {
@@ -97,15 +98,15 @@ export class Lifecycle {
   }
 
   #run(opened: OpenStorage): void {
-    if (this.options.observed.storage !== null) return
-    this.options.observed.storage = withoutRecovered(opened)
+    if (this.options.observed.openStorage !== null) return
+    this.options.observed.openStorage = withoutRecovered(opened)
     const loop$ = this.options.loop(opened.recovered, { write: this.#write, snapshots: opened.snapshots })
     if (this.#phase !== 'running') return
     loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: this.options.observed.onStep, error: this.#fail })
   }
 
   readonly #write: OpenStorage['write'] = (batch) => {
-    const done$ = this.options.observed.storage!.write(batch)
+    const done$ = this.options.observed.openStorage!.write(batch)
     if (done$ === EMPTY) return EMPTY // It is done already, so there is nothing to finish.
     // `close` waits for the write too, and must not repeat it. The `AsyncSubject` of `diskStorage` is shared already.
     this.#writing$ = done$ instanceof AsyncSubject ? done$ : from(done$).pipe(share({ resetOnError: false, resetOnComplete: false }))
@@ -122,7 +123,7 @@ export class Lifecycle {
     tearDownSafely(() => this.#finishing.unsubscribe())
     tearDownSafely(() => this.#releaseStorage$.next())
     const { state$, rejected$, inspect$ } = this.options.observed
-    const { apply$, restore$ } = this.options.machine.applied
+    const { apply$, restore$ } = this.options.applied
     for (const stream$ of [state$, apply$, restore$, rejected$, inspect$]) stream$.complete()
     this.stopped$.next(reason)
     completeSafely(this.stopped$)

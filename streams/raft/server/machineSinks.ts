@@ -16,10 +16,13 @@ export interface MachineSinks<C, R> extends Pick<StateLocation<C, R>, 'storage' 
   readonly snapshot: Raft['snapshot']
 }
 
-export const machineSinks = <C, R>(config: ServerConfig<C, R>, locate: Locate): MachineSinks<C, R> => {
+export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Locate): MachineSinks<C, R> => {
   const { options, snapshots, codec, tuning, wiring, observed, state$, scheduler, warn } = config
   const { storage, stateMachine } = options
-  const location = locate({ storage, stateMachine, snapshots }, { state$, scheduler, warn, opened: () => observed.storage!.snapshots })
+  const location = locateState(
+    { storage, stateMachine, snapshots },
+    { state$, scheduler, warn, opened: () => observed.openStorage!.snapshots },
+  )
   const machine = applied<C, R>({
     ...location,
     decode: (command) => codec.decode(command),
@@ -32,7 +35,7 @@ export const machineSinks = <C, R>(config: ServerConfig<C, R>, locate: Locate): 
   const policy = snapshotPolicy({ ...location.policy, maxEveryBytes, scheduler, warn })
   const hung = watchHungMachine(state$, options.network, scheduler, warn)
   return {
-    sinks: [policy.sink, lastRuns({ storage: () => observed.storage!, scheduler }), machine.sink, hung.sink],
+    sinks: [policy.sink, lastRuns({ storage: () => observed.openStorage!, scheduler }), machine.sink, hung.sink],
     applied: machine,
     hung,
     storage: location.storage,

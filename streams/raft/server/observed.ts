@@ -25,8 +25,8 @@ const copyReportedMs = 10_000
 
 /** The state, the storage, the refusals and the steps of a server. It is made before the parts that read them. */
 export class Observed {
-  /** The open storage while the server runs; null before it is open. */
-  storage: RunningStorage | null = null
+  /** Null until `start()` has opened the storage. */
+  openStorage: RunningStorage | null = null
   /** Emits when the work of users in `whileLeading` must end, and replays that. */
   readonly endOfWork$ = new ReplaySubject<void>(1)
   readonly rejected$ = new Hot<Rejected>()
@@ -49,7 +49,7 @@ export class Observed {
   /** The facts that the network needs. */
   user({ incarnation, settings }: Server, constants: Readonly<Record<string, number>>, answers: boolean): NetworkUser {
     const { configuration$, lastRuns$ } = this
-    const disk = this.storage!
+    const disk = this.openStorage!
     const announced = { version: newestVersion, stateMachineVersion: settings.stateMachineVersion, answers }
     const directory = disk.directory === undefined ? {} : { directory: disk.directory }
     const known = { incarnation, ...directory, configuration$, lastRuns$, constants }

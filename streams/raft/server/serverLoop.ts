@@ -18,12 +18,12 @@ interface LoopParts<C, R> {
   readonly clients: ClientSinks<R>
   readonly machine: MachineSinks<C, R>
   /** The protocols that share the connections with Raft. They see each message in this order, and before Raft does. */
-  readonly beside: ReadonlyArray<Beside | undefined>
+  readonly besideRaft: ReadonlyArray<Beside | undefined>
 }
 
 /** The loop of a server with all its sinks. It begins with what the storage has recovered. */
 export const serverLoop =
-  <C, R>(config: ServerConfig<C, R>, { clients, machine, beside }: LoopParts<C, R>): LifecycleOptions['loop'] =>
+  <C, R>(config: ServerConfig<C, R>, { clients, machine, besideRaft }: LoopParts<C, R>): LifecycleOptions['loop'] =>
   (recovered, storage) => {
     const { options, snapshots, tuning, step, observed, scheduler } = config
     const initial = firstState(config, recovered)
@@ -36,7 +36,7 @@ export const serverLoop =
       storage: { ...storage, maxWaitingSends: tuning.maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       network: options.network,
       user: observed.user(initial, clients.constants, options.answer !== undefined),
-      beside: beside.reduce(bothBeside),
+      beside: besideRaft.reduce(bothBeside),
       rejected: observed.onRejected,
       maxEffectsPerTurn: tuning.maxEffectsPerTurn,
       scheduler,

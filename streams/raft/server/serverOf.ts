@@ -1,4 +1,5 @@
-import { ignoreElements, tap } from 'rxjs'
+import { ignoreElements, type Observable, tap } from 'rxjs'
+import { disposing } from '../../base/dispose.js'
 import type { States } from '../loop/throughImmer.js'
 import { Asks } from './asks.js'
 import { callsOf } from './calls.js'
@@ -12,35 +13,42 @@ import type { Raft } from './raftServer.js'
 import { Removal } from './removal.js'
 import { serverLoop } from './serverLoop.js'
 import type { Locate } from './stateLocation.js'
+import type { StopReason } from './stopReason.js'
 import { views } from './views.js'
 import type { HandOverOf, Wiring } from './wiring.js'
 
 /** The two parts that a store does without. They are arguments, so that the bundle of its page lacks their code. */
 interface Variant {
   /** Finds where the state machine keeps its state: in memory, or also on a disk of its own. */
-  readonly locate: Locate
+  readonly locateState: Locate
   /** Makes the states that users get, for example frozen ones. */
-  readonly shown: (states: States) => States
+  readonly statesForUsers: (states: States) => States
 }
 
 /** Puts a server together. Each part is made from the parts above it, and nothing runs before `start()`. */
-export const serverOf = <C, R>(options: RaftOptions<C, R>, wiring: Wiring, { locate, shown }: Variant): Raft<C, R> => {
+export const serverOf = <C, R>(options: RaftOptions<C, R>, wiring: Wiring, { locateState, statesForUsers }: Variant): Raft<C, R> => {
   const config = configOf(options, wiring)
-  const machine = machineSinks(config, locate)
+  const machine = machineSinks(config, locateState)
   const handOver = (wiring.handOver ?? onlyIfHung)(config, machine.hung)
   const draining = wiring.draining?.(config)
   const clients = clientSinks(config, { result$: machine.applied.result$, handOver, draining })
   const removal = removalOf(config)
   const asks = asksOf(config)
-  const beside = [wiring.scan, handOver.reports, draining, machine.hung, removal, asks, wiring.store?.beside]
-  const loop = serverLoop(config, { clients, machine, beside })
-  const lifecycle = new Lifecycle({ observed: config.observed, machine, loop })
+  const besideRaft = [wiring.scan, handOver.reports, draining, machine.hung, removal, asks, wiring.store?.beside]
+  const loop = serverLoop(config, { clients, machine, besideRaft })
+  const lifecycle = new Lifecycle({ observed: config.observed, storage: machine.storage, applied: machine.applied, loop })
   const closer = closing(config, { clients, draining, lifecycle })
   const calls = callsOf(config, { clients, asks, closer, lifecycle })
-  const streams = views(config, { states: shown(config.observed), machine, clients, calls, closer, lifecycle })
+  const streams = views(config, { states: statesForUsers(config.observed), machine, clients, calls, lifecycle })
+  const close = (): Observable<StopReason> => {
+    closer.close()
+    return streams.stopped$
+  }
   return {
     id: config.id,
     start: () => lifecycle.start(),
+    close,
+    ...disposing(close),
     kill: () => lifecycle.kill(),
     snapshot: machine.snapshot,
     ...calls,

@@ -44,7 +44,7 @@ export const inMemory: Locate = ({ storage, stateMachine, snapshots }, { opened 
     storage,
     readState,
     stateMachine: typeof stateMachine === 'function' ? stateMachine : null,
-    policy: { ...snapshots },
+    policy: { ...snapshots, isTrailing: false },
     ...(snapshots !== undefined && { readSnapshot: snapshots.readStored ?? readSnapshot }),
   }
 }

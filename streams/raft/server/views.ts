@@ -2,7 +2,6 @@ import { filter, identity, map, type Observable, takeUntil, timer } from 'rxjs'
 import { contentIn } from '../../../src/raft/annotated.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
-import { disposing } from '../../base/dispose.js'
 import { changesOf, filterMap } from '../../base/rx/hotInternals.js'
 import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
@@ -10,14 +9,12 @@ import { type States, withPlainSteps } from '../loop/throughImmer.js'
 import { applyFrom } from './applyFrom.js'
 import { changes, type ChangesSources } from './changes.js'
 import type { ClientSinks } from './clientSinks.js'
-import type { Closing } from './closing.js'
 import type { ServerConfig } from './config.js'
 import type { Lifecycle } from './lifecycle.js'
 import type { MachineSinks } from './machineSinks.js'
 import { type Metrics, metricsOf } from './metrics.js'
 import { statesBehind } from './milestones.js'
 import type { Raft } from './raftServer.js'
-import type { StopReason } from './stopReason.js'
 import { warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
 import { withEndOfWork } from './whileLeading.js'
 
@@ -27,35 +24,25 @@ interface ViewParts<C, R> {
   readonly machine: Pick<MachineSinks<C, R>, 'applied' | 'readState'>
   readonly clients: Pick<ClientSinks<R>, 'proposals' | 'reads'>
   readonly calls: Pick<ChangesSources<C>, 'readIndex'>
-  readonly closer: Pick<Closing, 'close'>
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
 }
 
-type Views<C> = Omit<
-  Raft<C, never>,
-  'id' | 'start' | 'ask' | 'kill' | 'propose' | 'readIndex' | 'read$' | 'changeMembership' | 'transferLeadership' | 'snapshot'
->
+type Views<C> = Pick<Raft<C, never>, Exclude<keyof Raft & `${string}$`, 'read$'> | 'changes' | 'applyFrom'>
 
-/** The streams of a server for its users, and `close()`, which returns `stopped$`. Subscribing only watches. */
+/** The streams of a server for its users. Subscribing only watches. */
 export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>): Views<C> => {
   const { observed, state$, codec, scheduler, warn } = config
   const { scan, reword = identity } = config.wiring
-  const { states, calls, closer, lifecycle } = parts
+  const { states, calls, lifecycle } = parts
   const { applied: machine, readState } = parts.machine
   const stopped$ = warnOfUnseenFailure(lifecycle.stopped$, warn)
   const { apply$, restore$ } = warnOfSkippedCommands(machine, warn)
   // A codec may return the bytes that it gets, and a subscriber must not reach those of the log.
   const decode = (command: Uint8Array): C => codec.decode(new Uint8Array(contentIn(command)))
   const role$ = withEndOfWork(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), observed.endOfWork$)
-  const close = (): Observable<StopReason> => {
-    closer.close()
-    return iterable(stopped$)
-  }
   const shown$ = replaying(states.state$)
   statesBehind.set(shown$, state$)
   return {
-    close,
-    ...disposing(close),
     state$: shown$,
     role$,
     leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),
@@ -91,7 +78,7 @@ const metrics = <C, R>({ observed, tuning, scheduler }: ServerConfig<C, R>, { cl
         reads: clients.reads.counts(),
         counts: observed.counters.counts(),
         copies: observed.refusedCopies(),
-        storageBytes: observed.storage?.sizeBytes() ?? 0,
+        storageBytes: observed.openStorage?.sizeBytes() ?? 0,
         nowMs: scheduler.now(),
       }),
     ),

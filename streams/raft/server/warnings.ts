@@ -13,7 +13,7 @@ import { describeFailure, type StopReason } from './stopReason.js'
 /** Writes a line to the log of a server. */
 export type Warn = (message: string) => void
 
-/** The log of a server whose wiring names no other. */
+/** Writes the warnings of a server to the console. */
 export const consoleOf =
   (id: string): Warn =>
   (message) =>

@@ -19,7 +19,7 @@ export interface SharedWiring {
   /** The server emits its states here. A part that reads them can so be made before the server. */
   readonly state$?: ServerStates
   readonly conditions?: Conditions
-  /** The log of the server. Default: the console. */
+  /** Takes the warnings of the server. Default: the console. */
   readonly warn?: Warn
   /** Gives the rejection that users see in `rejected$`, or null to leave it out. */
   readonly reword?: (rejected: Rejected) => Rejected | null

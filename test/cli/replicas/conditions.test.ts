@@ -9,7 +9,7 @@ import { peersAt, Site, start, until } from './site.js'
 const site = new Site()
 afterAll(() => site.close())
 
-const onlyZero = t.refinement(t.number, (n) => n === 0)
+const notPositive = t.refinement(t.number, (n) => n <= 0)
 
 it('followers that cannot decode the state show in the status, the metrics and the tolerance, and get no lead', async () => {
   const peers = peersAt(await freePorts(3))
@@ -19,7 +19,7 @@ it('followers that cannot decode the state show in the status, the metrics and t
     site.opened.push(server)
     return server
   }
-  const servers = await Promise.all([open('n1', t.number), open('n2', onlyZero), open('n3', onlyZero)])
+  const servers = await Promise.all([open('n1', t.number), open('n2', notPositive), open('n3', notPositive)])
   const [n1, n2] = servers
   const rxraft = (line: string) => start({ RXRAFT_REPLICAS: peers }, line).ended
   await until(() => servers.every((server) => server.health().isReady))
