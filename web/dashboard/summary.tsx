@@ -13,7 +13,9 @@ export const Summary = ({ verdict: { health, summary, findings }, totals }: Summ
     <div class="verdict" role="status">
       <strong>{health}</strong>
       <p>{summary}</p>
-      <p class="findings">{findings.length === 0 ? 'Nothing needs attention.' : findings.join(' ')}</p>
+      <p class="findings">
+        {findings.length === 0 ? 'Nothing needs attention.' : findings.map((finding) => <span key={finding}>{finding} </span>)}
+      </p>
     </div>
     <dl class="totals">
       {totals.map(([name, value]) => (

@@ -158,11 +158,7 @@ export const kvServerOver = (
   // The network of a host came after `Ask`.
   const carriesAsk = tuned.network.carriesAsk ?? tuned.group !== undefined
   const reports = carriesAsk ? reporting({ isRestoring }) : undefined
-  const {
-    raft,
-    checks,
-    takeSnapshot: shrink,
-  } = replicatedService<KvResult, HashChecks>(
+  const { raft, checks, takeSnapshot } = replicatedService<KvResult, HashChecks>(
     {
       ...tuned,
       // Other servers ask for their clients (gateway/peers.ts).
@@ -199,8 +195,8 @@ export const kvServerOver = (
       keeping ??= merge(
         beginning({ ...work, readIndex, version$: raft.stateMachineVersion$, ...(prefix$ && { prefix$ }) }),
         housekeeping(work),
-        diskAlarms({ ...tuned, raft, store, shrink }),
-        keepReplayShort(shrink),
+        diskAlarms({ ...tuned, raft, store, shrink: takeSnapshot }),
+        keepReplayShort(takeSnapshot),
         checks.run$,
         clock.run$,
         endingCopies({ ...work, store$, submit: requests.submit, others }),
@@ -216,7 +212,7 @@ export const kvServerOver = (
     hashAlarm: checks.alarm,
     hashAlarm$: checks.alarm$,
     isOutvoted: () => checks.isStopped$.value,
-    shrink: () => shrink().pipe(mergeMap(() => defragmenting(raft, parts))),
+    shrink: () => takeSnapshot().pipe(mergeMap(() => defragmenting(raft, parts))),
     space: () => spaceOf(store(), parts, tuned.quotaBytes),
     submit: (request, how) => requests.submit(request, how),
     submitAll: together(requests.submitBytes, maxBatchReplyBytes),

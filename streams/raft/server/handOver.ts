@@ -21,7 +21,7 @@ export interface HandOverOptions {
 export const createHandOver =
   (options: HandOverOptions): HandOverOf =>
   (context, hung) => {
-    const { conditions, observedRank = () => ranks.wanted, drainJobs = (transfer) => transfer() } = options
+    const { conditions, observedRank = () => ranks.wanted, drainJobs } = options
     const { state$, tuning, scheduler, warn } = context
     const reports = options.reports?.(context, conditions)
     const fitnessOf = (id: NodeId): Fitness => {
@@ -35,7 +35,7 @@ export const createHandOver =
     )
     const run = (transferNow: Transfer): Observable<never> => {
       const transfer = (to: NodeId, drainsJobs: boolean): Observable<unknown> =>
-        drainsJobs ? drainJobs(() => transferNow(to)) : transferNow(to)
+        drainsJobs && drainJobs !== undefined ? drainJobs(() => transferNow(to)) : transferNow(to)
       const mustStay$ = conditions.all$.pipe(handingOver({ state$, milestone$: state$.milestone$, fitnessOf, transfer, scheduler }))
       return new Observable(() => conditions.follow(mustStay$.pipe(switchMap((mustStay) => (mustStay ? noSuccessor$ : of(null))))))
     }

@@ -47,5 +47,5 @@ export const waitingForSpace =
     )
   }
 
-const sentence = (path: string, meanwhile = 'this server acknowledges nothing and gives no vote'): string =>
+const sentence = (path: string, meanwhile = 'this server may fail to store entries and votes'): string =>
   `No space is left to write ${path}. Make room on that disk. Until then ${meanwhile}; then it goes on by itself.`
