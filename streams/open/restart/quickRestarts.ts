@@ -133,6 +133,7 @@ export class QuickRestarts {
         return leftMs <= 0 || runsOnFakeTimers(scheduler) ? of(0) : merge(timer(leftMs, scheduler), whenTimeStandsStill(scheduler))
       }),
     )
+    // When the storage closes, `pause$` completes without a value, which ends the repetition.
     const running$ = this.tend(store, false).pipe(repeat({ delay: () => pause$ }))
     return concat(pause$, running$, this.tend(store, true)).pipe(ignoreElements(), takeUntil(deadline$))
   }

@@ -61,9 +61,9 @@ export class Runs {
     return whenZero(this.#drains$).pipe(concatMap(start))
   }
 
-  /** Calls `handOver` when all runs have ended, or the time is up. No run starts until its stream has ended. */
-  drain<T>(handOver: () => Observable<T>): Observable<T> {
-    return race(whenZero(this.#count$), timer(this.drainMs, this.scheduler)).pipe(concatMap(handOver), countedIn(this.#drains$))
+  /** Calls `afterRuns` when all runs have ended, or the time is up. No run starts until its stream has ended. */
+  drain<T>(afterRuns: () => Observable<T>): Observable<T> {
+    return race(whenZero(this.#count$), timer(this.drainMs, this.scheduler)).pipe(concatMap(afterRuns), countedIn(this.#drains$))
   }
 }
 

@@ -76,7 +76,7 @@ export class Calls {
     })
   }
 
-  /** Emits when everything is closed. Files are closed in the opposite order of opening. */
+  /** Registers a clean-up. They run when all files are closed, the last registered one first. */
   lastly(cleanup: () => void): void {
     this.cleanups.push(cleanup)
   }
