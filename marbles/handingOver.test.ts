@@ -86,6 +86,7 @@ describe('a leader stays, and says so', () => {
     ['beside a better voter that cannot store its vote', 'w', { rank: yielding, stores: false }, { rank: unable }],
     ['beside a voter that would yield too', 'd', { rank: yielding }, { rank: unable }],
     ['while it serves, beside voters that lack slices', 'o', { missingSlices: 1 }, { missingSlices: 1 }],
+    ['while it serves, beside voters that are behind', 'o', { unapplied: 1 }, { unapplied: 1 }],
     ['if the only voter with its slices is unwell', 'm', {}, { rank: yielding }],
   ])('%s', (_, has, n2, n3) => expectRows({ has: `0-${has}--0`, state: 'L', transfers: '', stays: 'n-y--n' }, { n2, n3 }))
 })

@@ -1,4 +1,4 @@
-import type { Condition } from '../conditions.js'
+import { type Condition, ranks } from '../conditions.js'
 import { isVoter, versionOf } from '../state/configuration.js'
 import { allows } from '../state/version.js'
 import { heardInCluster } from './discovery.js'
@@ -20,6 +20,8 @@ export const missingSlicesAt = (state: AutopilotState): Condition | null => {
   const better = heardInCluster(state, keptMs)
     .filter(({ id, incarnation }) => isVoter(server.log.configuration, { id, incarnation }))
     .filter((other) => other.isPrompt === true && byClaim(other, self) < 0)
+    // An unwell founder would hand back, so it wins no tie.
+    .filter((other) => (other.rank ?? ranks.wanted) === ranks.wanted || other.missingSlices !== self.missingSlices)
   if (better.length === 0) return null
   const message =
     `${self.id} leads, and its code lacks slices of the state (${namesText(missingSlices)}), so their commands are refused. ` +

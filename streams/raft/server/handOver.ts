@@ -1,5 +1,5 @@
 import { map, Observable, of, switchMap, tap, timer } from 'rxjs'
-import { type Condition, ranks } from '../../../src/raft/conditions.js'
+import { type Condition, meanings, ranks } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { fit, type Fitness, successorsOf } from '../../../src/raft/successors.js'
 import type { Conditions } from './conditions.js'
@@ -33,10 +33,13 @@ export const createHandOver =
       map(() => noSuccessor),
       tap(({ message }) => warn(message)),
     )
+    // Without reports a leader cannot see whether a voter would serve as well, so one that is only avoided stays.
+    const counts = ({ _tag }: Condition): boolean => reports !== undefined || meanings[_tag].rank > ranks.avoided
+    const conditions$ = conditions.all$.pipe(map((all) => all.filter(counts)))
     const run = (transferNow: Transfer): Observable<never> => {
       const transfer = (to: NodeId, drainsJobs: boolean): Observable<unknown> =>
         drainsJobs && drainJobs !== undefined ? drainJobs(() => transferNow(to)) : transferNow(to)
-      const mustStay$ = conditions.all$.pipe(handingOver({ state$, milestone$: state$.milestone$, fitnessOf, transfer, scheduler }))
+      const mustStay$ = conditions$.pipe(handingOver({ state$, milestone$: state$.milestone$, fitnessOf, transfer, scheduler }))
       return new Observable(() => conditions.follow(mustStay$.pipe(switchMap((mustStay) => (mustStay ? noSuccessor$ : of(null))))))
     }
     conditions.follow(hung.condition$)
