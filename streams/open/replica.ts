@@ -97,10 +97,11 @@ export const openReplica = async <S extends Startable>(site: Site, service: Serv
   return Object.assign(server, { event$: new IterableObservable(site.events.event$), health, backup: backups.counted, ...probes })
 }
 
+/** The condition of a part is followed first, so that `health()` has it by the time that the part logs it. */
 const attachParts = <S extends Startable>({ wiring: { conditions } }: Site, { server, raft, parts }: Service<S>): void => {
   for (const part of parts) {
-    part.attach?.(server)
     if (part.condition$ !== undefined) conditions.follow(part.condition$.pipe(takeUntil(raft.stopped$)))
+    part.attach?.(server)
   }
 }
 

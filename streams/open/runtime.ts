@@ -82,8 +82,8 @@ export const pilotedRuntime = (
 export const notifying =
   (events: Events, conditions: Conditions): Notify =>
   (notice) => {
-    events.notice(notice.message, notice._tag === 'Progress' ? 'info' : 'warn')
     conditions.follow(conditionBehind(notice))
+    events.notice(notice.message, notice._tag === 'Progress' ? 'info' : 'warn')
   }
 
 /** Starts a server. Emits once, when its disk is read and its port is open. */

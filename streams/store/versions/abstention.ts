@@ -63,7 +63,6 @@ export const createAbstention = (options: AbstentionOptions): Abstention => {
   const reason = `${id} waits for the leader's snapshot, because its migration does not give the state of the voters.`
   const isWaiting$ = new BehaviorSubject(false)
   let machine: StoreMachine | undefined
-  isWaiting$.pipe(filter(Boolean)).subscribe(() => warn(reason))
 
   const abstains = (): boolean => {
     const server = state$.value!
@@ -85,7 +84,10 @@ export const createAbstention = (options: AbstentionOptions): Abstention => {
     network: withSnapshotRequests(options.network, { state$, isNeeded$: isWaiting$, newSnapshot$, scheduler }),
     createMachine,
     abstains,
-    attach: ({ raft }) => raft$.next(raft),
+    attach: ({ raft }) => {
+      raft$.next(raft)
+      isWaiting$.pipe(filter(Boolean)).subscribe(() => warn(reason))
+    },
     condition$: isWaiting$.pipe(map((isWaiting) => (isWaiting ? { _tag: 'AwaitingSnapshot', message: reason } : null))),
   }
 }
