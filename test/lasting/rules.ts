@@ -55,10 +55,12 @@ export const judgeCommits = ({ scene, cluster, customers, hosts }: Stage, since:
 
 const longestGap = (times: ReadonlyArray<number>): number => Math.max(...times.slice(1).map((time, i) => time - times[i]!))
 
-export const judgeVerdicts = ({ cluster, customers }: Stage, polls: ReadonlyArray<Poll>): ReadonlyArray<Violation> => {
+export const judgeVerdicts = ({ scene, cluster, customers }: Stage, polls: ReadonlyArray<Poll>): ReadonlyArray<Violation> => {
   const commitsNear = ({ at }: Poll): boolean => customers.sales.some(({ acknowledgedAt }) => Math.abs(acknowledgedAt - at) <= marginMs)
   const tooGood = polls.find((poll) => poll.at + marginMs <= cluster.now && takesCommands(poll) && !commitsNear(poll))
   if (tooGood !== undefined) return [{ rule: 'takes commands', why: `Nothing commits at ${tooGood.at} ms: ${textOf(tooGood)}` }]
+  const isOutageUntold = isFit(scene, 'leader') && !polls.some((poll) => commitsNear(poll) || takesNoCommands(poll))
+  if (isOutageUntold) return [{ rule: 'takes no commands', why: `Nothing commits, and the verdict is only: ${textOf(polls.at(-1)!)}` }]
   const isTooBad = polls.every((poll) => takesNoCommands(poll) && commitsNear(poll))
   return unless(!isTooBad, 'takes no commands', `Commands commit all the time: ${textOf(polls[0]!)}`)
 }

@@ -56,6 +56,8 @@ const faultsOf = (kind: Kind): ReadonlyArray<ReadonlyArray<Fault>> => [
   ...Object.entries(linkConditions).map(([name, condition]) => links.map((between) => ({ name, condition, between }))),
 ]
 
+const withoutReports = (scene: Scene): Scene => ({ ...scene, name: `${scene.name} withoutReports`, hasReports: false })
+
 const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
   const faults = faultsOf(kind).flat()
   const unwell = [
@@ -67,13 +69,22 @@ const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
     { ...sceneOf(kind, [], 'healthy underLoad'), commandEveryMs: 100 },
     { ...sceneOf(kind, [], 'healthy atRest'), commandEveryMs: null },
     ...unwell,
-    ...unwell
-      .filter((scene) => scene.faults.some(({ name }) => name !== 'dead'))
-      .map((scene) => ({ ...scene, name: `${scene.name} withoutReports`, hasReports: false })),
+    ...unwell.filter((scene) => scene.faults.some(({ name }) => name !== 'dead')).map(withoutReports),
   ]
 }
 
-export const scenes: ReadonlyArray<Scene> = [...scenesOf('store'), ...scenesOf('scan')]
+const storeWith = (...names: ReadonlyArray<string>): Scene => {
+  const faults = faultsOf('store').flat()
+  return sceneOf(
+    'store',
+    names.map((name) => faults.find((fault) => nameOf(fault) === name)!),
+  )
+}
+
+/** Two faults always leave one sound replica, whose prompt election hides what an outvoted leader would do. */
+const outvotedWithoutSuccessor: Scene = withoutReports(storeWith('outvotedStopped@leader', 'hungMachine@lower', 'dead@higher'))
+
+export const scenes: ReadonlyArray<Scene> = [...scenesOf('store'), ...scenesOf('scan'), outvotedWithoutSuccessor]
 
 const sortedWords = (name: string): string => name.split(' ').sort().join(' ')
 
