@@ -15,6 +15,8 @@
  *    `NotLeader`;
  *  - `oneWayCommits`: a leader tells its followers of a commit before it applies the entry, and they do not answer.
  *    Servers of one cluster may differ;
+ *  - `tolerateSlowness`: a server waits for votes that slow disks delay, counts the bytes of a long message as a sign
+ *    of life, and gives forwarded commands and reads more time. Servers of one cluster may differ;
  *  - `stateMachineVersion`: the newest version of commands that the state machine can apply. Once all members know a
  *    version, `stateMachineVersion$` emits it, and a server whose own is lower stops with a sentence;
  *  - `leaderNoop`: a new leader opens its term with a no-op (§8). Without it entries of older terms wait for the
@@ -37,7 +39,7 @@
  * @example
  * createRaft({
  *   id: 'n1', network, storage,
- *   electionTimeoutMs: { min: 300, max: 600 }, preVote: true, checkQuorum: true, oneWayCommits: true,
+ *   electionTimeoutMs: { min: 300, max: 600 }, preVote: true, checkQuorum: true, oneWayCommits: true, tolerateSlowness: true,
  *   diskStallMs: 10_000, leases: { maxClockDrift: 0.1 }, forwardProposals: true, stateMachineVersion: 2, leaderNoop: true,
  *   maxEntriesPerMessage: 1_024, maxBytesPerMessage: 1 << 19, maxInflightMessages: 16, maxInflightBytes: 4 << 20,
  *   maxUncommittedEntries: 10_000, maxUncommittedBytes: 32 << 20, maxUnapplied: 10_000, maxApplying: 1_000,
@@ -52,6 +54,7 @@ export interface Settings {
   readonly leases: Leases | null
   readonly forwardProposals: boolean
   readonly oneWayCommits?: boolean
+  readonly tolerateSlowness?: boolean
   readonly stateMachineVersion: number
   /**
    * @internal True: `stateMachineVersion` of the configuration rises only by a change that names it. A store sets this.
@@ -92,6 +95,7 @@ export const defaultSettings: Settings = {
   leases: null,
   forwardProposals: false,
   oneWayCommits: false,
+  tolerateSlowness: false,
   stateMachineVersion: 1,
   leaderNoop: true,
   maxEntriesPerMessage: 4_096,

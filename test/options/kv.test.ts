@@ -125,6 +125,7 @@ const tables = [
     works: {
       ...kvTuning,
       oneWayCommits: true,
+      tolerateSlowness: true,
       id: 'n1',
       group: 7,
       network: network.join('n1'),

@@ -42,6 +42,7 @@ const tables = [
     works: {
       ...defaultTuning,
       oneWayCommits: false,
+      tolerateSlowness: false,
       id: 'n1',
       group: 7,
       answer: () => NEVER,

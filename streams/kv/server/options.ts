@@ -104,6 +104,7 @@ export const kvServerDefaults = {
   hashCheckMs: defaultHashCheckMs,
   firstLimits: null,
   oneWayCommits: true,
+  tolerateSlowness: true,
 }
 
 /** The leader notes the revision at each check, as far back as `keepMs`. */

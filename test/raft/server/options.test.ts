@@ -171,6 +171,7 @@ describe('every bound is tested at its limit and beyond it', () => {
     diskStallMs: 'test/raft/stalledDisk.test.ts',
     forwardProposals: 'test/raft/forwarding.test.ts',
     oneWayCommits: 'test/raft/server/commitNotices.test.ts',
+    tolerateSlowness: 'test/raft/slowness.test.ts',
     leaderNoop: 'test/raft/section-8.test.ts',
     stateMachineVersion: 'test/raft/raisedVersions.test.ts',
     maxEntriesPerMessage: 'test/raft/section-5.3-leader.test.ts',
