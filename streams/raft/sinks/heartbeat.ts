@@ -24,12 +24,20 @@ export const heartbeat = ({
   /** @internal True while the followers wait longer. A heartbeat that is late then reports the pause. */
   readonly isPatient?: (() => boolean) | undefined
 }): Sink => {
-  let armedAt = 0
+  let armedAt: number | null = null
+  /** The length of an announced block that has kept the heartbeat from its time; 0 if there was none. */
+  const blockedMs = (): number => {
+    const lateMs = armedAt === null ? 0 : scheduler.now() - armedAt - heartbeatMs
+    return lateMs > heartbeatMs && isPatient?.() === true ? lateMs : 0
+  }
   const due = ({ generation }: EffectOf<'ArmHeartbeat'>): RaftEvent => {
-    const lateMs = isPatient?.() === true ? scheduler.now() - armedAt - heartbeatMs : 0
-    return lateMs > heartbeatMs ? { _tag: 'Paused', forMs: lateMs, isAnnounced: true } : { _tag: 'HeartbeatDue', generation }
+    const forMs = blockedMs()
+    armedAt = null
+    return forMs > 0 ? { _tag: 'Paused', forMs, isAnnounced: true } : { _tag: 'HeartbeatDue', generation }
   }
   const delayMs = (): number => {
+    // The first entry after a block arms the heartbeat anew. The block must still be reported, or it counts as silence.
+    if (blockedMs() > 0) return 0
     armedAt = scheduler.now()
     return isTogether ? untilCommonBeat(armedAt, heartbeatMs) : heartbeatMs
   }
