@@ -52,6 +52,8 @@ export class Writer {
   private origin: number
   /** The number of the last write, which is on disk. */
   private write: number
+  /** The number of the last batch's write, which may still be in flight. */
+  private begun = 0
   /** The number of this run; 0 until it has begun. */
   private run = 0
   /** The last slot of the vote file, and the write that its marker names. */
@@ -178,6 +180,7 @@ export class Writer {
   private appendToSegment(batch: ReadonlyArray<Persist>, size: BatchSize): Observable<never> {
     const { handles, fd, end, origin } = this
     const write = this.write + 1
+    this.begun = write
     const fileSize = this.sizeWith(end + size.bytes)
     const written = fileSize > this.size ? fileSize - end : size.bytes
     const target = this.bufferOf(written).subarray(0, written)
@@ -267,7 +270,8 @@ export class Writer {
 
   /**
    * The marker is written when nothing else was written for a while. A write does not restart the timer. When the timer
-   * fires, it looks whether there was a write meanwhile.
+   * fires, it looks whether there was a write meanwhile. One in flight counts too, or a slow disk would seem idle, and
+   * get a marker after each write.
    */
   private armMarker(): void {
     if (this.markerDue || this.marked === this.write) return
@@ -275,6 +279,7 @@ export class Writer {
     const { write } = this
     this.options.idle$.pipe(takeUntil(this.handles.ended$)).subscribe(() => {
       this.markerDue = false
+      if (this.begun > this.write) return // The end of that write starts the timer again.
       if (this.write === write) this.mark()
       else this.armMarker()
     })
