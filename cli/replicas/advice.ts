@@ -5,7 +5,7 @@ import type { Status } from '../../streams/open/admin/protocol.js'
 /* What the answers of the replicas mean for their operator. Each function takes the answers, with the newest first. */
 
 type Answers = ReadonlyArray<
-  Pick<Status, 'id' | 'term' | 'leader' | 'voters' | 'options'> & Partial<Pick<Status, 'activation' | 'learners'>>
+  Pick<Status, 'conditions' | 'id' | 'term' | 'leader' | 'voters' | 'options'> & Partial<Pick<Status, 'activation' | 'learners'>>
 >
 
 export const adviceOn = (answers: Answers): ReadonlyArray<string> => [
@@ -71,5 +71,12 @@ export const whyNoLeader = (answers: Answers): string => {
   return areAllEmpty && forbidding.length > 0
     ? `All founders are empty, and \`mayFound: false\` at ${namesText(forbidding)} forbids a new cluster. Mount their volumes, or ` +
         'restore a backup. For a first deployment, leave that option out.'
-    : 'No leader is known: check that a majority of the replicas runs, and that they reach each other.'
+    : (slowElection(answers) ?? 'No leader is known: check that a majority of the replicas runs, and that they reach each other.')
+}
+
+/** Null unless a majority answers, and has slow writes among it. */
+const slowElection = (answers: Answers): string | null => {
+  const slow = answers.flatMap(({ conditions = [] }) => conditions).find(({ _tag }) => _tag === 'SlowDisk' || _tag === 'BusyThreadPool')
+  const hasMajority = answers.some(({ voters = [] }) => 2 * answers.filter(({ id }) => voters.includes(id)).length > voters.length)
+  return slow !== undefined && hasMajority ? `No leader is known yet, and each vote waits for a slow write. ${slow.message}` : null
 }

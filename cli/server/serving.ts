@@ -28,8 +28,10 @@ import { healthOf, type ReplicaHealth } from '../../streams/open/health.js'
 import { tunedReplica } from '../../streams/open/options.js'
 import { recorded, type Recording, recordingIn } from '../../streams/open/recording.js'
 import { notifying, operatedRuntime, pilotedRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/open/runtime.js'
+import { watchSlowWrites } from '../../streams/open/slowWrites.js'
 import { Events } from '../../streams/raft/autopilot/events.js'
 import { Conditions } from '../../streams/raft/server/conditions.js'
+import { currentServer } from '../../streams/raft/server/milestones.js'
 import { defaultClock, defaultTuning } from '../../streams/raft/server/options.js'
 import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
@@ -125,7 +127,15 @@ const assemble = (setup: Setup, events: Events): Observable<Assembled> => {
   const runtime = pilotedRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk })
   const reword = rewording(runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
   const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing, { conditions, reword })
-  runtime.autopilot.steer(service.server.raft)
+  const { raft } = service.server
+  const slowWrites$ = watchSlowWrites({
+    id: raft.id,
+    server: () => currentServer(raft.state$),
+    scheduler: defaultClock,
+    warn: events.notice,
+  })
+  conditions.follow(slowWrites$.pipe(takeUntil(raft.stopped$)))
+  runtime.autopilot.steer(raft)
   return of({ runtime, service })
 }
 

@@ -40,6 +40,8 @@ export const meanings = {
   HungStateMachine:  { isReady: true,  reduces: true,  stores: true,  rank: unable },
   WrongClock:        { isReady: true,  reduces: false, stores: true,  rank: unable },
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
+  BusyThreadPool:    { isReady: true,  reduces: true,  stores: true,  rank: wanted },
+  SlowDisk:          { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   NoSuccessor:       { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   NoCommits:         { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   FollowerStalled:   { isReady: true,  reduces: true,  stores: true,  rank: wanted },
@@ -59,7 +61,7 @@ export interface Condition {
   readonly successors?: ReadonlyArray<NodeId>
 }
 
-/** What these conditions mean together: the worst of each column. A tag of a later release means nothing. */
+/** The meaning of these conditions together: the worst of each column. A tag of a later release means nothing. */
 export const meaningOf = (conditions: ReadonlyArray<{ readonly _tag: string }>): Meaning => {
   const rows = conditions.flatMap(({ _tag }) => (Object.hasOwn(meanings, _tag) ? meanings[_tag as ConditionTag] : []))
   return {
@@ -78,9 +80,10 @@ export const inTableOrder = (conditions: ReadonlyArray<Condition>): ReadonlyArra
 export const reasonAmong = (conditions: ReadonlyArray<Condition>): string | null =>
   conditions.find(({ _tag }) => !meanings[_tag].isReady)?.message ?? null
 
-/** A stall is no event, so it is read from the server. A disk that is known to be full is not called stalled too. */
+/** No event reports a stall, so it is read from the server. A disk that is known to be full is not called stalled too. */
 export const withStalledDisk = (conditions: ReadonlyArray<Condition>, server: Server, now: number): ReadonlyArray<Condition> => {
   if (!isDiskStalled(server, now) || !meaningOf(conditions).stores) return conditions
-  const message = `The disk of ${server.id} has not finished a write in ${server.settings.diskStallMs / 1_000} s. Check that disk, or replace the replica.`
+  const remedy = conditions.find(({ _tag }) => _tag === 'BusyThreadPool')?.message ?? 'Check that disk, or replace the replica.'
+  const message = `The disk of ${server.id} has not finished a write in ${server.settings.diskStallMs / 1_000} s. ${remedy}`
   return [...conditions, { _tag: 'DiskStalled', message }]
 }

@@ -82,9 +82,10 @@ export type RaftEvent =
     }
   /**
    * The network has learned the present run of a server, from its greeting or a keep-alive. Followers send each other
-   * no messages, and this is how they know each other's runs.
+   * no messages, and this is how they know each other's runs. `isArriving`: more bytes of that run's messages have
+   * arrived, and its heartbeats or answers may be queued behind them.
    */
-  | { readonly _tag: 'RunHeard'; readonly heard: LastRun }
+  | { readonly _tag: 'RunHeard'; readonly heard: LastRun; readonly isArriving?: true }
   /**
    * The process of `peer` has ended: it closed every connection, and a new call to its address was refused or answered
    * by a later run. A connection that breaks says less (`Unreachable`). `waits`: another server campaigns first to

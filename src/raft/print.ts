@@ -229,7 +229,7 @@ export const printEvent = (event: RaftEvent): string => {
     case 'ChunkRead':
       return `> ChunkRead snapshot ${event.ref} bytes ${event.offset}…${event.offset + event.data.length} for ${event.peer}`
     case 'RunHeard':
-      return `> RunHeard run ${event.heard.run.number} of ${event.heard.id}, ${event.heard.run.written} writes`
+      return `> RunHeard run ${event.heard.run.number} of ${event.heard.id}, ${event.heard.run.written} writes${event.isArriving === true ? ', arriving' : ''}`
     case 'Ended':
     case 'Unreachable':
       return `> ${event._tag} ${event.peer}`

@@ -10,7 +10,15 @@ import { receiveAppendEntries } from './rules/appendEntries.js'
 import { countOwnVote, receiveRequestVoteReply } from './rules/candidates.js'
 import { advanceCommit } from './rules/commitment.js'
 import { electionTimedOut, leaderEnded } from './rules/electionTimeout.js'
-import { forward, giveUpForwarded, isForwarding, loseForwarded, receivePropose, receiveProposeReply } from './rules/forwarding.js'
+import {
+  forward,
+  forwardedMayBeLost,
+  giveUpForwarded,
+  isForwarding,
+  loseForwarded,
+  receivePropose,
+  receiveProposeReply,
+} from './rules/forwarding.js'
 import { guard } from './rules/guards.js'
 import { chunkStored, receiveInstallSnapshot, snapshotRefused } from './rules/installSnapshot.js'
 import { flush, heartbeatDue, propose } from './rules/leaders.js'
@@ -24,6 +32,7 @@ import { hasReads, readRequested, readsAfter, refuseLostReads } from './rules/re
 import { receiveRequestVote } from './rules/requestVote.js'
 import { chunkRead, receiveInstallSnapshotReply } from './rules/sendSnapshot.js'
 import { armElectionTimer, hearLeader } from './rules/shared.js'
+import { signOfLife } from './rules/signOfLife.js'
 import { snapshotStored, snapshotTaken } from './rules/takeSnapshot.js'
 import { receiveTimeoutNow } from './rules/timeoutNow.js'
 import { handOver, requestTransfer, targetEnded } from './rules/transfer.js'
@@ -113,11 +122,11 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
       return leads(server) ? chunkRead(server, event, at) : none
     case 'RunHeard':
       server.lastRuns = withRun(server.lastRuns, server.log.configuration, event.heard)
-      return none
+      return event.isArriving === true ? signOfLife(server, event.heard, at) : none
     case 'Ended':
       return leads(server) ? targetEnded(server, event.peer) : leaderEnded(server, event, at)
     case 'Unreachable':
-      return leads(server) ? unreachable(server, event.peer) : none
+      return leads(server) ? unreachable(server, event.peer) : forwardedMayBeLost(server, event.peer, at)
     default:
       return absurd(event)
   }

@@ -26,6 +26,7 @@ import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
 import { starting } from './runtime.js'
 import type { Site } from './site.js'
+import { watchSlowWrites } from './slowWrites.js'
 
 /** The properties and methods that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
@@ -98,12 +99,17 @@ export const openReplica = async <S extends Startable>(site: Site, service: Serv
 }
 
 /** The condition of a part is followed first, so that `health()` has it by the time that the part logs it. */
-const attachParts = <S extends Startable>({ wiring: { conditions } }: Site, { server, raft, parts }: Service<S>): void => {
-  for (const part of parts) {
+const attachParts = <S extends Startable>(site: Site, { server, raft, parts }: Service<S>): void => {
+  const { conditions } = site.wiring
+  for (const part of [...parts, slowWritesOf(site)]) {
     if (part.condition$ !== undefined) conditions.follow(part.condition$.pipe(takeUntil(raft.stopped$)))
     part.attach?.(server)
   }
 }
+
+const slowWritesOf = ({ id, scheduler, platform: { poolJob$ }, wiring: { state$, warn } }: Site): Part<unknown> => ({
+  condition$: watchSlowWrites({ id, server: () => state$.value, scheduler, warn, poolJob$ }),
+})
 
 const withOrigin =
   ({ options: { cluster }, autopilot, scheduler }: Site, contents: Service<Startable>['contents']) =>

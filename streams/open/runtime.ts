@@ -45,6 +45,8 @@ export interface Platform {
   readonly port?: PeerPort
   /** Measures the event loop while it has a subscriber. */
   readonly stall$?: Observable<unknown>
+  /** Completes when the thread pool has had time for a job. */
+  readonly poolJob$?: Observable<unknown>
 }
 
 /** For a directory that an operator has made. It may hold several groups. */

@@ -75,7 +75,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     skip(1),
     filter(({ changes }) => changes[0]?.term === null),
   )
-  const submit = createSubmitter({ route$, restored$, result$, send: channel.send, resendMs: electionTimeoutMs.max, scheduler })
+  const submit = createSubmitter({ ...channel, route$, restored$, result$, resendMs: electionTimeoutMs.max, scheduler })
   // The milestones subscribe after `restored$`. Otherwise a batch that a snapshot releases would seem sent before it.
   const grace = createElectionGrace(storeMilestones(store$), server, scheduler)
 

@@ -17,6 +17,8 @@ export interface Order {
   readonly ticket: number
   /** It fills the log, so that a disk soon needs more room and another file. */
   readonly padding: string
+  /** True if the state keeps the padding, which makes the snapshots large. */
+  readonly keepsPadding?: boolean
 }
 
 export interface Bill {

@@ -4,10 +4,10 @@ import type { MemoryNetwork } from '../../streams/raft/network/memory/memoryNetw
 import { founders } from '../../streams/testing/app/cluster/replica.js'
 import type { Process } from '../../streams/testing/app/runtime/process.js'
 import { newestLeader } from '../../streams/testing/checkers/recovers.js'
-import type { Kind } from './application.js'
 import { Host } from './host.js'
 import { networkOf } from './network.js'
 import { openScanShop } from './scanShop.js'
+import type { Scene } from './scenes.js'
 import { openStoreShop } from './storeShop.js'
 
 const setUpMs = 30_000
@@ -21,15 +21,16 @@ export class Cluster {
 
   constructor(
     readonly operator: Process,
-    kind: Kind,
-    hasReports: boolean,
+    { kind, hasReports, slowness }: Scene,
   ) {
     const { run } = operator
     const openShop = kind === 'store' ? openStoreShop : openScanShop
     const onElected = (): void => this.elected$.next()
     this.elected$.subscribe(() => this.electedAt.push(this.now))
     this.network = networkOf(run, hasReports)
-    this.hosts = founders.map((id) => new Host(id, { run, network: this.network, openShop, onElected }))
+    this.hosts = founders.map(
+      (id) => new Host(id, { run, network: this.network, openShop, onElected, hasSmallFiles: slowness === undefined }),
+    )
   }
 
   get now(): number {
@@ -43,6 +44,11 @@ export class Cluster {
   leader(): Host | null {
     const newest = newestLeader(this.hosts.flatMap(({ shop }) => (shop && present(shop.raft.state$)) ?? []))
     return this.hosts.find(({ id }) => id === newest?.id) ?? null
+  }
+
+  isSendingSnapshotTo({ id }: Host): boolean {
+    const role = this.leader()?.use(({ raft }) => present(raft.state$)?.role)
+    return role?._tag === 'Leader' && role.sending(id) !== undefined && role.follower(id)?.silentHeartbeats === 0
   }
 
   electionsSince(ms: number): number {

@@ -60,6 +60,7 @@ export const conditions: Readonly<Record<string, Condition>> = {
   },
   noDescriptors: { leaves: 'nothing', begin: (host) => (host.hasDescriptors = false), end: (host) => (host.hasDescriptors = true) },
   stalledDisk: ofDisk('hung'),
+  slowDisk: { leaves: 'work', begin: (host) => host.setSyncMs(350), end: (host) => host.setSyncMs(null) },
   hungMachine: {
     leaves: 'storage',
     settlesInMs: 45_000,
@@ -80,6 +81,13 @@ export const conditions: Readonly<Record<string, Condition>> = {
   dead: { leaves: 'nothing', stops: true, begin: (host) => host.kill() },
 }
 
+/** Gives the link a round trip of 400 ms. */
+export const moveApart: LinkCondition['begin'] = (network, a, b) => {
+  network.slow(a, b, { min: 200, max: 200 })
+  network.slow(b, a, { min: 200, max: 200 })
+}
+
 export const linkConditions: Readonly<Record<string, LinkCondition>> = {
   cut: { carriesMessages: false, begin: (network, a, b) => network.cut(a, b) },
+  far: { carriesMessages: true, begin: moveApart },
 }

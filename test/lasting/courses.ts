@@ -45,7 +45,7 @@ export const holdFaults = async (stage: Stage): Promise<Findings> => {
   return { violations: [...elections, ...judgeCommits(stage, restsAt), ...judgeVerdicts(stage, polls), ...(await recover(stage))], promise }
 }
 
-const recover = async (stage: Stage): Promise<ReadonlyArray<Violation>> => {
+export const recover = async (stage: Stage): Promise<ReadonlyArray<Violation>> => {
   const { cluster, customers, scene } = stage
   await stage.endFaults()
   const since = cluster.now

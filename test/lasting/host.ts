@@ -1,25 +1,30 @@
-import { BehaviorSubject, NEVER } from 'rxjs'
+import { BehaviorSubject, defer, EMPTY, NEVER, timer } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { ReplicaOptions } from '../../streams/open/options.js'
+import type { PeerPort } from '../../streams/raft/autopilot/peerPort.js'
 import type { MemoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { SimulatedDirectory, systemError } from '../../streams/raft/storage/simulated/simulatedDirectory.js'
 import { simulatedPath } from '../../streams/raft/storage/simulated/simulatedFiles.js'
+import { messageByteLength } from '../../streams/raft/wire/message.js'
 import { SimulatedPort } from '../../streams/testing/app/cluster/port.js'
 import { founders } from '../../streams/testing/app/cluster/replica.js'
 import { Process, ProcessGate, randomFor, type Run } from '../../streams/testing/app/runtime/process.js'
 import { SimulatedDisk } from '../../streams/testing/simulate/simulatedDisk.js'
+import { withThinLinks } from '../../streams/testing/simulate/thinLinks.js'
 import type { OpenShop, Release, Shop } from './application.js'
 
 interface Surroundings {
   readonly run: Run
   readonly network: MemoryNetwork
   readonly openShop: OpenShop
+  readonly hasSmallFiles: boolean
   readonly onElected: () => void
 }
 
 /** The files are small, so that a lack of space or of descriptors shows within a few commands. */
 const fileSizes = { segmentBytes: 4_096, growBytes: 1_024 }
+const usualSyncMs = { min: 1, max: 4 }
 const secret = 'No simulated port asks for this secret.'
 
 /** A machine with its disk and its clock. No supervisor restarts its replica, because that could hide a stuck one. */
@@ -29,6 +34,9 @@ export class Host {
   hasDescriptors = true
   hasRoomForSnapshots = true
   clockErrorMs = 0
+  /** The bandwidth of each link to this machine. */
+  megabitsPerSecond = Infinity
+  threadPoolWaitMs = 0
   /** Null unless its replica is open. */
   shop: Shop | null = null
   private readonly directory = new SimulatedDirectory()
@@ -40,7 +48,12 @@ export class Host {
     private readonly around: Surroundings,
   ) {
     const gate = new ProcessGate(around.run.time.application, (work) => this.process?.enter(work))
-    this.disk = new SimulatedDisk(gate, randomFor(around.run.seed, `disk of ${id}`), { writeMs: { min: 1, max: 4 } })
+    this.disk = new SimulatedDisk(gate, randomFor(around.run.seed, `disk of ${id}`), { writeMs: usualSyncMs })
+  }
+
+  /** Null makes the disk fast again. */
+  setSyncMs(ms: number | null): void {
+    this.disk.setFaults({ writeMs: ms === null ? usualSyncMs : { min: ms, max: ms } })
   }
 
   /** Runs `work` as code of the replica's process. Null if no replica is open. */
@@ -67,10 +80,15 @@ export class Host {
 
   private async open(process: Process, release: Release): Promise<void> {
     const { id, isApplying$ } = this
-    const { run, network, openShop, onElected } = this.around
+    const { run, openShop, hasSmallFiles, onElected } = this.around
     const { scheduler, random } = process
-    const port = new SimulatedPort(id, id, process, scheduler, { network, observer: { unreachable: 0 } })
-    const platform = { port, disk: { ...fileSizes, fileSystem: this.mount(process), scheduler }, stall$: NEVER }
+    const poolJob$ = defer(() => (this.threadPoolWaitMs === 0 ? EMPTY : timer(this.threadPoolWaitMs, scheduler)))
+    const platform = {
+      port: this.portOf(process),
+      poolJob$,
+      disk: { ...(hasSmallFiles && fileSizes), fileSystem: this.mount(process), scheduler },
+      stall$: NEVER,
+    }
     const log: ReplicaOptions['log'] = ({ level, message }) =>
       level === 'info' ? run.story.tell(id, message) : run.story.warn(id, message)
     const { snapshots } = release
@@ -81,6 +99,17 @@ export class Host {
       run.story.tell(id, `has stopped: ${reason._tag}`)
       process.after(0, () => this.kill())
     })
+  }
+
+  private portOf(process: Process): PeerPort {
+    const { scheduler } = process
+    const port = new SimulatedPort(this.id, this.id, process, scheduler, { network: this.around.network, observer: { unreachable: 0 } })
+    const links = { bytesPerMs: () => 125 * this.megabitsPerSecond, sizeOf: messageByteLength, scheduler }
+    return {
+      address: () => port.address(),
+      probe: (address, status) => port.probe(address, status),
+      network: (...parts) => withThinLinks(port.network(...parts), links),
+    }
   }
 
   private mount(process: Process): FileSystem {

@@ -16,4 +16,9 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan noRoomForSnapshot@all',
   'scan unreadable@all',
   'scan cut@lower-higher',
+  'store busyThreadPool',
+  'scan syncsOf3s',
+  'store largeCommands',
+  'scan thinSnapshot',
+  'scan longRoundTrip',
 ].map(sceneNamed)

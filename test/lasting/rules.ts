@@ -9,6 +9,8 @@ export const rules = [
   'lead rests',
   'backs off',
   'commits',
+  'reads',
+  'names the cause',
   'takes commands',
   'takes no commands',
   'may fail',

@@ -3,9 +3,9 @@ import { Time } from '../../streams/testing/app/runtime/time.js'
 import { inVirtualTime } from '../../streams/testing/app/runtime/virtual.js'
 import { Story } from '../../streams/testing/app/story.js'
 import { type Findings, holdFaults, stayHealthy, testPromise } from './courses.js'
-import { isExcepted } from './exceptions.js'
 import { judgeSafety, type Violation } from './rules.js'
 import { positions, type Scene, sceneNamed } from './scenes.js'
+import { slowCourses } from './slowCourses.js'
 import { Stage } from './stage.js'
 
 interface SceneOptions {
@@ -20,7 +20,7 @@ const startsAt = Date.UTC(2030, 0, 1)
 /** Runs a scene such as `store fullDisk@lower fullDisk@higher`, and returns what it violates. */
 export const runScene = async (name: string, { seed = 1, onStory }: SceneOptions = {}): Promise<ReadonlyArray<Violation>> => {
   const scene = sceneNamed(name)
-  const first = await runCourse(scene, seed, scene.faults.length + scene.linkFaults.length === 0 ? stayHealthy : holdFaults)
+  const first = await runCourse(scene, seed, courseOf(scene))
   const { promise } = first
   const violations = [...first.violations]
   onStory?.(first.lines)
@@ -32,7 +32,12 @@ export const runScene = async (name: string, { seed = 1, onStory }: SceneOptions
       onStory?.(kill.lines.filter((line) => Number.parseFloat(line) >= promise.at / 1_000))
       if (kill.violations.length > 0) break
     }
-  return violations.filter(({ rule }) => !isExcepted(scene.name, rule))
+  return violations
+}
+
+const courseOf = ({ slowness, faults, linkFaults }: Scene): ((stage: Stage) => Promise<Findings>) => {
+  if (slowness !== undefined) return slowCourses[slowness]
+  return faults.length + linkFaults.length === 0 ? stayHealthy : holdFaults
 }
 
 const runCourse = async (scene: Scene, seed: number, course: (stage: Stage) => Promise<Findings>) => {

@@ -10,7 +10,13 @@ import { type Codec, json } from '../../streams/raft/wire/codec.js'
 import { heldUp } from '../../streams/testing/app/cluster/replica.js'
 import { type OpenShop, type Order, rightPrice } from './application.js'
 
-type Tickets = ReadonlyArray<number>
+type Tickets = ReadonlyArray<number | string>
+
+const sold = (tickets: Tickets, { ticket, padding, keepsPadding }: Order): Tickets => [
+  ...tickets,
+  ticket,
+  ...(keepsPadding === true ? [padding] : []),
+]
 
 const plain = json<Tickets>()
 
@@ -38,7 +44,7 @@ const serverHeldUpBy =
 
 export const openScanShop: OpenShop = async ({ platform, options, release, isApplying$ }) => {
   const codec = release.refusesState === true ? refusing : plain
-  const machine = scanMachine((tickets: Tickets, { ticket }: Order): Tickets => [...tickets, ticket], [], { codec })
+  const machine = scanMachine(sold, [], { codec })
   const withMachine = { ...options, stateMachine: { ...machine, createServer: serverHeldUpBy(isApplying$) } }
   const server = (await openRaftOn(platform, withMachine)) as unknown as ScanRaft<Order, Tickets> & Replica
   return {
@@ -49,6 +55,6 @@ export const openScanShop: OpenShop = async ({ platform, options, release, isApp
       await server.propose(order).result()
       return { price: rightPrice, isFromOutvoted: false }
     },
-    soldTickets: () => present(server.value$) ?? [],
+    soldTickets: () => present(server.value$)?.filter((ticket) => typeof ticket === 'number') ?? [],
   }
 }

@@ -25,12 +25,27 @@ interface LinkFault {
 
 type Fault = ReplicaFault | LinkFault
 
+/** Slowness that needs a course of its own, such as a deployment or a large command. */
+const slownesses = [
+  'syncsOf350ms',
+  'syncsOf3s',
+  'oneFastDisk',
+  'busyThreadPool',
+  'largeCommands',
+  'bursts',
+  'thinSnapshot',
+  'slowSnapshot',
+  'longRoundTrip',
+] as const
+export type Slowness = (typeof slownesses)[number]
+
 export interface Scene {
   /** For example `store fullDisk@leader cut@lower-higher`, or `scan dead@all withoutReports`. */
   readonly name: string
   readonly kind: Kind
   readonly faults: ReadonlyArray<ReplicaFault>
   readonly linkFaults: ReadonlyArray<LinkFault>
+  readonly slowness?: Slowness
   /** False if the network drops the reports of conditions, as if all followers ran 0.6.0. */
   readonly hasReports: boolean
   /** The pause between two commands at each replica. Null for a cluster at rest. */
@@ -68,6 +83,7 @@ const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
   return [
     { ...sceneOf(kind, [], 'healthy underLoad'), commandEveryMs: 100 },
     { ...sceneOf(kind, [], 'healthy atRest'), commandEveryMs: null },
+    ...slownesses.map((slowness) => ({ ...sceneOf(kind, [], slowness), slowness })),
     ...unwell,
     ...unwell.filter((scene) => scene.faults.some(({ name }) => name !== 'dead')).map(withoutReports),
   ]

@@ -22,7 +22,7 @@ export class Stage {
     readonly scene: Scene,
     private readonly operator: Process,
   ) {
-    this.cluster = new Cluster(operator, scene.kind, scene.hasReports)
+    this.cluster = new Cluster(operator, scene)
     this.customers = new Customers(this.cluster)
     this.dashboard = new Dashboard(this.cluster)
     const leader = oneOf(operator.random, this.cluster.hosts)

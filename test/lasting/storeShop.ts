@@ -19,7 +19,10 @@ interface Desk {
   /** Bytes cannot be frozen, so a test can damage them as faulty memory would. */
   price: Uint8Array
   tickets: number[]
+  padding: string
 }
+
+const Order = t.intersection([t.type({ ticket: t.number, padding: t.string }), t.partial({ keepsPadding: t.boolean })])
 
 /** With the default, each scene would wait a minute for a verdict. */
 const hashCheckMs = 5_000
@@ -28,8 +31,9 @@ const isDisputed = (check: HashCheck | null, id: string): boolean =>
   check !== null && check.replicas.every((one) => one.hasReported && (one.id !== id || one.standing !== 'Sound'))
 
 const deskOf = (name: string, mustStop: () => boolean) => {
-  const initial: Desk = { price: Uint8Array.of(rightPrice), tickets: [] }
-  const sold = reducer(t.type({ ticket: t.number, padding: t.string }), (desk: Desk, { ticket }) => {
+  const initial: Desk = { price: Uint8Array.of(rightPrice), tickets: [], padding: '' }
+  const sold = reducer(Order, (desk: Desk, { ticket, padding, keepsPadding }) => {
+    if (keepsPadding === true) desk.padding = padding
     desk.tickets.push(ticket)
     return answer({ price: desk.price[0]!, isFromOutvoted: mustStop() })
   })

@@ -36,6 +36,8 @@ const causesOfLag: ReadonlyArray<ConditionTag> = [
   'DiskStalled',
   'NoRoomForSnapshot',
   'HungStateMachine',
+  'BusyThreadPool',
+  'SlowDisk',
   'NoCommits',
 ]
 

@@ -99,7 +99,7 @@ export const followerConditions = (state: AutopilotState): ReadonlyArray<Conditi
 
 const followerStalled = (ids: ReadonlyArray<NodeId>): Condition => ({
   _tag: 'FollowerStalled',
-  message: `The leader hears ${namesText(ids)}, but no new entry is stored there. Check the disk and the state machine there.`,
+  message: `The leader hears ${namesText(ids)}, but no new entry is stored there. Check the disk and the state machine there, and the bandwidth of the link.`,
 })
 
 const linkCut = (cuts: ReadonlyArray<string>): Condition => ({

@@ -1,8 +1,11 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RaftEvent } from '../event.js'
-import type { Message, Propose, ProposeReply } from '../messages.js'
-import type { LastPropose } from '../state/forwarded.js'
+import type { NodeId } from '../ids.js'
+import type { AppendEntries, Message, Propose, ProposeReply } from '../messages.js'
+import type { Settings } from '../settings.js'
+import type { Forwarded, LastPropose } from '../state/forwarded.js'
 import { type LeaderDraft, leaderOf, leads, type Server, type ServerDraft } from '../state/server.js'
+import { transferMs } from '../thinLink.js'
 import { refuse } from './followers.js'
 import { appendCommands } from './leaders.js'
 import { nextMessage, scheduleFlush } from './shared.js'
@@ -27,7 +30,8 @@ export const forward = (
   if (role.forwarded !== undefined)
     return [{ _tag: 'Refused', request, appended: 0, refusal: { _tag: 'Overloaded', limit: 'maxProposals' } }]
   const seq = nextMessage(server)
-  server.role = role.forwarding({ request, seq, count: commands.length, sentAt: at })
+  const uploadMs = settings.tolerateSlowness === true ? transferMs(commands.reduce((bytes, { length }) => bytes + length, 0)) : 0
+  server.role = role.forwarding({ request, seq, count: commands.length, sentAt: at + uploadMs })
   const message = { _tag: 'Propose', from: id, to: role.leader, seq, term: currentTerm, heard: server.counters.heard, commands } as const
   return [{ _tag: 'Send', after: null, message }]
 }
@@ -76,10 +80,28 @@ export const isForwarding = ({ role }: ServerDraft): boolean => role._tag === 'F
 export const giveUpForwarded = (server: ServerDraft, message: Message, at: number): Decisions => {
   const { role, settings } = server
   if (message._tag !== 'AppendEntries' || role._tag !== 'Follower' || role.forwarded === undefined) return []
-  const { request, sentAt } = role.forwarded
-  if (at - sentAt <= settings.electionTimeoutMs.max) return []
+  const forwarded = behindEntries(role.forwarded, message, settings, at)
+  if (forwarded !== role.forwarded) server.role = role.forwarding(forwarded)
+  if (at - forwarded.sentAt <= settings.electionTimeoutMs.max) return []
   server.role = role.forwarding()
-  return [{ _tag: 'Unanswered', request }]
+  return [{ _tag: 'Unanswered', request: forwarded.request }]
+}
+
+/** The answer may be queued behind entries, so their time on the link does not count. One window of them can be ahead. */
+const behindEntries = (forwarded: Forwarded, { entries }: AppendEntries, settings: Settings, at: number): Forwarded => {
+  const { sentAt, bytesAhead = 0 } = forwarded
+  if (settings.tolerateSlowness !== true || entries.length === 0 || at <= sentAt || bytesAhead >= settings.maxInflightBytes)
+    return forwarded
+  const bytes = entries.reduce((sum, { command }) => sum + command.length, 0)
+  return { ...forwarded, sentAt: Math.min(at, sentAt + transferMs(bytes)), bytesAhead: bytesAhead + bytes }
+}
+
+/** The connection to `peer` has broken. A message that was on it needs no more time for a thin link. */
+export const forwardedMayBeLost = (server: ServerDraft, peer: NodeId, at: number): Decisions => {
+  const { role, settings } = server
+  if (settings.tolerateSlowness !== true || role._tag !== 'Follower' || role.leader !== peer || role.forwarded === undefined) return []
+  server.role = role.forwarding({ ...role.forwarded, sentAt: Math.min(at, role.forwarded.sentAt), bytesAhead: settings.maxInflightBytes })
+  return []
 }
 
 /**

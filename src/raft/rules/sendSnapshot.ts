@@ -108,11 +108,18 @@ export const answeredOtherwise = (leader: LeaderDraft, from: NodeId, re: Message
   if (sending === undefined || sending.chunk === 'Reading') return []
   const { chunk } = sending
   if (chunk !== 'Lost' && re <= (chunk.countsAfter ?? chunk.seq)) return []
-  if (chunk === 'Lost' || chunk.otherAnswers + 1 === maxOtherAnswers) return [readChunk(leader, sending)]
+  if (chunk === 'Lost' || chunk.otherAnswers + 1 === maxOtherAnswers) return [readChunk(leader, newestIfUnbegun(leader, sending))]
   leader.role = leader.role.withSending(
     sending.with({ chunk: { ...chunk, otherAnswers: chunk.otherAnswers + 1, countsAfter: leader.counters.messages } }),
   )
   return []
+}
+
+/** A follower that was away would get an outdated snapshot and then the newest, which doubles the time on a thin link. */
+const newestIfUnbegun = ({ settings, log, snapshots: { current } }: LeaderDraft, sending: Sending): Sending => {
+  const isUnbegun = sending.offset === 0 && sending.chunk === 'Lost'
+  const isOutdated = current !== null && sending.base.index < log.base.index
+  return settings.tolerateSlowness === true && isUnbegun && isOutdated ? new Sending(sending.to, current, log.base, 0, 'Reading') : sending
 }
 
 /** The connection is broken, and the chunk may be lost with it. */

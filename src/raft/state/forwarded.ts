@@ -7,8 +7,10 @@ export interface Forwarded {
   readonly seq: MessageSeq
   /** The number of commands. */
   readonly count: number
-  /** The time of sending, in milliseconds of this server's clock. */
+  /** The time of sending on this server's clock. With `tolerateSlowness`, it moves by the time that a thin link needs. */
   readonly sentAt: number
+  /** The bytes of entries that have arrived since, and for which `sentAt` has moved. */
+  readonly bytesAhead?: number
 }
 
 /** The newest message with proposals that a leader has answered, for one follower. An older message may be a copy. */

@@ -1,3 +1,4 @@
+import { tap } from 'rxjs'
 import { maxFirstMessage } from '../../../src/raft/ids.js'
 import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
@@ -9,6 +10,7 @@ import type { Sink } from '../loop/sink.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { heartbeat } from '../sinks/heartbeat.js'
+import { awaitingVotes } from './awaitingVotes.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from './config.js'
 import type { LifecycleOptions } from './lifecycle.js'
@@ -27,20 +29,21 @@ export const serverLoop =
   (recovered, storage) => {
     const { options, snapshots, tuning, step, observed, scheduler } = config
     const initial = firstState(config, recovered)
+    const votes = awaitingVotes(config)
     observed.state$.next(initial)
     return raft(givenAway(initial), {
       step,
-      timers: timersOf(config),
+      timers: timersOf(config, votes.isPatient),
       sinks: clients.sinks,
       stateMachine: machine.sinks,
       storage: { ...storage, maxWaitingSends: tuning.maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       network: options.network,
       user: observed.user(initial, clients.constants, options.answer !== undefined),
-      beside: besideRaft.reduce(bothBeside),
+      beside: [...besideRaft, votes].reduce(bothBeside),
       rejected: observed.onRejected,
       maxEffectsPerTurn: tuning.maxEffectsPerTurn,
       scheduler,
-    })
+    }).pipe(tap(votes.onStep))
   }
 
 const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerConfig<C, R>, recovered: Recovered): Server => {
@@ -49,7 +52,13 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
   return step === checkedStep ? restarted : frozen(restarted)
 }
 
-const timersOf = <C, R>({ options, tuning, wiring: { isPatient }, random, scheduler }: ServerConfig<C, R>): ReadonlyArray<Sink> => [
-  electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
-  heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
-]
+const timersOf = <C, R>(
+  { options, tuning, wiring, random, scheduler }: ServerConfig<C, R>,
+  awaitsVotes: () => boolean,
+): ReadonlyArray<Sink> => {
+  const isPatient = (): boolean => wiring.isPatient?.() === true || awaitsVotes()
+  return [
+    electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
+    heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient: wiring.isPatient }),
+  ]
+}

@@ -1,4 +1,5 @@
 import { Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
+import { utf8Length } from '../../../src/platform.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { type BatchKey, encodeRequest, hashOfBatch, isSameBatch } from '../../../src/store/log/entry.js'
 import type { BatchResult, StoreResult } from '../../../src/store/log/replica.js'
@@ -18,6 +19,10 @@ export interface SubmitOptions {
   /** The results of the entries that this replica applies. */
   readonly result$: Observable<StoreResult>
   readonly send: (leader: NodeId, text: string) => void
+  /** The further time that this many bytes may need on their way to that leader. Default: none. */
+  readonly uploadMs?: (leader: NodeId, bytes: number) => number
+  /** Emits the servers to which messages may have been lost. */
+  readonly unreachable$?: Observable<NodeId>
   /** The wait before a batch is sent to the same leader again. It doubles up to three times. */
   readonly resendMs: number
   readonly scheduler: SchedulerLike
@@ -37,6 +42,7 @@ export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
   /** The batches without a result, by their sessions. Three subscriptions serve them all. */
   const waiting = new Map<number, ReadonlyArray<Submission>>()
   const all = (): ReadonlyArray<Submission> => [...waiting.values()].flat()
+  const unanswered = { bytes: 0 }
   let route: Route | null = null
 
   route$.subscribe((next) => {
@@ -45,6 +51,9 @@ export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
   })
   restored$.subscribe(() => {
     for (const submission of all()) submission.sendAfterSnapshot(route)
+  })
+  options.unreachable$?.subscribe((peer) => {
+    if (peer === route?.leader) for (const submission of all()) submission.endUpload()
   })
   result$.subscribe((answered) => {
     if (answered._tag !== 'Answered') return
@@ -55,7 +64,7 @@ export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
   return (sent, onAttempt) =>
     new Observable((subscriber) => {
       const { session } = sent
-      const submission = new Submission({ ...sent, hash: hashOfBatch(sent) }, subscriber, onAttempt, options)
+      const submission = new Submission({ ...sent, hash: hashOfBatch(sent) }, subscriber, onAttempt, options, unanswered)
       waiting.set(session, [...(waiting.get(session) ?? []), submission])
       subscriber.add(() => {
         const others = waiting.get(session)!.filter((other) => other !== submission)
@@ -72,25 +81,52 @@ class Submission {
   #firstTerm: number | null = null
   #mayBeApplied = false
   #timer: Subscription | undefined
+  #bytes = 0
+  /** Starts the wait for a result. Null unless the batch may still be on the link. */
+  #afterUpload: (() => void) | null = null
 
   constructor(
     readonly batch: SentBatch & BatchKey,
     private readonly subscriber: Subscriber<ExecutionResult>,
     private readonly onAttempt: OnAttempt | undefined,
     private readonly options: SubmitOptions,
-  ) {}
+    /** The size of all batches without a result. They share one link. */
+    private readonly unanswered: { bytes: number },
+  ) {
+    subscriber.add(() => (unanswered.bytes -= this.#bytes))
+  }
 
   send(route: Route | null, tries = 0): void {
     const { batch, subscriber, onAttempt } = this
-    const { send, resendMs, scheduler } = this.options
+    const { send, resendMs, uploadMs } = this.options
     this.#timer?.unsubscribe()
+    this.#afterUpload = null
     if (subscriber.closed) return
     if (route === null) return this.#firstTerm === null ? onAttempt?.(false) : undefined
     this.#firstTerm ??= route.term
-    this.#timer = scheduler.schedule(() => this.send(route, tries + 1), resendMs << Math.min(tries, 3))
-    subscriber.add(this.#timer)
+    const text = encodeRequest(route.term === this.#firstTerm ? batch : { ...batch, isRetry: true })
+    const bytes = utf8Length(text)
+    this.unanswered.bytes += bytes - this.#bytes
+    this.#bytes = bytes
+    const onLinkMs = uploadMs?.(route.leader, this.unanswered.bytes) ?? 0
+    this.#afterUpload = () => this.#wait(resendMs << Math.min(tries, 3), () => this.send(route, tries + 1))
+    // The usual wait covers a short upload.
+    if (2 * onLinkMs > resendMs) this.#wait(onLinkMs, () => this.endUpload())
+    else this.endUpload()
     onAttempt?.(true)
-    send(route.leader, encodeRequest(route.term === this.#firstTerm ? batch : { ...batch, isRetry: true }))
+    send(route.leader, text)
+  }
+
+  /** The batch has had its time on the link, or the link has broken. */
+  endUpload(): void {
+    this.#afterUpload?.()
+    this.#afterUpload = null
+  }
+
+  #wait(ms: number, then: () => void): void {
+    this.#timer?.unsubscribe()
+    this.#timer = this.options.scheduler.schedule(then, ms)
+    this.subscriber.add(this.#timer)
   }
 
   /** This replica sees every entry of the batch, and the first one answers. Only a snapshot can hide one. */

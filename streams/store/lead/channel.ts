@@ -3,6 +3,7 @@ import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
+import { transferMs } from '../../../src/raft/thinLink.js'
 import type { ReceivedBatch } from '../../../src/store/lead/inflight.js'
 import { decodeRequest } from '../../../src/store/log/entry.js'
 import { Hot } from '../../base/rx/hotInternals.js'
@@ -19,6 +20,9 @@ export interface BatchChannel extends Beside {
   readonly request$: Observable<ReceivedBatch>
   /** Sends the JSON of a batch. */
   readonly send: (leader: NodeId, text: string) => void
+  /** The time that this many bytes may need on a thin link to that leader. */
+  readonly uploadMs: (leader: NodeId, bytes: number) => number
+  readonly unreachable$: Observable<NodeId>
 }
 
 const mark = new Uint8Array(0)
@@ -26,6 +30,7 @@ const mark = new Uint8Array(0)
 export const createBatchChannel = (server: () => Server | null): BatchChannel => {
   const message$ = new Hot<Message>()
   const request$ = new Hot<ReceivedBatch>()
+  const unreachable$ = new Hot<NodeId>()
   const receive = (from: NodeId, text: string): void => {
     // The text becomes one line of an entry.
     const batch = text.includes('\n') ? null : decodeRequest(text)
@@ -34,6 +39,11 @@ export const createBatchChannel = (server: () => Server | null): BatchChannel =>
   return {
     message$,
     request$,
+    unreachable$,
+    uploadMs: (to, bytes) => {
+      const { id, settings } = server()!
+      return to !== id && settings.tolerateSlowness === true ? transferMs(bytes) : 0
+    },
     send: (to, text) => {
       const { id, currentTerm: term, counters } = server()!
       if (to === id) receive(id, text)
@@ -49,6 +59,7 @@ export const createBatchChannel = (server: () => Server | null): BatchChannel =>
         })
     },
     takes: (event) => {
+      if (event._tag === 'Unreachable') unreachable$.next(event.peer)
       if (event._tag !== 'Received' || event.message._tag !== 'Propose' || event.message.commands[0]?.length !== 0) return false
       const { from, term, commands } = event.message
       const current = server()

@@ -1,5 +1,6 @@
 import { before as previous, type NodeId } from '../../../src/raft/ids.js'
 import { isDiskStalled } from '../../../src/raft/rules/stalledDisk.js'
+import { isNamed } from '../../../src/raft/state/configuration.js'
 import { isCopy, lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
@@ -7,6 +8,7 @@ import { checkLimits } from '../limit.js'
 import type { Check, CheckOf } from './checker.js'
 import { votesIn } from './majority.js'
 import { Moved } from './moved.js'
+import { VoteWaits } from './voteWaits.js'
 
 /*
  * §5.2: "If a follower receives no communication over a period of time called the election timeout, then it assumes
@@ -58,6 +60,7 @@ const stepsAllowed = 3
 /**
  * Liveness: each server stands in time. A server that has neither voted nor heard a leader for longer than
  * `longestMs` has asked for votes. A server that was paused may be late, but it does not go on without an election.
+ * With `tolerateSlowness`, the time counts from the end of a wait for votes that are known to be slow.
  *
  * @example
  * server.inspect$.pipe(checking(standsInTime(() => 600))).subscribe(({ message }) => alarm(message))
@@ -66,19 +69,21 @@ const stepsAllowed = 3
 export const standsInTime = (longestMs: (id: NodeId) => number): CheckOf => {
   return (): Check => {
     const timers = new Map<NodeId, { began: number; last: number; late: number }>()
+    const voteWaits = new VoteWaits()
     return {
       name: 'a server that has no leader stands after its longest election timeout at the latest (§5.2)',
       moved: Moved.started | Moved.timers | Moved.received | Moved.durable | Moved.roleOrSnapshots | Moved.applied,
       see: (step) => {
         const { at, after } = step
         const { id, role } = after
+        const waitedUntil = voteWaits.see(step)
         if (role._tag === 'Leader') return null // Its timer begins when it steps down.
         const timer = timers.get(id)
         if (timer === undefined) checkLimits({ longestMs: longestMs(id) })
         // A server without a vote waits for a leader, however long (§6). A server with a hanging disk does so too.
         const waits = !mustStand(after) || isDiskStalled(after, at)
         if (timer === undefined || beginsTimer(step) || waits) timers.set(id, { began: at, last: at, late: 0 })
-        else if (at - timer.began > longestMs(id) && at > timer.last) {
+        else if (at - Math.max(timer.began, waitedUntil) > longestMs(id) && at > timer.last) {
           timer.last = at
           if (++timer.late > stepsAllowed)
             return `${id} has heard no leader for ${at - timer.began} ms, and does not stand; its longest election timeout is ${longestMs(id)} ms`
@@ -111,7 +116,7 @@ const beginsTimer = (step: Inspection): boolean => {
   const { event, before, after, effects } = step
   // After a pause the timers begin again (thesis §6.4.1).
   if (event._tag === 'Started' || event._tag === 'Paused') return true
-  if (stands(step)) return true
+  if (stands(step) || hearsBytesOfLeader(step)) return true
   if (event._tag === 'ElectionTimedOut') return event.generation === before.counters.electionTimer
   if (before.role !== after.role) {
     if (before.role._tag === 'Leader' && after.role._tag !== 'Leader') return true
@@ -133,4 +138,12 @@ const hearsLeader = ({ event, before, after: { role, currentTerm } }: Inspection
   if (run !== null && last !== null && isCopy(run, last)) return false
   const isOfLeader = message._tag === 'AppendEntries' || message._tag === 'InstallSnapshot'
   return isOfLeader && role._tag === 'Follower' && role.leader === message.from && currentTerm === message.term
+}
+
+const hearsBytesOfLeader = ({ event, before: { role, settings, counters, lastRuns, log } }: Inspection): boolean => {
+  if (event._tag !== 'RunHeard' || event.isArriving !== true || settings.tolerateSlowness !== true) return false
+  const { id, incarnation, run } = event.heard
+  const last = lastRunOf(lastRuns, id, incarnation)
+  const isBelieved = isNamed(log.configuration, id, incarnation) && (last === null || !isCopy(run, last))
+  return isBelieved && role._tag === 'Follower' && role.leader === id && counters.leaderEndedAt === null
 }

@@ -21,12 +21,12 @@ export const Moved = {
   received: 128,
   /** Any part of the role, or the snapshots. */
   roleOrSnapshots: 256,
-  /** The election timer fired, the process was paused, or that of another server ended: timers begin again. */
+  /** Timers may begin again: one fired, this process paused, another one ended, or a long message is arriving. */
   timers: 512,
 } as const
 
-const movedByEvent = ({ _tag }: Inspection['event']): number => {
-  switch (_tag) {
+const movedByEvent = (event: Inspection['event']): number => {
+  switch (event._tag) {
     case 'Received':
       return Moved.received
     case 'Started':
@@ -35,6 +35,8 @@ const movedByEvent = ({ _tag }: Inspection['event']): number => {
     case 'Ended':
     case 'Paused':
       return Moved.timers
+    case 'RunHeard':
+      return event.isArriving === true ? Moved.timers : 0
     default:
       return 0
   }

@@ -20,6 +20,8 @@ export interface Startable {
 export interface SimulationContext {
   readonly scheduler: VirtualScheduler
   readonly network: MemoryNetwork
+  /** True while a fault has reserved this. */
+  readonly isClaimed: (what: string) => boolean
   readonly conditions: Conditions
   readonly observer: Observer
   readonly serve: Serve

@@ -146,6 +146,8 @@ export class SimulatedCluster implements SimulationContext {
     return this.machines[ordinalOf(id) - 1]!
   }
 
+  readonly isClaimed = (what: string): boolean => this.claims.has(what)
+
   /**
    * Reserves something that only one fault at a time may have. Returns the function that releases it; null if it is
    * taken.

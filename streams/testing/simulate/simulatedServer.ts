@@ -1,5 +1,7 @@
 import type { Subscription } from 'rxjs'
 import type { Incarnation, NodeId } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import type { Network } from '../../raft/network/network.js'
 import type { Raft, StopReason } from '../../raft/server/createRaft.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import type { Inspection } from '../../raft/loop/run.js'
@@ -7,6 +9,7 @@ import { seeded } from '../random.js'
 import { Applier } from './applier.js'
 import type { SimulationContext } from './context.js'
 import { type Range, whole } from './random.js'
+import { withThinLinks } from './thinLinks.js'
 import { Gate } from './gate.js'
 import type { DiskFaults, DiskOwner, MachineDisk } from './machineDisk.js'
 import { MonotonicClock } from './monotonicClock.js'
@@ -19,6 +22,9 @@ const afterFailureMs = 100
 
 /** The time on the clock when a process begins: up to twelve days. */
 const clockBeginsAtMs: Range = { min: 0, max: 2 ** 30 }
+
+const hasContent = (message: Message): boolean =>
+  message._tag === 'AppendEntries' ? message.entries.length > 0 : message._tag === 'InstallSnapshot' || message._tag === 'Propose'
 
 /**
  * A machine under one name, with the disk, clock and process of its server, and their faults. It stays while the
@@ -97,7 +103,7 @@ export class SimulatedServer {
   start(): void {
     if (this.isUp || !this.isInUse) return
     const { clock, applier, gate } = this
-    const { serve, network, conditions, observer } = this.context
+    const { serve, conditions, observer } = this.context
     const { snapshotEvery, tuning, firstPriority } = conditions
     this.starts++
     this.suspendedAt = null
@@ -108,7 +114,7 @@ export class SimulatedServer {
       ...tuning,
       stateMachineVersion: this.release,
       id: this.id,
-      network: network.join(this.id),
+      network: this.joinNetwork(),
       storage: this.disk,
       scheduler: clock,
       random: seeded(Math.floor(this.random() * 2 ** 32)),
@@ -128,6 +134,17 @@ export class SimulatedServer {
         if (_tag !== 'Killed' && _tag !== 'Closed' && this.raft === raft) observer.attempt(() => raft.kill())
       })
       return other
+    })
+  }
+
+  /** With `tolerateSlowness`, all links are thin during the fault `slowLink`. A message with content then takes 0.7 s. */
+  private joinNetwork(): Network {
+    const { network, conditions, isClaimed } = this.context
+    if (conditions.tuning.tolerateSlowness !== true) return network.join(this.id)
+    return withThinLinks(network.join(this.id), {
+      bytesPerMs: () => (isClaimed('slowLink') ? 125 : Infinity),
+      sizeOf: (message) => (hasContent(message) ? 87_500 : 0),
+      scheduler: this.gate,
     })
   }
 

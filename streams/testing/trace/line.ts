@@ -151,7 +151,7 @@ const TraceEvent = t.union([
   t.type({ _tag: t.literal('SnapshotStored'), ref: index, size: index }),
   t.type({ _tag: t.literal('SnapshotRefused'), ref: index }),
   t.type({ _tag: t.literal('ChunkRead'), peer: name, ref: index, offset: index, data: bytes }),
-  t.type({ _tag: t.literal('RunHeard'), heard: TraceLastRun }),
+  t.intersection([t.type({ _tag: t.literal('RunHeard'), heard: TraceLastRun }), t.partial({ isArriving: t.literal(true) })]),
   t.intersection([t.type({ _tag: t.literal('Ended'), peer: name }), t.partial({ waits: t.literal(true) })]),
   t.type({ _tag: t.literal('Unreachable'), peer: name }),
 ])

@@ -45,6 +45,7 @@ import { shardUsers } from './shardUsers.js'
 import { spoiledMap } from './spoiledMap.js'
 import { shortLife } from './shortLife.js'
 import { simulator } from './simulator.js'
+import { slowClusters } from './slowClusters.js'
 import { store } from './store.js'
 import { stranger } from './stranger.js'
 import { streams } from './streams.js'
@@ -125,6 +126,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   shardMoves,
   dividing,
   simulator,
+  slowClusters,
   service,
   formerLeaders,
   replicatedStore,

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { firstValueFrom, NEVER, VirtualTimeScheduler } from 'rxjs'
+import { firstValueFrom, EMPTY, NEVER, VirtualTimeScheduler } from 'rxjs'
 import { present } from '../../../streams/base/rx/present.js'
 import { openStoreOn } from '../../../streams/open/open.js'
 import { SimulatedDirectory } from '../../../streams/raft/storage/simulated/simulatedDirectory.js'
@@ -93,7 +93,13 @@ export class Machine {
     }
     const log = ({ level, message }: { level: string; message: string }) =>
       void (level !== 'info' && !message.startsWith('Founding') && this.warnings.push(message))
-    const platform = { storeOf: watchedStore, stall$: NEVER, port: port as never, disk: { fileSystem, scheduler, growBytes: 4_096 } }
+    const platform = {
+      storeOf: watchedStore,
+      stall$: NEVER,
+      poolJob$: EMPTY,
+      port: port as never,
+      disk: { fileSystem, scheduler, growBytes: 4_096 },
+    }
     const place = { id: 'n1', peers: 'local', data: simulatedPath, recorderBytes: 0 }
     const store = await this.settle(openStoreOn(platform, { ...place, slices: { notes }, scheduler, log, ...options }))
     const read = () => this.settle(store.read((state) => state.notes))

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { NEVER, of, Subject, VirtualTimeScheduler } from 'rxjs'
+import { delay, NEVER, of, Subject, VirtualTimeScheduler } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { StoreResult } from '../../../src/store/log/replica.js'
 import { createSubmitter } from '../../../streams/store/dispatch/submit.js'
@@ -18,4 +18,25 @@ it('a result answers each waiting try of its batch, and no other batch of its se
   expect(answered).toEqual(['first', 'retry'])
   result$.next({ _tag: 'Answered', batch: batches.next, result: { _tag: 'DifferentCommand' } })
   expect(answered).toEqual(['first', 'retry', 'next'])
+})
+
+it.each([
+  ['n2', [0, 5_100]],
+  ['n1', [0, 1_100]],
+])('a large batch is resent after its upload, which ends early if the leader is unreachable (%s is)', (peer, expected) => {
+  const scheduler = new VirtualTimeScheduler(undefined, 6_000)
+  const sentAt: number[] = []
+  const submit = createSubmitter({
+    route$: of({ leader: nodeId('n1'), term: 1 }),
+    restored$: NEVER,
+    result$: NEVER,
+    unreachable$: of(nodeId(peer)).pipe(delay(1_000, scheduler)),
+    uploadMs: () => 5_000,
+    send: () => sentAt.push(scheduler.now()),
+    resendMs: 100,
+    scheduler,
+  })
+  submit({ _tag: 'Reduce', session: 1, serial: 0, commands: [] }).subscribe()
+  scheduler.flush()
+  expect(sentAt).toEqual(expected)
 })

@@ -96,6 +96,7 @@ class Call {
       this.counts.bytesIn += chunk.length
       const reason = this.reader.push(chunk, (type, payload) => this.onFrame(type, payload))
       if (reason !== null) this.refuse({ code: 'frame', reason })
+      else this.servers?.arriving(this.reader.unfinishedMessage)
     })
     this.socket.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNREFUSED') session.ends.refused(peer)

@@ -108,7 +108,7 @@ class Conversation {
     const { caller, session } = this
     if (caller !== null) session.counts.of(caller.from).bytesIn += chunk.length
     const reason = this.reader.push(chunk, (type, payload) => this.onFrame(type, payload))
-    if (reason === null) return
+    if (reason === null) return this.servers?.arriving(this.reader.unfinishedMessage)
     this.refuse('frame', this.caller === null ? `${reason} before a hello: this port is for rxraft servers` : reason)
   }
 

@@ -125,6 +125,12 @@ export class FrameReader {
   /** `maxBytes` is the largest length. It may change between two frames. */
   constructor(public maxBytes: number) {}
 
+  /** The payload of the message that has begun to arrive. Only its group and its length can be read yet. */
+  get unfinishedMessage(): Uint8Array | null {
+    const { frame, filled } = this
+    return frame?.[0] === frameType.message && filled > groupBytes ? frame.subarray(1) : null
+  }
+
   /** Gives `onFrame` all frames that `chunk` completes. Answers null, or why the chunk is not valid. */
   push(chunk: Uint8Array, onFrame: OnFrame): string | null {
     let at = 0

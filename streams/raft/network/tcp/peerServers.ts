@@ -1,6 +1,7 @@
 import type { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import type { Run } from '../../../../src/raft/state/runs.js'
 import { differingConstant, type SharedConstants } from '../constants.js'
+import { Backlog } from '../backlog.js'
 import { admit } from '../inbound.js'
 import type { NetworkUser } from '../network.js'
 import { readAnnouncement } from './announcement.js'
@@ -15,6 +16,7 @@ interface PeerServer {
   readonly incarnation: Incarnation
   /** Null for the server of the greeting, whose constants are compared there. */
   readonly constants: SharedConstants | null
+  readonly backlog: Backlog
   run: Run | null
   /** The server here with which it was compared last, and how their constants differ. */
   compared: { readonly user: NetworkUser; readonly different: string | null } | null
@@ -41,7 +43,7 @@ export class PeerServers {
     this.peer = greeting.from
     this.directory = greeting.incarnation
     if (first === null) return
-    this.servers.set(0, { ...first, constants: null, compared: null })
+    this.servers.set(0, { ...first, constants: null, compared: null, backlog: new Backlog(session.settings.scheduler) })
     this.hear(0)
   }
 
@@ -58,6 +60,13 @@ export class PeerServers {
     else if (type === frameType.group) return this.announced(payload)
     else return { code: 'frame', reason: `frame ${type} has no place after the greetings` }
     return null
+  }
+
+  /** Takes the message that a chunk has left unfinished, if there is one. It is a sign of life only for its own group. */
+  arriving(payload: Uint8Array | null): void {
+    if (payload === null) return
+    const group = groupIn(payload)
+    if (group !== null && this.servers.get(group)?.backlog.partArrived(payload.length) === true) this.hear(group, { isArriving: true })
   }
 
   private framed(payload: Uint8Array): HandshakeRejection | null {
@@ -91,6 +100,7 @@ export class PeerServers {
     }
     const event = admit(message, { from: peer, to: session.settings.id, incarnation: server.incarnation, run: server.run })
     if (event._tag === 'Rejected') return { code: 'message', reason: event.reason }
+    if (server.backlog.messageArrived(event.message, message.length)) this.hear(group, { isArriving: true })
     endpoint.emit(event)
     return null
   }
@@ -100,7 +110,7 @@ export class PeerServers {
     if (announcement === null) return { code: 'frame', reason: 'the announcement of a group is not understood' }
     const { group, incarnation, constants, run = null } = announcement
     if (this.servers.size >= maxGroups && !this.servers.has(group)) return { code: 'limit', reason: `it has more than ${maxGroups} groups` }
-    const server: PeerServer = { incarnation, constants, run, compared: null }
+    const server: PeerServer = { incarnation, constants, run, compared: null, backlog: new Backlog(this.session.settings.scheduler) }
     this.servers.set(group, server)
     const endpoint = this.session.endpointOf(group)
     const different = endpoint === undefined || !this.isCaller ? null : this.differing(endpoint, server)
@@ -116,14 +126,14 @@ export class PeerServers {
     this.hear(group)
   }
 
-  private hear(group: number): void {
+  private hear(group: number, sign?: { readonly isArriving: true }): void {
     const { session, peer: id } = this
     const endpoint = session.endpointOf(group)
     const server = this.servers.get(group)!
     const { incarnation, run } = server
     if (run === null || endpoint === undefined || !this.isHeard(endpoint, server)) return
     const heard = { id, incarnation, run }
-    if (!endpoint.knows(heard)) endpoint.emit({ _tag: 'RunHeard', heard })
+    if (sign !== undefined || !endpoint.knows(heard)) endpoint.emit({ _tag: 'RunHeard', heard, ...sign })
   }
 
   private isHeard(endpoint: GroupEndpoint, server: PeerServer): boolean {

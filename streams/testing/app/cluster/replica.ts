@@ -1,4 +1,4 @@
-import { delayWhen, first, NEVER, type Observable, type SchedulerLike } from 'rxjs'
+import { delayWhen, first, EMPTY, NEVER, type Observable, type SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { ArchiveSink } from '../../../open/archive/sink.js'
 import { openStoreOn } from '../../../open/open.js'
@@ -92,5 +92,5 @@ export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
   const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heap: heapOf(Infinity) }
   const archive = release.archive && { ...release.archive, sink: parts.sink }
   const options = { ...defaults, ...release, ...ofMachines, id, archive, log, random, scheduler, ...parts.options }
-  return openStoreOn({ disk, port, stall$: NEVER, storeOf: watchedStore }, options)
+  return openStoreOn({ disk, port, stall$: NEVER, poolJob$: EMPTY, storeOf: watchedStore }, options)
 }

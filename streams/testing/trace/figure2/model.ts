@@ -57,6 +57,7 @@ export interface ThesisSettings {
   readonly stateMachineVersion: number
   readonly holdsVersion: boolean
   readonly oneWayCommits: boolean
+  readonly tolerateSlowness: boolean
 }
 
 /**

@@ -20,6 +20,7 @@ import {
   snapshotTaken,
 } from './snapshots.js'
 import { thesisSettings } from './settings.js'
+import { signOfLife } from './signOfLife.js'
 import { heartbeatDue, isOfNextTerm, stuck } from './thesis.js'
 import { versionsRaised } from './versions.js'
 
@@ -72,8 +73,9 @@ export const happen = (model: Model, server: ModelServer, line: TraceLine): Done
       return done()
     case 'RunHeard': {
       const { id, incarnation, run } = event.heard
-      if (!isOfCopy(server, id, incarnation, run)) learnRun(server, id, incarnation, run)
-      return done()
+      if (isOfCopy(server, id, incarnation, run)) return done()
+      learnRun(server, id, incarnation, run)
+      return event.isArriving === true ? signOfLife(server, id, incarnation, line) : done()
     }
   }
 }

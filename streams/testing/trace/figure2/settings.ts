@@ -17,6 +17,7 @@ export const thesisSettings = ({
   stateMachineVersion,
   holdsVersion,
   oneWayCommits,
+  tolerateSlowness,
 }: TraceEventOf<'Started'>['settings']): ThesisSettings => ({
   preVote: preVote === true,
   checkQuorum: checkQuorum === true,
@@ -25,5 +26,6 @@ export const thesisSettings = ({
   stateMachineVersion: typeof stateMachineVersion === 'number' ? stateMachineVersion : 1,
   holdsVersion: holdsVersion === true,
   oneWayCommits: oneWayCommits === true,
+  tolerateSlowness: tolerateSlowness === true,
   ...(isSpan(electionTimeoutMs) ? electionTimeoutMs : { min: 0, max: 0 }),
 })

@@ -1,0 +1,30 @@
+import { describe, expect, it } from '@jest/globals'
+import { writeSeq } from '../../src/raft/ids.js'
+import { noSlowWrites, stepSlowWrites } from '../../src/raft/slowWrites.js'
+
+/** Each letter is a sample. `f` is a fast write, `-` waits for a write, `p` does so with a busy pool, and `.` is idle. */
+const causesOf = (samples: string) => {
+  const causes = [noSlowWrites.cause]
+  let [state, written, acknowledged] = [noSlowWrites, 0, 0]
+  for (const letter of samples) {
+    if (letter !== '.' && written === acknowledged) written++
+    if (letter === '.' || letter === 'f') acknowledged = written
+    state = stepSlowWrites(state, { written: writeSeq(written), acknowledged: writeSeq(acknowledged), isPoolBusy: letter === 'p' })
+    if (state.cause !== causes.at(-1)) causes.push(state.cause)
+  }
+  return causes.slice(1)
+}
+
+describe('slow writes', () => {
+  it.each([
+    ['a single long write has no condition', '-'.repeat(50), []],
+    ['slow writes between fast ones have no condition', '---.ff'.repeat(20), []],
+    ['four slow writes blame the disk, until fast ones follow', `${'---.'.repeat(4)}ffff`, ['SlowDisk', null]],
+    ['the condition ends after 30 idle seconds', '---.'.repeat(4) + '.'.repeat(301), ['SlowDisk', null]],
+    ['a pool that is busy at every second sample gets the blame', '-p-p.'.repeat(10), ['BusyThreadPool']],
+    ['a pool that never becomes free gets the blame', 'p'.repeat(12), ['BusyThreadPool']],
+    ['one busy sample does not clear a slow disk', `${'---.'.repeat(4)}-pp.---.`, ['SlowDisk']],
+  ])('%s', (_, samples, causes) => {
+    expect(causesOf(samples)).toEqual(causes)
+  })
+})
