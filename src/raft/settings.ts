@@ -13,6 +13,8 @@
  *    than another by more than this. Null: no leases. Needs `checkQuorum`. The same on every server;
  *  - `forwardProposals`: a follower sends the proposals of its clients to the leader. Without it, it refuses them as
  *    `NotLeader`;
+ *  - `fastReads`: a leader answers a follower's question about reads at once if the two are a majority, and up to
+ *    eight rounds of reads overlap. No clock is trusted. Servers may differ, but reads are then slower;
  *  - `oneWayCommits`: a leader tells its followers of a commit before it applies the entry, and they do not answer.
  *    Servers of one cluster may differ;
  *  - `tolerateSlowness`: a server waits for votes that slow disks delay, counts the bytes of a long message as a sign
@@ -43,7 +45,7 @@
  *   diskStallMs: 10_000, leases: { maxClockDrift: 0.1 }, forwardProposals: true, stateMachineVersion: 2, leaderNoop: true,
  *   maxEntriesPerMessage: 1_024, maxBytesPerMessage: 1 << 19, maxInflightMessages: 16, maxInflightBytes: 4 << 20,
  *   maxUncommittedEntries: 10_000, maxUncommittedBytes: 32 << 20, maxUnapplied: 10_000, maxApplying: 1_000,
- *   maxLogBytes: 1 << 30, maxSnapshotChunkBytes: 1 << 18, maxPendingWrites: 1_000,
+ *   maxLogBytes: 1 << 30, maxSnapshotChunkBytes: 1 << 18, maxPendingWrites: 1_000, fastReads: true,
  * })
  */
 export interface Settings {
@@ -53,6 +55,7 @@ export interface Settings {
   readonly diskStallMs: number
   readonly leases: Leases | null
   readonly forwardProposals: boolean
+  readonly fastReads?: boolean
   readonly oneWayCommits?: boolean
   readonly tolerateSlowness?: boolean
   readonly stateMachineVersion: number
@@ -94,6 +97,7 @@ export const defaultSettings: Settings = {
   diskStallMs: 10_000,
   leases: null,
   forwardProposals: false,
+  fastReads: false,
   oneWayCommits: false,
   tolerateSlowness: false,
   stateMachineVersion: 1,

@@ -180,7 +180,7 @@ const handle = (server: ServerDraft, message: Message, incarnation: Incarnation 
     case 'TimeoutNow':
       return receiveTimeoutNow(server, message, at)
     case 'ReadIndex':
-      return receiveReadIndex(server, message)
+      return receiveReadIndex(server, message, incarnation)
     case 'ReadIndexReply':
       return receiveReadIndexReply(server, message)
     case 'Propose':

@@ -164,5 +164,9 @@ const raftOptionsIn = (given: OpenRaftOptions & Partial<Tuning>, { events }: Sit
   warnOfIgnoredRaftOptions(given, events.notice)
   const { leaderWaitMs = Math.max(10_000, 4 * tuned(given).electionTimeoutMs.max) } = given
   whole(0)('leaderWaitMs', leaderWaitMs)
-  return { oneWayCommits: true, ...withDefaults({ forwardProposals: true, tolerateSlowness: true }, othersIn(given)), leaderWaitMs }
+  return {
+    oneWayCommits: true,
+    ...withDefaults({ forwardProposals: true, fastReads: true, tolerateSlowness: true }, othersIn(given)),
+    leaderWaitMs,
+  }
 }

@@ -149,6 +149,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     forgetAfterMs: defaultForgetAfterMs,
     hashCheckMs: defaultHashCheckMs,
     stopIfOutvoted: false,
+    fastReads: true,
     tolerateSlowness: true,
     onTrouble: warn,
     snapshots: {},

@@ -124,6 +124,7 @@ const tables = [
     build: createKvServer,
     works: {
       ...kvTuning,
+      fastReads: true,
       oneWayCommits: true,
       tolerateSlowness: true,
       id: 'n1',

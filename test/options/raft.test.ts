@@ -41,6 +41,7 @@ const tables = [
     build: createRaft,
     works: {
       ...defaultTuning,
+      fastReads: false,
       oneWayCommits: false,
       tolerateSlowness: false,
       id: 'n1',

@@ -1,12 +1,13 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestId } from '../event.js'
-import { type LogIndex, messageSeq, type MessageSeq, type NodeId } from '../ids.js'
+import { type Incarnation, type LogIndex, messageSeq, type MessageSeq, type NodeId } from '../ids.js'
 import type { ReadIndex } from '../messages.js'
-import { quorumValue } from '../quorum.js'
-import { voterSets } from '../state/configuration.js'
+import { isQuorum, quorumValue } from '../quorum.js'
+import type { Settings } from '../settings.js'
+import { isNamed, voterSets } from '../state/configuration.js'
 import { noopEntry } from '../state/entry.js'
 import type { Inflight, Progress } from '../state/progress.js'
-import type { Read } from '../state/reads.js'
+import { maxReadRounds, type Read } from '../state/reads.js'
 import { type LeaderDraft, leaderOf, leads, type ServerDraft } from '../state/server.js'
 import { refuseRead, scheduleFlush } from './shared.js'
 
@@ -22,7 +23,9 @@ export const takeRead = (leader: LeaderDraft, from: NodeId, request: RequestId):
   // Without another voter, the leader itself is the majority.
   if (read.after < answeredByQuorum(leader))
     return [answerRead(leader, read, index), ...(index > leader.commitIndex ? [scheduleFlush] : [])]
-  const others = leader.role.reads.filter((other) => other.from !== from)
+  // At the bound, a follower's question replaces its newest one. The answer then settles both.
+  const replaced = leader.role.reads.filter((other) => other.from === from)[maxReadRounds(leader.settings) - 1]
+  const others = leader.role.reads.filter((other) => other !== replaced)
   leader.role = leader.role.withReads([...others, read])
   return [scheduleFlush]
 }
@@ -68,31 +71,49 @@ export const followerAnswered = (leader: LeaderDraft, from: NodeId, decided: Dec
 }
 
 /**
- * True if this follower must get a request because of reads. One round is in flight at a time, and later reads wait for
- * the next. A follower that has not answered its last heartbeat gets no other one, so a slow follower causes no more
- * messages.
+ * True if this follower must get a request because of reads. With `fastReads`, rounds overlap for a follower whose log
+ * matches, so the newest read gets its round at once. Otherwise later reads wait until the oldest is confirmed. The
+ * unanswered heartbeats are bounded, so a slow follower causes no more messages.
  */
-export const awaitsAnswer = (leader: LeaderDraft, { id, inflight, answered }: Progress): boolean => {
+export const awaitsAnswer = (leader: LeaderDraft, { id, flow, inflight, answered }: Progress): boolean => {
   const { role, log, settings } = leader
-  const [oldest] = role.reads
-  if (oldest === undefined || !voterSets(log.configuration).some((voters) => voters.includes(id))) return false
+  const overlaps = settings.fastReads === true && flow === 'Replicate'
+  const read = role.reads.at(overlaps ? -1 : 0)
+  if (read === undefined || !voterSets(log.configuration).some((voters) => voters.includes(id))) return false
   const last = inflight.at(-1) ?? answered
-  const isAsked = last.seq > oldest.after || answered.seq > oldest.after
-  return !isAsked && inflight.length < settings.maxInflightMessages && !inflight.some(isHeartbeat)
+  const isAsked = last.seq > read.after || answered.seq > read.after
+  if (isAsked || inflight.length >= settings.maxInflightMessages) return false
+  return inflight.filter(isHeartbeat).length < (overlaps ? maxHeartbeats(settings) : 1)
 }
+
+/** There is room for periodic heartbeats beside the rounds, but half of the window stays free for entries. */
+const maxHeartbeats = (settings: Settings): number => Math.min(2 * maxReadRounds(settings), settings.maxInflightMessages / 2)
 
 const isHeartbeat = ({ prevLogIndex, lastIndex }: Inflight): boolean => prevLogIndex === lastIndex
 
-/**
- * Readers of a follower wait. If the follower has asked before, it no longer waits for that answer. A repeated or late
- * question has no effect.
- */
-export const receiveReadIndex = (server: ServerDraft, { from, seq, term }: ReadIndex): Decisions => {
+/** Readers of a follower wait. A repeated or late question needs no round while the same or a newer one has its own. */
+export const receiveReadIndex = (server: ServerDraft, { from, seq, term }: ReadIndex, incarnation: Incarnation | null): Decisions => {
   const serves = leads(server) && term === server.currentTerm && server.role.follower(from) !== undefined
   if (!serves) return [reply(server, from, seq, null)]
+  if (server.settings.fastReads === true && isConfirmedByQuestion(server, from, incarnation))
+    return [reply(server, from, seq, server.commitIndex)]
   const isKnown = server.role.reads.some((read) => read.from === from && read.request >= seq)
   return isKnown ? [] : takeRead(server, from, seq)
 }
+
+/**
+ * Not in the thesis: the question proves that the follower was in this term after its reads began, and the leader still
+ * is. If the two are a majority, no later leader had been elected when the reads began, so they need no round.
+ * docs/inside/divergences.md has the proof.
+ */
+const isConfirmedByQuestion = (
+  { id, log, commitIndex, currentTerm }: LeaderDraft,
+  from: NodeId,
+  incarnation: Incarnation | null,
+): boolean =>
+  log.termAt(commitIndex) === currentTerm &&
+  isNamed(log.configuration, from, incarnation) &&
+  isQuorum(voterSets(log.configuration), (voter) => voter === id || voter === from)
 
 /** Gives the readers the index from which on they may be answered; null: this server confirms nothing. */
 export const answerRead = (server: ServerDraft, { from, request }: Read, index: LogIndex | null): Decision => {

@@ -4,7 +4,8 @@ import { quorumValue } from '../quorum.js'
 import { voterSets } from '../state/configuration.js'
 import type { Settings } from '../settings.js'
 import { type LeaderDraft, leads, type Server, type ServerDraft } from '../state/server.js'
-import { armElectionTimer, armHeartbeat, refuseRead } from './shared.js'
+import { armElectionTimer, armHeartbeat } from './shared.js'
+import { questionsOf, refuseQuestions } from './followerReads.js'
 import { answerRead } from './leaderReads.js'
 
 /**
@@ -49,7 +50,7 @@ export const paused = (server: ServerDraft): Decisions => {
   const { role } = server
   if (role._tag !== 'Follower' || role.question === undefined) return [armElectionTimer(server)]
   server.role = role.asking()
-  return [armElectionTimer(server), refuseRead(role.question.request, { _tag: 'NotLeader', leader: null })]
+  return [armElectionTimer(server), ...refuseQuestions(questionsOf(role), null)]
 }
 
 const dropLease = (leader: LeaderDraft, leaseAfter: number): void => {

@@ -1,8 +1,9 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestId } from '../event.js'
 import type { Message } from '../messages.js'
+import { maxReadRounds } from '../state/reads.js'
 import { leaderOf, leads, type Server, type ServerDraft } from '../state/server.js'
-import { ask, askAgain } from './followerReads.js'
+import { ask, askAgain, questionsOf, refuseQuestions } from './followerReads.js'
 import { followerAnswered, takeRead, answerRead } from './leaderReads.js'
 import { refuseRead } from './shared.js'
 
@@ -12,15 +13,15 @@ import { refuseRead } from './shared.js'
  * that has applied everything up to the index may answer.
  */
 
-/** Readers of this server wait. One request is in flight at a time; later readers go into the next one. */
+/** Readers of this server wait. They never join a request that is already in flight. */
 export const readRequested = (server: ServerDraft, request: RequestId, at: number): Decisions => {
-  const { id, role } = server
+  const { id, role, settings } = server
   if (leads(server)) {
-    const isPending = server.role.reads.some(({ from }) => from === id)
-    return isPending ? [refuseRead(request, { _tag: 'Overloaded', limit: 'maxReads' })] : takeRead(server, id, request)
+    const isFull = server.role.reads.filter(({ from }) => from === id).length >= maxReadRounds(settings)
+    return isFull ? [refuseRead(request, { _tag: 'Overloaded', limit: 'maxReads' })] : takeRead(server, id, request)
   }
   if (role._tag !== 'Follower' || role.leader === null) return [refuseRead(request, { _tag: 'NotLeader', leader: null })]
-  if (role.question !== undefined) return [refuseRead(request, { _tag: 'Overloaded', limit: 'maxReads' })]
+  if (questionsOf(role).length >= maxReadRounds(settings)) return [refuseRead(request, { _tag: 'Overloaded', limit: 'maxReads' })]
   return [ask(server, role, role.leader, request, at)]
 }
 
@@ -42,7 +43,5 @@ export const refuseLostReads = (before: Server, draft: ServerDraft): Decisions =
   const { role } = before
   if (!hasReads(before) || (before.currentTerm === draft.currentTerm && leaderOf(before) === leaderOf(draft))) return []
   if (role._tag === 'Leader') return role.reads.map((read): Decision => answerRead(draft, read, null))
-  return role._tag === 'Follower' && role.question !== undefined
-    ? [refuseRead(role.question.request, { _tag: 'NotLeader', leader: leaderOf(draft) })]
-    : []
+  return role._tag === 'Follower' ? refuseQuestions(questionsOf(role), leaderOf(draft)) : []
 }

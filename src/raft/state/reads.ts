@@ -1,5 +1,6 @@
 import type { RequestId } from '../event.js'
 import type { LogIndex, MessageSeq, NodeId } from '../ids.js'
+import type { Settings } from '../settings.js'
 
 /**
  * A read that a leader has not confirmed yet (thesis §6.4). It stands for all readers of one server who came in one
@@ -18,10 +19,15 @@ export interface Read {
   readonly after: MessageSeq
 }
 
-/** A follower's question to its leader: which index must the state machine have applied? One is in flight at a time. */
+/** A follower's question to its leader: which index must the state machine have applied? */
 export interface Question {
   readonly request: RequestId
   readonly seq: MessageSeq
   /** When it was sent, in milliseconds of this server's clock. */
   readonly askedAt: number
+  /** With `fastReads`, the newest question holds the older ones that have no answer yet, oldest first. */
+  readonly earlier?: ReadonlyArray<Question>
 }
+
+/** The most requests for the readers of one server that are in flight together. A further one is `Overloaded`. */
+export const maxReadRounds = ({ fastReads }: Settings): number => (fastReads === true ? 8 : 1)

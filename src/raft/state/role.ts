@@ -22,7 +22,7 @@ export class Follower {
      * ones.
      */
     readonly disbelieved?: NodeId,
-    /** Its question to the leader about reads, while that has no answer. */
+    /** Its newest question to the leader about reads, while that has no answer. */
     readonly question?: Question,
     /** The proposals of its clients that it sent to the leader, while it waits for the answer. */
     readonly forwarded?: Forwarded,
@@ -108,7 +108,7 @@ export class Leader {
     readonly followers: ReadonlyArray<Progress> = [],
     /** The snapshots in progress to the followers whose flow is `Snapshot`. */
     readonly sendings: ReadonlyArray<Sending> = [],
-    /** The reads that are not confirmed yet, oldest first; one for each server that asked. */
+    /** The reads that are not confirmed yet, oldest first; at most `maxReadRounds` for each server. */
     readonly reads: ReadonlyArray<Read> = [],
     /** The transfer in progress (thesis §3.10). */
     readonly transfer: Transfer | null = null,

@@ -7,7 +7,7 @@ import * as t from 'io-ts'
  */
 
 /** The newest cluster version that this build knows. */
-export const newestVersion = 6
+export const newestVersion = 7
 
 /** The version of a cluster, from 1. A configuration that was written before there were versions is of version 1. */
 export const ClusterVersion = new t.Type<number, number>(
@@ -56,6 +56,12 @@ export type Feature = keyof typeof cameWith
  * appends such an entry.
  */
 export const allows = (version: ClusterVersion, feature: Feature): boolean => version >= cameWith[feature]
+
+/**
+ * True if a server may have several rounds of reads in flight. An older leader lets each question of a follower replace
+ * the last one, which delays the answer. This is not a `Feature`, because programs may switch over that union.
+ */
+export const allowsOverlappingReads = (version: ClusterVersion): boolean => version >= 7
 
 /**
  * The version of a cluster whose members know these versions: the lowest of them. Without members it is this build's

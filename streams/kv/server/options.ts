@@ -103,6 +103,7 @@ export const kvServerDefaults = {
   quotaBytes: null,
   hashCheckMs: defaultHashCheckMs,
   firstLimits: null,
+  fastReads: true,
   oneWayCommits: true,
   tolerateSlowness: true,
 }

@@ -3,6 +3,7 @@ import type { EffectOf } from '../../../src/raft/effect.js'
 import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
+import { nextRoundInMs, type RoundTrips, withRoundTrip } from '../../../src/raft/readPace.js'
 import { leaseIndex } from '../../../src/raft/rules/leases.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
@@ -63,8 +64,8 @@ export interface ReadsSink {
 
 /**
  * Readers, as a sink. It knows the waiting readers, so the core need not. All readers of a turn share one request to
- * the core. Only one request is in flight at a time; later readers go into the next one. A confirmed reader waits until
- * the state machine has applied enough.
+ * the core. Later readers go into the next request, which waits for the answer. With `fastReads` and a long round trip,
+ * several requests are in flight instead. A confirmed reader waits until the state machine has applied enough.
  *
  *   read         --(ab)--c--d-------------
  *   events       --1----------2-----------     1: ReadRequested for a and b, 2: for c and d
@@ -97,6 +98,7 @@ const noServer: ReadRefusal = { _tag: 'NotLeader', leader: null }
 interface AskedReads {
   readonly request: RequestId
   readonly term: Term
+  readonly askedAt: number
   readonly batch: Batch
 }
 
@@ -107,8 +109,9 @@ const hasSignOfLeader = (before: Server, now: Server): boolean =>
 class Readers {
   /** The readers in the next request. */
   #gathered: Waiting[] = []
-  /** The readers in the request in flight. */
-  #asked: AskedReads | null = null
+  /** The readers in the requests in flight, oldest first. */
+  #asked: ReadonlyArray<AskedReads> = []
+  #roundTrips: RoundTrips = []
   /** The confirmed readers, in the order of their indexes. */
   #confirmed: Confirmed[] = []
   #requests = 0
@@ -166,7 +169,7 @@ class Readers {
 
   #gather(reading: Waiting): void {
     this.#gathered.push(reading)
-    this.#askInTurn()
+    if (this.#gathered.length === 1) this.#askInTurn()
   }
 
   /** Answers the readers now, or as soon as the state machine has applied enough. */
@@ -179,8 +182,13 @@ class Readers {
     return { pending: this.#pending, ...this.#ended }
   }
 
+  /** Plans the next request: for its first reader, and anew after each answer. */
   #askInTurn(): void {
-    if (this.#asked === null && this.#gathered.length > 0) this.#turn ??= this.options.scheduler.schedule(this.#ask)
+    if (this.#server === null || this.#gathered.length === 0) return
+    const { scheduler } = this.options
+    const inMs = nextRoundInMs(this.#server, this.#asked, this.#roundTrips, scheduler.now())
+    this.#turn?.unsubscribe()
+    this.#turn = inMs === null ? undefined : scheduler.schedule(this.#ask, inMs)
   }
 
   readonly #ask = (): void => {
@@ -189,7 +197,7 @@ class Readers {
     const server = this.#server
     if (out === null || server === null) return
     const request = ++this.#requests
-    this.#asked = { request, term: server.currentTerm, batch: this.#gathered }
+    this.#asked = [...this.#asked, { request, term: server.currentTerm, askedAt: this.options.scheduler.now(), batch: this.#gathered }]
     this.#gathered = []
     out.next({ _tag: 'ReadRequested', request })
   }
@@ -198,6 +206,7 @@ class Readers {
     const before = this.#server
     this.#server = now
     if (before === null) return
+    if (leaderOf(now) !== leaderOf(before)) this.#roundTrips = []
     if (now.lastApplied !== before.lastApplied) this.#answerConfirmed(now.lastApplied)
     // The entry at a confirmed index may be lost with its term. The log may then need a long time to reach that index
     // again.
@@ -209,6 +218,7 @@ class Readers {
     const asked = this.#settled(request)
     const server = this.#server
     if (asked === null || server === null) return
+    this.#roundTrips = withRoundTrip(this.#roundTrips, this.options.scheduler.now() - asked.askedAt)
     if (index <= server.lastApplied || asked.term === server.currentTerm) this.#confirm(asked.batch, index)
     else this.#retryOrRefuse(asked.batch, noServer)
   }
@@ -218,11 +228,11 @@ class Readers {
     if (asked !== null) this.#retryOrRefuse(asked.batch, refusal)
   }
 
-  /** The core has answered the request in flight, so the next one may follow. */
+  /** The core has answered a request in flight, so the next one may follow. */
   #settled(request: RequestId): AskedReads | null {
-    const asked = this.#asked
-    if (asked?.request !== request) return null
-    this.#asked = null
+    const asked = this.#asked.find((one) => one.request === request)
+    if (asked === undefined) return null
+    this.#asked = this.#asked.filter((one) => one !== asked)
     this.#askInTurn()
     return asked
   }
@@ -272,10 +282,10 @@ class Readers {
     this.#server = null
     this.#turn?.unsubscribe()
     this.#turn = undefined
-    this.#asked = null
+    this.#asked = []
     this.#gathered = []
     this.#dropConfirmed(stopped)
-    if (asked !== null) this.#refuse(asked.batch, stopped)
+    for (const { batch } of asked) this.#refuse(batch, stopped)
     this.#refuse([...this.#leaderless.release(), ...gathered], stopped)
   }
 }

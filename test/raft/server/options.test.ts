@@ -170,6 +170,7 @@ describe('every bound is tested at its limit and beyond it', () => {
     electionPriority: 'marbles/electionTimer.marbles',
     diskStallMs: 'test/raft/stalledDisk.test.ts',
     forwardProposals: 'test/raft/forwarding.test.ts',
+    fastReads: 'test/raft/fastReads.test.ts',
     oneWayCommits: 'test/raft/server/commitNotices.test.ts',
     tolerateSlowness: 'test/raft/slowness.test.ts',
     leaderNoop: 'test/raft/section-8.test.ts',
