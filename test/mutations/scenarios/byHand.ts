@@ -21,13 +21,13 @@ const askingFirst = { preVote: true, electionTimeoutMs: { min: 0, max: 0 } }
  * of one server; Figure 3 over the cluster, and messages sent before the disk; the trace against Figure 2; and the end.
  * There, a cluster without further faults must reach one log and have no transfer in progress. In a third of the
  * histories a follower hangs for good when it is about to lead. In a quarter there is a vote before each election
- * (§9.6). In another quarter followers forward proposals.
+ * (§9.6). In another quarter followers forward proposals, and in a third quarter the servers have `fastReads`.
  */
 const ofSchedule = (name: string, moves: typeof schedule, bounds: typeof settings, hangs: boolean): Scenario => ({
   name,
   checks: ['invariants', 'properties', 'trace', 'liveness'],
   run: (seed) => {
-    const variant = [{}, { forwardProposals: true }, {}, askingFirst][seed % 4]
+    const variant = [{}, { forwardProposals: true }, { fastReads: true, tolerateSlowness: true }, askingFirst][seed % 4]
     const [[size, given, played]] = fc.sample(history(moves, bounds), { numRuns: 1, seed: spread(seed) }) as [[number, object, never[]]]
     const { say, violations } = findings()
     const next = traceChecker()

@@ -14,6 +14,7 @@ import { divisions } from './divisions.js'
 import { dueRows } from './dueRows.js'
 import { poisonRows } from './poisonRows.js'
 import { ended } from './ended.js'
+import { fastReads } from './fastReads.js'
 import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
 import { halfSnapshot } from './halfSnapshot.js'
@@ -71,6 +72,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   divisions,
   formerAnswers,
   formerLife,
+  fastReads,
   halfSnapshot,
   incarnations,
   marbles,
