@@ -1,3 +1,4 @@
+import { distance } from './distance/distance.js'
 import { type EtcdOptions, etcdSpeed } from './etcd.js'
 import { type Failover, failover, type Fault } from './failover.js'
 import { type IdleGroups, idleGroups, usPerWrite } from './groups.js'
@@ -25,7 +26,7 @@ import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
 import { restartSpeed } from './store/restarts.js'
 import { queriesSpeed } from './store/rooms.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
-import { type Servers, type StoreName, titleOf, withServers } from './stores.js'
+import { equalTimeouts, type EtcdFlags, type Servers, type StoreName, titleOf, withServers } from './stores.js'
 import { tls } from './tls.js'
 
 /** A benchmark: it prints its figures beside another measurement of the same run, and returns them. */
@@ -50,6 +51,7 @@ export const parts = {
   queries: queriesSpeed,
   restarts: restartSpeed,
   messages: countMessages,
+  distance,
   step: () => {
     const figures = stepNs()
     table('step: one event', figures, 'ns')
@@ -211,10 +213,11 @@ export const parts = {
 const withEach = async <A>(
   { stores, etcd }: PartOptions,
   measure: (servers: Servers, store: StoreName) => Promise<A>,
+  etcdFlags?: EtcdFlags,
 ): Promise<Partial<Record<StoreName, A>>> => {
   const figures: Partial<Record<StoreName, A>> = {}
   for (const store of stores) {
-    const measured = await withServers(store, etcd, (servers) => measure(servers, store))
+    const measured = await withServers(store, etcd, (servers) => measure(servers, store), etcdFlags)
     if (measured === null) say(`\netcd is left out: there is no program ${etcd}. Name one with --etcd.`)
     else figures[store] = measured
   }
@@ -222,13 +225,17 @@ const withEach = async <A>(
 }
 
 const failoverAfter = (fault: Fault, options: PartOptions): Promise<Partial<Record<StoreName, Failover>>> =>
-  withEach(options, async (servers, store) => {
-    const figures = await failover(servers, options.kills, fault)
-    const { kills, medianMs, p90Ms, p99Ms, worstMs } = figures
-    const title = `failover: ${titleOf(store)}, the leader of three processes gets ${fault} ${kills} times; until the next write`
-    table(title, { median: medianMs, 'slowest in 10': p90Ms, 'slowest in 100': p99Ms, worst: worstMs }, 'ms')
-    return figures
-  })
+  withEach(
+    options,
+    async (servers, store) => {
+      const figures = await failover(servers, options.kills, fault)
+      const { kills, medianMs, p90Ms, p99Ms, worstMs } = figures
+      const title = `failover: ${titleOf(store)}, the leader of three processes gets ${fault} ${kills} times; until the next write`
+      table(title, { median: medianMs, 'slowest in 10': p90Ms, 'slowest in 100': p99Ms, worst: worstMs }, 'ms')
+      return figures
+    },
+    equalTimeouts,
+  )
 
 const ratio = (one: number, other: number): string => (one / other).toFixed(2)
 

@@ -14,6 +14,7 @@ const names = Object.keys(parts) as ReadonlyArray<keyof typeof parts>
 const unasked: ReadonlyArray<string> = [
   'immer',
   'etcd',
+  'distance',
   'peers',
   'failover',
   'silence',
@@ -36,12 +37,12 @@ const unasked: ReadonlyArray<string> = [
 
 const program = tool('bench', 'Benchmarks.')
   .addArgument(new Argument('[part...]', `default: all but ${unasked.join(', ')}`).choices(names))
-  .option('--kills <N>', 'how often failover, silence, kills and jobs kill a leader', count, 50)
+  .option('--kills <N>', 'how often failover, silence, kills and jobs kill a leader', count, 100)
   .option('--minutes <N>', 'how long the steady load of the parts steady, large and release lasts', amount, 10)
   .option('--etcd <PATH>', 'the program etcd, for the parts that compare with it; etcd, steady and peers also need Go', 'etcd')
   .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
   .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
-  .option('--seconds <N>', 'how long each measurement of the parts etcd, messages, store, archive and release lasts', amount, 3)
+  .option('--seconds <N>', 'how long each measurement of the parts etcd, distance, messages, store, archive and release lasts', amount, 3)
   .option('--rounds <N>', 'how often the parts shards, store, archive and release repeat each measurement', count, 5)
   .option('--keys <N>', 'the largest store of the part size: 100000, 1000000 or 10000000', count, 1_000_000)
   .option('--rows <N>', 'the rows of the parts store, large, archive, due, queries and release', count, 1_000_000)

@@ -24,8 +24,13 @@ export type StoreName = (typeof storeNames)[number]
 export const titleOf = (store: StoreName): string => (store === 'etcd' ? 'etcd' : `rxraft --state ${store}`)
 
 /** Runs `use` with such servers. `etcd` is the program; null if that is needed, and is not there. */
-export const withServers = async <A>(store: StoreName, etcd: string, use: (servers: Servers) => Promise<A>): Promise<A | null> => {
-  if (store === 'etcd') return spawnSync(etcd, ['--version']).status === 0 ? withEtcd(etcd, use) : null
+export const withServers = async <A>(
+  store: StoreName,
+  etcd: string,
+  use: (servers: Servers) => Promise<A>,
+  flags?: EtcdFlags,
+): Promise<A | null> => {
+  if (store === 'etcd') return spawnSync(etcd, ['--version']).status === 0 ? withEtcd(etcd, use, flags) : null
   const ports = await freePorts(3)
   const on =
     <B>(act: (id: string) => B) =>
@@ -38,30 +43,55 @@ export const withServers = async <A>(store: StoreName, etcd: string, use: (serve
   )
 }
 
-/** etcd gets our timeouts: it draws them from 300 to 600 ms, and wants five heartbeats within the shortest. */
-export const withEtcd = <A>(program: string, use: (servers: Servers) => Promise<A>): Promise<A> =>
+/** Where the nth of three servers keeps its data and listens. */
+export interface Place {
+  readonly n: number
+  readonly directory: string
+  readonly clientPort: number
+  readonly peerPort: number
+  /** The ports at which the three servers call each other. They may belong to a proxy. */
+  readonly peerPorts: ReadonlyArray<number>
+}
+
+/** Flags of etcd, by their names. */
+export type EtcdFlags = Readonly<Record<string, string | number>>
+
+/**
+ * etcd counts its election timeout in ticks of one heartbeat, and the first tick may come at once. So ticks of 60 ms
+ * and a timeout of 300 ms really give 240 to 540 ms. These flags give 300 to 605 ms, beside our 300 to 600 ms. Only the
+ * benchmarks of failover use them, because the many heartbeats take processor time.
+ */
+export const equalTimeouts: EtcdFlags = { 'heartbeat-interval': 5, 'election-timeout': 305 }
+
+const urlAt = (port: number): string => `http://127.0.0.1:${port}`
+
+/** The command line of etcd. Its default timeouts here are close to ours, with the five heartbeats that it demands. */
+export const etcdFlags = ({ n, directory, clientPort, peerPort, peerPorts }: Place, more: EtcdFlags = {}): ReadonlyArray<string> =>
+  Object.entries({
+    name: `e${n}`,
+    'data-dir': join(directory, `e${n}`),
+    'listen-client-urls': urlAt(clientPort),
+    'advertise-client-urls': urlAt(clientPort),
+    'listen-peer-urls': urlAt(peerPort),
+    'initial-advertise-peer-urls': urlAt(peerPorts[n]!),
+    'initial-cluster': peerPorts.map((port, i) => `e${i}=${urlAt(port)}`).join(),
+    'strict-reconfig-check': false,
+    'quota-backend-bytes': 2 ** 34,
+    'heartbeat-interval': 60,
+    'election-timeout': 300,
+    ...more,
+  }).map(([name, value]) => `--${name}=${value}`)
+
+/** Runs `use` with three processes of etcd. */
+export const withEtcd = <A>(program: string, use: (servers: Servers) => Promise<A>, flags?: EtcdFlags): Promise<A> =>
   inDirectory(async (directory) => {
     const all = await freePorts(6)
-    const ports = all.slice(0, 3)
-    const urls = all.map((port) => `http://127.0.0.1:${port}`)
+    const [ports, peerPorts] = [all.slice(0, 3), all.slice(3)]
     const running: Running[] = []
     const start = (n: number, state = 'new'): void => {
-      const options = {
-        name: `e${n}`,
-        'data-dir': join(directory, `e${n}`),
-        'listen-client-urls': urls[n]!,
-        'advertise-client-urls': urls[n]!,
-        'listen-peer-urls': urls[3 + n]!,
-        'initial-advertise-peer-urls': urls[3 + n]!,
-        'initial-cluster': ports.map((_, i) => `e${i}=${urls[3 + i]!}`).join(),
-        'initial-cluster-state': state,
-        'strict-reconfig-check': false,
-        'quota-backend-bytes': 2 ** 34,
-        'heartbeat-interval': 60,
-        'election-timeout': 300,
-      }
-      const flags = Object.entries(options).map(([name, value]) => `--${name}=${value}`)
-      running[n] = watched(options.name, new Running(spawn(program, flags, { stdio: 'ignore' })))
+      const place = { n, directory, clientPort: ports[n]!, peerPort: peerPorts[n]!, peerPorts }
+      const args = etcdFlags(place, { ...flags, 'initial-cluster-state': state })
+      running[n] = watched(`e${n}`, new Running(spawn(program, args, { stdio: 'ignore' })))
     }
     const kill = (n: number): Promise<void> => killEach([running[n]!])
     const replaceDisk = async (n: number): Promise<void> => {
@@ -70,7 +100,7 @@ export const withEtcd = <A>(program: string, use: (servers: Servers) => Promise<
       await kill(n)
       await rm(join(directory, `e${n}`), { recursive: true })
       await answerTo(other, 'cluster/member/remove', { ID: header.member_id })
-      await answerTo(other, 'cluster/member/add', { peerURLs: [urls[3 + n]] })
+      await answerTo(other, 'cluster/member/add', { peerURLs: [urlAt(peerPorts[n]!)] })
       // The new server compares its list of members with that of any other one.
       await answerTo(ports[(n + 2) % 3]!, 'kv/range', { key: 'AA==' })
       start(n, 'existing')
@@ -114,7 +144,7 @@ interface Status {
 export const statusAt = async (port: number): Promise<Status> => JSON.parse(await answerTo(port, 'maintenance/status', {})) as Status
 
 /** Waits until all servers answer a linearizable read, and gives the number of the leader. */
-export const leaderAmong = async ({ ports }: Servers): Promise<number> => {
+export const leaderAmong = async ({ ports }: Pick<Servers, 'ports'>): Promise<number> => {
   for (;;) {
     await Promise.all(ports.map((port) => answerTo(port, 'kv/range', { key: 'AA==' })))
     const n = (await Promise.all(ports.map(statusAt))).findIndex(({ header, leader }) => header.member_id === leader)

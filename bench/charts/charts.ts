@@ -19,9 +19,13 @@ const titles = {
 
 const keysOf = <Key extends string>(record: Readonly<Record<Key, unknown>>): Key[] => Object.keys(record) as Key[]
 
+const Latency = z.object({ medianMs: z.number().positive() })
+const DistanceRow = z.object({ roundTripMs: z.number(), title: z.string(), limitMs: z.number(), rxraft: Latency, etcd: Latency })
+
 /** What the charts need of the results. */
 export const Results = z.object({
   store: z.object({ rows: z.number(), figures: z.object(Object.fromEntries(keysOf(titles).map((contest) => [contest, Contest]))) }),
+  distance: z.array(DistanceRow).default([]),
 })
 export type Results = z.infer<typeof Results>
 
@@ -35,7 +39,19 @@ const storeChart = ({ store: { rows, figures } }: Results): BarChart => ({
   })),
 })
 
+const distanceChart = ({ distance }: Results, roundTripMs: number): BarChart => ({
+  title: `Median latency in ms, with a round trip of ${roundTripMs} ms between three servers (less is better)`,
+  note: '200 requests arrive each second, and a sync takes 4 ms. Each panel has its own scale.',
+  names: ['rxraft', 'etcd', 'the limit'],
+  panels: distance
+    .filter((row) => row.roundTripMs === roundTripMs)
+    .map(({ title, rxraft, etcd, limitMs }) => ({ title, values: [rxraft.medianMs, etcd.medianMs, limitMs] })),
+})
+
 /** The text of each chart, by its file. */
 export const chartsOf = (results: Results): Readonly<Record<string, string>> => ({
   'docs/store-speed.svg': bars(storeChart(results)),
+  ...Object.fromEntries(
+    results.distance.map(({ roundTripMs }) => [`docs/distance-${roundTripMs}-ms.svg`, bars(distanceChart(results, roundTripMs))]),
+  ),
 })
