@@ -32,10 +32,10 @@ export const withAttempt = (attempts: Attempts, to: NodeId, now: number): Attemp
   endedAt: now,
 })
 
-/** The pause after so many attempts. An unable leader serves nothing meanwhile, so its pauses stay short. */
+/** The pause after this many attempts. An unable leader serves nothing meanwhile, so its pauses stay short. */
 const pauseMs = (count: number, isUnable: boolean): number => Math.min(1_000 * 2 ** (count - 1), isUnable ? 5_000 : 30_000)
 
-/** What a leader knows when it decides. */
+/** The facts from which a leader decides. */
 export interface Situation {
   readonly server: Server
   readonly causes: ReadonlyArray<Condition>

@@ -15,7 +15,7 @@ import type { Server } from './state/server.js'
 export type Notice =
   /** A leader asks its followers to forward no more proposals. */
   | { readonly _tag: 'LeaderClosing' }
-  /** The receiver is no member of the configuration that the sender has committed. */
+  /** The receiver is not a member of the configuration that the sender has committed. */
   | { readonly _tag: 'Removed'; readonly commitIndex: number }
   /** The leader's state machine hangs. A follower returns this notice if it has applied more. */
   | { readonly _tag: 'Hung'; readonly lastApplied: number }
@@ -25,7 +25,7 @@ export type Notice =
   | { readonly _tag: 'Grace' | 'Deposed'; readonly serial: number; readonly ms: number; readonly lastIndex: number }
   /** A follower would need time to take over, or lacks code. */
   | { readonly _tag: 'Fitness'; readonly missingSlices: number; readonly unapplied: number; readonly electionPriority: number }
-  /** What the conditions of a follower mean. So a leader need not know the conditions of a later release. */
+  /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
   | { readonly _tag: 'Conditions'; readonly rank: number; readonly stores: boolean }
 
 const lengths = { LeaderClosing: 0, Removed: 8, Hung: 9, SnapshotWanted: 10, SlowWork: 21, Fitness: 24 }
@@ -107,7 +107,7 @@ const decodeTagged = (data: Uint8Array): Notice | null => {
   }
 }
 
-/** So many bytes, which begin with these numbers. */
+/** Returns `length` bytes, which begin with these numbers. */
 const doubles = (length: number, ...values: ReadonlyArray<number>): Uint8Array => {
   const view = new DataView(new ArrayBuffer(length))
   for (const [at, value] of values.entries()) view.setFloat64(8 * at, value)

@@ -8,7 +8,7 @@ import { leads, type Server } from './state/server.js'
 
 /* Not in the thesis: to whom a leader hands over (§3.10), and when. A log does not show whether a server can serve. */
 
-/** What a leader knows about a follower beyond its log. */
+/** A leader's knowledge about a follower beyond its log. */
 export interface Fitness extends Pick<Meaning, 'rank' | 'stores'> {
   /** The number of slices in the state that its code lacks. */
   readonly missingSlices: number

@@ -5,7 +5,7 @@ import type { StoreOptions } from '../store/options.js'
 import { othersIn } from './options.js'
 
 /*
- * An option that is ignored causes one warning. It is no error, because a program may spread a larger object into the
+ * An option that is ignored causes one warning. Nothing throws, because a program may spread a larger object into the
  * options. In these lists, false marks an option that the replica sets by itself. The compiler keeps them complete.
  */
 

@@ -3,7 +3,7 @@ import type { Condition } from '../../src/raft/conditions.js'
 import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import type { ReplicaHealth } from './health.js'
 
-/** What a feature adds to a replica whose server is an `S`. It is made first, and gets the server as an argument. */
+/** One feature of a replica whose server is an `S`. It is made first, and gets the server as an argument. */
 export interface Part<S> {
   /** Called once, before the server starts. */
   readonly attach?: (server: S) => void

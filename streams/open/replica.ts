@@ -72,7 +72,7 @@ interface Service<S extends Startable> extends Pick<Piloted, 'readIndex' | 'miss
   readonly server: S
   readonly raft: Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
   readonly parts: ReadonlyArray<Part<S>>
-  /** What its backup holds. */
+  /** Returns the contents of a backup. */
   readonly contents: (options: WaitOptions) => Promise<Contents>
   /** Its answers to the command line. */
   readonly answers: (replica: Administered) => Answers

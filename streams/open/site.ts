@@ -12,7 +12,7 @@ import { rewording } from './advice.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { notifying, pilotedRuntime, type Platform } from './runtime.js'
 
-/** What a replica has before its server is made: a disk, a port, an autopilot and its events. Nothing is open yet. */
+/** The parts that are made before the server: a disk, a port, an autopilot and its events. Nothing is open yet. */
 export interface Site extends ReturnType<typeof pilotedRuntime> {
   readonly id: NodeId
   readonly options: TunedReplica

@@ -57,7 +57,7 @@ export const abstentionAt = (site: Site, network: Network, createMachine: Absten
   return createAbstention({ id, mayVote: options.mayVote, network, createMachine, state$: wiring.state$, warn: wiring.warn, scheduler })
 }
 
-/** What every store shows in its health and its metrics. */
+/** The health and the metrics that every store has. */
 export const storeFigures: Part<Pick<Store<unknown>, 'getVersion' | 'activation' | 'formerCode' | 'size' | 'hashAlarm$'>> = {
   health: (store) => ({ version: store.getVersion(), activation: store.activation(), formerCode: store.formerCode() }),
   families: (store) => [

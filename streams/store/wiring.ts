@@ -4,7 +4,7 @@ import type { SharedWiring } from '../raft/server/wiring.js'
 import type { Snapshot } from '../raft/storage/storage.js'
 import type { createStoreMachine } from './log/machine.js'
 
-/** What `openStore` adds to its store, beside the user's options. `createStore` gives none, so no page bundles it. */
+/** `openStore` passes these parts beside the user's options. `createStore` gives none, so no page bundles them. */
 export interface StoreWiring {
   /** It goes on to the Raft server. */
   readonly shared?: SharedWiring

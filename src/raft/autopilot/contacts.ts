@@ -13,7 +13,7 @@ export interface Watched {
   readonly since: number
   /** The entry that it must store next to keep up, and the time at which that was known to be committed. */
   readonly due: { readonly index: LogIndex; readonly at: number }
-  /** What it has stored, and the last time at which that had grown or was the whole log. */
+  /** The part of the log that it has stored, and the last time at which that had grown or was the whole log. */
   readonly stored: Stored & { readonly at: number }
 }
 

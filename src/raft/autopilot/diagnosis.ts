@@ -12,7 +12,7 @@ import { namesText, type Prospect } from './status.js'
 import { keptMs, recentMs } from './timing.js'
 import { followerConditions, toleranceAt, whyNoCommits } from './tolerance.js'
 
-/* What a replica can say about its own conditions. Asking changes nothing. */
+/* A replica finds its own conditions here. Asking changes nothing. */
 
 /** All conditions of this replica: those that its parts have noticed, and those that show in its server and cluster. */
 export const conditionsOf = (state: AutopilotState): ReadonlyArray<Condition> => {

@@ -130,7 +130,7 @@ export const joinsElections = (state: AutopilotState): boolean => {
 export const isOfElection = ({ _tag }: Message): boolean =>
   _tag === 'PreVote' || _tag === 'PreVoteReply' || _tag === 'RequestVote' || _tag === 'RequestVoteReply'
 
-/** What this replica states about itself. `statedBy` adds its conditions, and the word of a leader. */
+/** The status of this replica. `statedBy` adds its conditions, and the word of a leader. */
 export const statusOf = (state: AutopilotState): Status => {
   const { settings, server, record, address, run, now } = state
   return {

@@ -67,7 +67,7 @@ const SinceVersion5 = t.partial({
 
 /** Release 0.6.0 and those before it ignore these. */
 const OfConditions = t.partial({
-  /** What its conditions mean. */
+  /** The meaning of its conditions. */
   rank: t.number,
   stores: t.boolean,
   /** The voters that its last probes have not reached. */

@@ -28,7 +28,7 @@ interface Voter extends Pick<Meaning, 'rank' | 'stores'> {
   readonly unreached: ReadonlyArray<NodeId>
 }
 
-/** What the conditions of this replica mean for the others. */
+/** The meaning of this replica's conditions for the others. */
 export const ownMeaning = ({ conditions = [], server, now }: AutopilotState): Meaning => meaningOf(withStalledDisk(conditions, server, now))
 
 const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
@@ -88,7 +88,7 @@ export const whyNoCommits = (state: AutopilotState): string | null => {
   return `No command commits, because no majority of the voters stores the log. Mend ${namesText(others)}.`
 }
 
-/** What only the leader can see of its followers. A follower that reports its disk has a better sentence itself. */
+/** The conditions that only the leader can see. A follower that reports its disk has a better sentence itself. */
 export const followerConditions = (state: AutopilotState): ReadonlyArray<Condition> => {
   if (!isInOffice(state)) return []
   const voters = votersAt(state)

@@ -61,7 +61,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, l
   const settle$ = enter('settling', () => settle(isBusy, scheduler))
   const handOver$ = enter('handingOver', () => (isLeader() ? transfers.transfer(null) : EMPTY))
   const linger$ = enter('lingering', () => wiring.linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
-  // A store refuses new commands itself. If it is elected while it lingers, it must propose those of the others.
+  // A store refuses new commands itself. If it is elected while it lingers, it must propose forwarded commands.
   const leadsStore = (): boolean => wiring.store !== undefined && isLeader()
   return {
     // During the hand-over, Raft refuses proposals itself, and names the successor.

@@ -10,7 +10,7 @@ import { checkedId, checkNames, checkParts, type RaftOptions, tuned } from './op
 import { consoleOf } from './warnings.js'
 import type { ServerContext, Wiring } from './wiring.js'
 
-/** What all parts of a server share: its checked options with their defaults, its wiring, and its present state. */
+/** All parts of a server share its checked options with their defaults, its wiring, and its present state. */
 export interface ServerConfig<C, R> extends ServerContext, Required<Pick<RaftOptions<C, R>, 'codec' | 'random' | 'step'>> {
   readonly id: NodeId
   /** The options that have no default. */

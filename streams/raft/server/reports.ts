@@ -17,7 +17,7 @@ import type { ServerContext } from './wiring.js'
  * If a report is lost, a hand-over is less smooth, and as safe.
  */
 
-/** A follower is fit if it has answered for so many heartbeats without a new report. */
+/** A follower is fit if it has answered for this many heartbeats without a new report. */
 const reportHeartbeats = 5
 /**
  * An unwell follower reports the lowest priority, which a leader of 0.6.0 understands too. It goes on with that for so
@@ -40,7 +40,7 @@ export interface ReportOptions {
 
 type Report = Extract<Notice, { readonly _tag: 'Fitness' | 'Conditions' }>
 
-/** Sends this server's reports, and keeps those of its followers. */
+/** Sends this server's reports, and keeps the reports of its followers. */
 export const reporting =
   ({ isRestoring, countMissingSlices = () => 0 }: ReportOptions = {}): ReportsOf =>
   ({ state$, tuning: { heartbeatMs, electionPriority }, scheduler }, conditions) => {

@@ -14,7 +14,7 @@ import type { RaftOptions, Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
 import type { Warn } from './warnings.js'
 
-/** What each layer of a replica passes down to the next, as far as its Raft server. */
+/** Each layer of a replica passes these parts down to the next, as far as its Raft server. */
 export interface SharedWiring {
   /** The server emits its states here. A part that reads them can so be made before the server. */
   readonly state$?: ServerStates
@@ -26,8 +26,8 @@ export interface SharedWiring {
 }
 
 /**
- * What a scan, a store or a replica adds to its server. It is an argument beside the user's options, so that no key of
- * the user's becomes a hook. `createRaft` gives none of it.
+ * The parts that a scan, a store or a replica adds to its server. They travel beside the user's options, so that no key
+ * of the user's becomes a hook. `createRaft` gives none of them.
  */
 export interface Wiring extends SharedWiring {
   /** Default: Raft chooses each successor, and only a hung state machine makes a leader hand over by itself. */
@@ -50,7 +50,7 @@ export interface Wiring extends SharedWiring {
 /** Makes a server. The simulators pass one that also watches or delays the state machine. */
 export type MakeRaft<C, R> = (options: RaftOptions<C, R>, wiring: Wiring) => Raft<C, R>
 
-/** What the parts in the wiring get from their server. */
+/** A server gives this to the parts in its wiring. */
 export interface ServerContext {
   readonly state$: ServerStates
   readonly tuning: Tuning
