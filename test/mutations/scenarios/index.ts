@@ -26,6 +26,7 @@ import { commitNotices } from './commitNotices.js'
 import { secondService } from './secondService.js'
 import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
+import { lateBytes, lostVotes } from './lateOrLost.js'
 import { leases } from './leases.js'
 import { lostDisks } from './lostDisks.js'
 import { lostPromotion } from './lostPromotion.js'
@@ -55,7 +56,7 @@ import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
 import { unknownVoter } from './unknownVoter.js'
 import { pageConnections, pageDatabases, pageSteps } from './pages.js'
-import { lastingFaults } from './lastingFaults.js'
+import { lastingFaults, slowSyncs } from './lastingFaults.js'
 import { walks } from './walks.js'
 import { killedLeaders } from './killedLeaders.js'
 import { damagedImage, fedFollower, storeImage } from './images.js'
@@ -122,6 +123,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   ...applications,
   autopilotRules,
   lastingFaults,
+  slowSyncs,
   shardUsers,
   shardRouter,
   spoiledMap,
@@ -129,6 +131,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   dividing,
   simulator,
   slowClusters,
+  lateBytes,
+  lostVotes,
   service,
   formerLeaders,
   replicatedStore,

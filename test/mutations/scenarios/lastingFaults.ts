@@ -3,13 +3,15 @@ import { rules } from '../../lasting/rules.js'
 import { runScene } from '../../lasting/runScene.js'
 import type { Scenario } from './scenario.js'
 
+const findingsOf = async (name: string, seed: number) =>
+  (await runScene(name, { seed })).map(({ rule, why }) => ({ check: rule, why: `${name}: ${why}` }))
+
+/** Three replicas whose disks need three seconds for a sync. */
+export const slowSyncs: Scenario = { name: 'slow syncs', checks: rules, run: (seed) => findingsOf('scan syncsOf3s', seed) }
+
 /** Three replicas with faults that never end. */
 export const lastingFaults: Scenario = {
   name: 'lasting faults',
   checks: rules,
-  run: async (seed) => {
-    const { name } = quickScenes[seed % quickScenes.length]!
-    const violations = await runScene(name, { seed })
-    return violations.map(({ rule, why }) => ({ check: rule, why: `${name}: ${why}` }))
-  },
+  run: (seed) => findingsOf(quickScenes[seed % quickScenes.length]!.name, seed),
 }

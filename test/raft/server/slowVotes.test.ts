@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
+import { lateBytes, lostVotes } from '../../mutations/scenarios/lateOrLost.js'
 import { slowClusters } from '../../mutations/scenarios/slowClusters.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { cluster, leading, now, seen } from './cluster.js'
@@ -46,6 +47,10 @@ describe('with tolerateSlowness', () => {
       return roles
     }
     expect(rolesWith(true)).toEqual(rolesWith(false))
+  })
+
+  it.each([1, 2])('a deposed leader that gets bytes confirms no read, and lost votes cause no wait, seed %d', async (seed) => {
+    expect([await lateBytes.run(seed), await lostVotes.run(seed)]).toEqual([[], []])
   })
 
   it.each(seeds)('slow disks and thin links break no check of the simulator, seed %d', async (seed) => {
