@@ -31,13 +31,14 @@ export const watchSlowWrites = (options: SlowWritesOptions): Observable<Conditio
 const samples = ({ server, scheduler, poolJob$ = realPoolJob$ }: SlowWritesOptions): Observable<Sample> =>
   defer(() => {
     let job = Subscription.EMPTY
+    const sample = ({ written, acknowledged }: Server['writeProgress']): Sample => {
+      const isPoolBusy = !job.closed
+      if (job.closed && acknowledged < written) job = poolJob$.subscribe()
+      return { written, acknowledged, isPoolBusy }
+    }
     return interval(sampleEveryMs, scheduler).pipe(
       filterMap(() => server()?.writeProgress ?? null),
-      map(({ written, acknowledged }) => {
-        const isPoolBusy = !job.closed
-        if (job.closed && acknowledged < written) job = poolJob$.subscribe()
-        return { written, acknowledged, isPoolBusy }
-      }),
+      map(sample),
       finalize(() => job.unsubscribe()),
     )
   })
