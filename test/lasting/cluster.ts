@@ -21,16 +21,14 @@ export class Cluster {
 
   constructor(
     readonly operator: Process,
-    { kind, hasReports, slowness }: Scene,
+    { kind, hasReports }: Scene,
   ) {
     const { run } = operator
     const openShop = kind === 'store' ? openStoreShop : openScanShop
     const onElected = (): void => this.elected$.next()
     this.elected$.subscribe(() => this.electedAt.push(this.now))
     this.network = networkOf(run, hasReports)
-    this.hosts = founders.map(
-      (id) => new Host(id, { run, network: this.network, openShop, onElected, hasSmallFiles: slowness === undefined }),
-    )
+    this.hosts = founders.map((id) => new Host(id, { run, network: this.network, openShop, onElected }))
   }
 
   get now(): number {

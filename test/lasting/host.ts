@@ -18,7 +18,6 @@ interface Surroundings {
   readonly run: Run
   readonly network: MemoryNetwork
   readonly openShop: OpenShop
-  readonly hasSmallFiles: boolean
   readonly onElected: () => void
 }
 
@@ -31,6 +30,7 @@ const secret = 'No simulated port asks for this secret.'
 export class Host {
   readonly disk: SimulatedDisk
   readonly isApplying$ = new BehaviorSubject(true)
+  hasSmallFiles = true
   hasDescriptors = true
   hasRoomForSnapshots = true
   clockErrorMs = 0
@@ -80,13 +80,13 @@ export class Host {
 
   private async open(process: Process, release: Release): Promise<void> {
     const { id, isApplying$ } = this
-    const { run, openShop, hasSmallFiles, onElected } = this.around
+    const { run, openShop, onElected } = this.around
     const { scheduler, random } = process
     const poolJob$ = defer(() => (this.threadPoolWaitMs === 0 ? EMPTY : timer(this.threadPoolWaitMs, scheduler)))
     const platform = {
       port: this.portOf(process),
       poolJob$,
-      disk: { ...(hasSmallFiles && fileSizes), fileSystem: this.mount(process), scheduler },
+      disk: { ...(this.hasSmallFiles && fileSizes), fileSystem: this.mount(process), scheduler },
       stall$: NEVER,
     }
     const log: ReplicaOptions['log'] = ({ level, message }) =>

@@ -11,6 +11,14 @@ const pollEveryMs = 1_000
 /** An unfit replica may lead for only a few milliseconds. So this many new leaders get commands at once. */
 const greetedLeaders = 10
 
+/** Each small file costs further syncs. So a slow replica has the default sizes, unless its disk must also fail soon. */
+const isOnlySlow = ({ slowness, faults }: Scene, position: Position): boolean => {
+  const own = faults.filter(({ at }) => at === position)
+  return (
+    slowness !== undefined || (own.some(({ name }) => name === 'slowDisk') && own.every(({ condition }) => condition.leaves !== 'nothing'))
+  )
+}
+
 /** The cluster of a scene with its customers and its dashboard. It begins and ends the faults, and judges nothing. */
 export class Stage {
   readonly cluster: Cluster
@@ -28,6 +36,7 @@ export class Stage {
     const leader = oneOf(operator.random, this.cluster.hosts)
     const [lower, higher] = this.cluster.hosts.filter((host) => host !== leader)
     this.hosts = { leader, lower: lower!, higher: higher! }
+    for (const position of positions) this.hosts[position].hasSmallFiles = !isOnlySlow(scene, position)
   }
 
   /** Starts a healthy cluster that has served at each replica. */
