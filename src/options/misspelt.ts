@@ -3,27 +3,30 @@ import { InvalidOption } from './invalidOption.js'
 /** Each is an option of one function, and near an option of another. A program may give both the same object. */
 const ofOthers = ['group', 'groups', 'maxBatchBytes', 'maxWatchBytes']
 
+/** Settings that came after 0.6.0. A near miss only warns, because a program may have a key such as `lastReads`. */
+export const addedSettings: ReadonlyArray<string> = ['fastReads', 'tolerateSlowness']
+
 /**
  * Throws for a name that is near a known one, if that one is left out. Other names may belong to the caller, who
  * spreads a larger object into the options. `path` begins the name in the error.
  */
 export const checkSpelling = (options: object, known: ReadonlyArray<string>, path = ''): void => {
+  const mistake = findMisspelling(
+    options,
+    known.filter((name) => !addedSettings.includes(name)),
+    path,
+  )
+  if (mistake !== null) throw mistake
+}
+
+/** The error for the first name that is near a known one, or null. */
+export const findMisspelling = (options: object, known: ReadonlyArray<string>, path = ''): InvalidOption | null => {
   for (const name of Object.keys(options)) {
     if (known.includes(name) || ofOthers.includes(name)) continue
     const meant = known.find((one) => !(one in options) && isMeant(one, name))
-    if (meant !== undefined) throw new InvalidOption(path + name, `is not an option: did you mean ${meant}?`)
+    if (meant !== undefined) return new InvalidOption(path + name, `is not an option: did you mean ${meant}?`)
   }
-}
-
-/** The error that `checkSpelling` throws, or null. */
-export const findMisspelling = (options: object, known: ReadonlyArray<string>): InvalidOption | null => {
-  try {
-    checkSpelling(options, known)
-    return null
-  } catch (error) {
-    if (error instanceof InvalidOption) return error
-    throw error
-  }
+  return null
 }
 
 /** True if `name` looks like a misspelling of `known`. */

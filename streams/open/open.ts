@@ -2,6 +2,7 @@ import { whole } from '../../src/options/checks.js'
 import { withDefaults } from '../../src/options/given.js'
 import { heapOf } from '../../src/store/log/heap.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
+import { addedSettings } from '../../src/options/misspelt.js'
 import { warnOfMisspelling } from '../base/warn.js'
 import { createWiredRaft, type Raft } from '../raft/server/createRaft.js'
 import { drainingFollowers } from '../raft/server/draining.js'
@@ -160,7 +161,7 @@ export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Pa
 
 /** The options of the server itself, with the defaults in which `openRaft` differs from `createRaft`. */
 const raftOptionsIn = (given: OpenRaftOptions & Partial<Tuning>, { events }: Site): Partial<Tuning> & { readonly leaderWaitMs: number } => {
-  warnOfMisspelling(given, ['leaderWaitMs'])
+  warnOfMisspelling(given, ['leaderWaitMs', ...addedSettings])
   warnOfIgnoredRaftOptions(given, events.notice)
   const { leaderWaitMs = Math.max(10_000, 4 * tuned(given).electionTimeoutMs.max) } = given
   whole(0)('leaderWaitMs', leaderWaitMs)

@@ -4,7 +4,7 @@ import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../../src/options/given.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import { checkSpelling } from '../../src/options/misspelt.js'
+import { addedSettings, checkSpelling } from '../../src/options/misspelt.js'
 import { defaultClock, withClock } from '../base/time/defaultClock.js'
 import { defaultTuning, type RaftOptions } from '../raft/server/options.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
@@ -158,7 +158,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   }
   const tuned = withClock(withDefaults(defaults, withValidStoreHooks(options)))
   checkSpelling(options, ['slices', 'maxStateBytes'])
-  warnOfMisspelling(options, ['forgetAfterMs'])
+  warnOfMisspelling(options, ['forgetAfterMs', ...addedSettings])
   const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
   check(
     { slices, version, maxPending, maxHistory, sessionTtlMs, snapshots },

@@ -5,6 +5,8 @@ import { withClock } from '../../base/time/defaultClock.js'
 import { defaultHashCheckMs } from '../../service/hashCheck/checking.js'
 import { check, type Check, fn, orNull, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
+import { addedSettings } from '../../../src/options/misspelt.js'
+import { warnOfMisspelling } from '../../base/warn.js'
 import { defaultClock, type RaftOptions } from '../../raft/server/options.js'
 import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
 import type { CompactionPolicy } from './housekeeping.js'
@@ -153,6 +155,7 @@ export const tunedKvServer = (options: KvServerOptions) => {
     },
     options,
   )
+  warnOfMisspelling(options, addedSettings)
   check<Pick<KvServerOptions, keyof typeof checks>>(tuned, checks)
   return withClock(tuned)
 }

@@ -8,7 +8,8 @@ import type { StateMachine } from '../stateMachine/stateMachine.js'
 import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import { check, flag, fn, having, list, optional, record, scheduler as isScheduler, text, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { addedSettings, checkSpelling } from '../../../src/options/misspelt.js'
+import { warnOfMisspelling } from '../../base/warn.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
 import { maxEntriesPerMessage as maxEntriesPerFrame } from '../wire/message.js'
 import type { Codec } from '../wire/codec.js'
@@ -195,6 +196,7 @@ export { defaultClock } from '../../base/time/defaultClock.js'
 export const checkNames = (options: Pick<RaftOptions, 'snapshots'>): void => {
   record('options', options)
   checkSpelling(options, ['id', ...Object.keys(defaultTuning), ...Object.keys(parts)])
+  warnOfMisspelling(options, addedSettings)
   checkSpelling({ ...options.snapshots }, ['take', 'check', 'everyEntries', 'everyBytes'], 'snapshots.')
 }
 
