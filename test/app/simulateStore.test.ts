@@ -239,9 +239,9 @@ describe('a run fails, and says why', () => {
       }
       return { slices, serve: {}, users: { ann: repeating, ben: repeating }, always: (state) => state.counter <= wishes }
     }
-    const { seed, options, story, message } = await failureOf(simulateStore(1, app, { faults: ['reload', 'delay'], pauseMs: 300 }))
+    const { seed, options, story, message } = await failureOf(simulateStore(3, app, { faults: ['reload', 'delay'], pauseMs: 300 }))
     expect(options.plan!.map(([name]) => name)).toEqual(['reload'])
-    expect(message).toMatch(/reloads the page[^]*gets Indeterminate for counter\/added 1[^]*To repeat it: simulateStore\(1, app, /)
+    expect(message).toMatch(/reloads the page[^]*gets Indeterminate for counter\/added 1[^]*To repeat it: simulateStore\(3, app, /)
     expect((await failureOf(simulateStore(seed, app, { ...options, maxShrinkRuns: 0 }))).story).toEqual(story)
   })
 

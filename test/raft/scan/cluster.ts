@@ -1,6 +1,7 @@
 import { map, mergeMap, of, timer } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { newestVersion } from '../../../src/raft/state/version.js'
 import { memoryNetwork, memoryStorage, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
 import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
@@ -24,7 +25,11 @@ export const asVersion5: Create = ({ network, ...options }) =>
   })
 
 /** Three processes in virtual time. `block` stalls the process whose code calls it, while the others go on. */
-export const scanCluster = ({ seed = 1, version = 6, ...faults }: { seed?: number; version?: number } & MemoryNetworkOptions = {}) => {
+export const scanCluster = ({
+  seed = 1,
+  version = newestVersion,
+  ...faults
+}: { seed?: number; version?: number } & MemoryNetworkOptions = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seeded(seed)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 }, tellsEnds: true, ...faults })

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { map, take } from 'rxjs'
 import { json, scanMachine, whileLeading } from 'rxraft'
 import { answer, decline } from 'rxraft/store'
+import { newestVersion } from '../../../src/raft/state/version.js'
 import { decide } from '../../../src/scan/decide.js'
 import { follow } from '../../../src/scan/follow.js'
 import { firstReplica } from '../../../src/scan/replica.js'
@@ -11,7 +12,7 @@ import { userCodeOf } from '../../../streams/raft/scan/userCode.js'
 import { seen } from '../server/cluster.js'
 import { asVersion5, scanCluster } from './cluster.js'
 
-describe.each([5, 6])('the outcomes of a reducer in cluster version %d', (version) => {
+describe.each([5, newestVersion])('the outcomes of a reducer in cluster version %d', (version) => {
   const stateMachine = scanMachine(
     (state: { account: { cents: number } }, cents: number) => {
       state.account.cents += cents

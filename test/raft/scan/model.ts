@@ -1,4 +1,5 @@
 import * as t from 'io-ts'
+import { newestVersion } from '../../../src/raft/state/version.js'
 import * as library from '../../../streams/index.js'
 import { decline } from '../../../streams/store.js'
 import { findings, spread, type Violation } from '../../mutations/scenarios/scenario.js'
@@ -58,7 +59,7 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
   const faults = seed % 4 === 1 ? { loss: 0.02, duplication: 0.05, reordering: 0.05 } : {}
   const cluster = scanCluster({
     seed: spread(seed),
-    version: isUpgrade || present !== library ? 5 : 6,
+    version: isUpgrade || present !== library ? 5 : newestVersion,
     tellsEnds: seed % 2 === 0,
     ...faults,
   })

@@ -1,5 +1,6 @@
 import { delay, filter, from, map, type SchedulerLike, tap } from 'rxjs'
 import type { Migration } from '../../../src/store/versions/migration.js'
+import { newestVersion } from '../../../src/raft/state/version.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import type { Network, NetworkEvent } from '../../../streams/raft/network/network.js'
@@ -38,7 +39,7 @@ interface ServiceOptions {
 }
 
 /** Three voters and the service n4, with a counter of 3. */
-export const withSecondService = ({ seed = 1, clusterVersion = 6, beforeStart, ...tuning }: ServiceOptions = {}) => {
+export const withSecondService = ({ seed = 1, clusterVersion = newestVersion, beforeStart, ...tuning }: ServiceOptions = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seededRandom(seed)
   const links = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
