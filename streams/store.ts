@@ -85,3 +85,9 @@ export type {
 export type { FormerCode } from './store/versions/formerCode.js'
 export { type Activation, ActivationError } from './store/versions/activation.js'
 export type { CommandMigration } from '../src/store/reduce/conversions.js'
+
+// A program with `declaration` needs these names to export a result.
+export type { StoreResult } from '../src/store/log/replica.js'
+export type { AnySlice } from '../src/store/reduce/definition.js'
+export type { AnyReducer, Returned } from '../src/store/reduce/reducer.js'
+export type { WatchedStorage } from './store/page/offline/types.js'

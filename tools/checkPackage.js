@@ -15,6 +15,7 @@ import { chromium, inChromium } from './inChromium.js'
 import { brokenLinks, lostSources } from './packedFiles.js'
 import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
+import { unexportable, unhelpfulErrors } from './userTypes.js'
 import { checkStarter } from './starter.js'
 import { typeMatrix } from './typeMatrix.js'
 
@@ -224,6 +225,9 @@ const using = {
 
 /** The conformance suites in it have time limits, and a browser that starts needs both cores. */
 const alone = {
+  // These two run the compiler in this process, which would hold up the timers of other checks.
+  'a program with `declaration` can export every result': () => refuseAny(unexportable(consumer)),
+  'the compiler names the wrong field of a scan': () => refuseAny(unhelpfulErrors(consumer)),
   'Chromium runs the page of Vite, and its simulation of a seed is the history that Node’s is': async () => {
     const browser = chromium()
     if (browser === undefined && process.env.CI === undefined) return { leftOut: 'there is none here; on Debian: apt-get install chromium' }

@@ -27,12 +27,28 @@ const keepReachable = (folder) => {
   }
 }
 
+/**
+ * The other entries whose types occur in the results of an entry. With `declaration`, a user's compiler can name such a
+ * type only if it has loaded the entry that exports it.
+ */
+const namedThrough = { node: ['index', 'store'], testing: ['store'], react: ['store'], sinks: ['index'], level: ['index'] }
+
+/** The imports go before the last line, which names the source map. */
+const loadOtherEntries = (folder) => {
+  for (const [entry, others] of Object.entries(namedThrough)) {
+    const path = join(folder, 'streams', `${entry}.d.ts`)
+    const imports = others.map((other) => `import './${other}.js';\n`).join('')
+    writeFileSync(path, readFileSync(path, 'utf8').replace('//# ', `${imports}//# `))
+  }
+}
+
 /** They stand in `folder/cjs`. An ES module can import those of CommonJS, so the entries in `folder/esm` lead there. */
 export const writeDeclarations = async (folder) => {
   const options = ['-p', 'tsconfig.cjs.json', '--outDir', `${folder}/cjs`]
   const [code] = await once(spawn(process.execPath, ['node_modules/@typescript/native/bin/tsc', ...options], { stdio: 'inherit' }), 'exit')
   if (code !== 0) throw new Error('The library does not compile.')
   keepReachable(`${folder}/cjs`)
+  loadOtherEntries(`${folder}/cjs`)
   mkdirSync(`${folder}/esm/streams`, { recursive: true })
   for (const name of entries()) writeFileSync(`${folder}/esm/streams/${name}.d.ts`, `export * from '../../cjs/streams/${name}.js'\n`)
 }

@@ -34,7 +34,7 @@ const harnesses = {
   'record-alerts': { file: 'test/alerts/main.ts', needsBuild, does: 'records outages for the tests of the alert rules' },
   reducers: { file: 'test/store/reduce/oracle/main.ts', does: 'compares random reducers with plain JavaScript, with fresh seeds' },
   replicas: { file: 'test/raft/autopilot/main.ts', does: 'simulates replicas that bootstrap and heal their cluster' },
-  scan: { file: 'test/raft/scan/main.ts', does: 'deploys random reducers of a scanMachine under faults, with fresh seeds' },
+  scan: { file: 'test/raft/scan/main.ts', does: 'deploys random reducers and codecs of a scanMachine under faults, with fresh seeds' },
   search: { file: 'bench/search.ts', does: 'searches the states of a small cluster' },
   'shards-compare': { file: 'test/shards/compare/main.ts', does: 'compares a store with shards and one without' },
   site: { file: 'tools/site.js', does: 'builds the manual, the API reference and the playground into site/html' },

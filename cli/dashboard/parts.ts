@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { formerKey, withPlainKeys } from '../../src/store/values/escapedKeys.js'
+import { formerKey, withPlainKeys } from '../../src/escapedKeys.js'
 import type { Branch, Fields, Leaf, Path, Rows, TableSummary } from '../../streams/open/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
 import { counted } from '../view/format.js'

@@ -75,6 +75,7 @@ export const applyAll = (store: KvStore, entries: ReadonlyArray<CommandEntry>): 
   return { store: next, applied: applied.map(({ index, result, edits }) => ({ index, result, events: visibleIn(next, eventsOf(edits)) })) }
 }
 
+/** The store after some commands, and the effect of each. */
 export interface Applied<One = KvApplied> {
   readonly store: KvStore
   readonly applied: ReadonlyArray<One>

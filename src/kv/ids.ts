@@ -7,7 +7,8 @@ import { natural } from '../service/ids.js'
 
 const isHexId = <Brand>(text: string): text is t.Branded<string, Brand> => /^[0-9a-f]{16}$/.test(text)
 
-interface RevisionBrand {
+/** Marks a `Revision` for the compiler. */
+export interface RevisionBrand {
   readonly Revision: unique symbol
 }
 /**
@@ -17,7 +18,8 @@ interface RevisionBrand {
 export const Revision = t.brand(t.number, natural<RevisionBrand>, 'Revision')
 export type Revision = t.TypeOf<typeof Revision>
 
-interface HistoryIdBrand {
+/** Marks a `HistoryId` for the compiler. */
+export interface HistoryIdBrand {
   readonly HistoryId: unique symbol
 }
 /**
@@ -35,7 +37,8 @@ export type HistoryId = t.TypeOf<typeof HistoryId>
 /** The same as `HistoryId.is`, without io-ts. */
 export const isHistoryId = isHexId<HistoryIdBrand>
 
-interface LeaseIdBrand {
+/** Marks a `LeaseId` for the compiler. */
+export interface LeaseIdBrand {
   readonly LeaseId: unique symbol
 }
 /**

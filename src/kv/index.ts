@@ -1,6 +1,6 @@
 export type { CheckHashes, ReportHash } from '../service/hashCheck/hashCheck.js'
 export type { Decline, SetAlarm } from './alarmCommands.js'
-export { apply, applyAll, type CommandEntry, type KvApplied } from './apply.js'
+export { type Applied, apply, applyAll, type CommandEntry, type KvApplied } from './apply.js'
 export type { AuthChange, AuthRefusal, ChangeAuth, Permission, RequestUser } from './auth/commands.js'
 export type { Auth, AuthUser } from './auth/state.js'
 export type { BadBytes } from './bytes.js'
@@ -25,7 +25,8 @@ export type { Caller, Expire } from '../service/caller.js'
 export type { Compare, CompareLease, CompareNumber, CompareValue, Relation } from './compare.js'
 export { endHistory } from './histories.js'
 export { HistoryId, historyId, LeaseId, leaseId, Revision, revision } from './ids.js'
-export { Serial, serial, SessionId, sessionId } from '../service/ids.js'
+export type { HistoryIdBrand, LeaseIdBrand, RevisionBrand } from './ids.js'
+export { Serial, serial, type SerialBrand, SessionId, sessionId, type SessionIdBrand } from '../service/ids.js'
 export {
   between,
   bytesOfKey,

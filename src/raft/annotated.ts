@@ -40,6 +40,9 @@ export const kindIn = (bytes: Uint8Array): number => (isMarked(bytes) ? bytes[8]
 
 export const hasCommand = (bytes: Uint8Array): boolean => kindIn(bytes) < Kind.State
 
+/** True for a command whose leader has not reduced it. */
+export const lacksOutcome = (entry: Uint8Array): boolean => kindIn(entry) <= Kind.Resent
+
 /** The command in an entry, or the state in a snapshot. It is a copy, because a codec may read its whole `buffer`. */
 export const contentIn = (bytes: Uint8Array): Uint8Array =>
   isMarked(bytes) ? new Uint8Array(bytes.subarray(headerBytes, contentEnd(bytes))) : bytes

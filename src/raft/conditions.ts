@@ -40,6 +40,8 @@ export const meanings = {
   HungStateMachine:  { isReady: true,  reduces: true,  stores: true,  rank: unable },
   WrongClock:        { isReady: true,  reduces: false, stores: true,  rank: unable },
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
+  RefusingCodec:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
+  ErasingCodec:      { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   NoSuccessor:       { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   NoCommits:         { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   FollowerStalled:   { isReady: true,  reduces: true,  stores: true,  rank: wanted },
@@ -57,6 +59,8 @@ export interface Condition {
   readonly message: string
   /** The only voters to which a leader hands over because of this condition. Default: any voter of a better rank. */
   readonly successors?: ReadonlyArray<NodeId>
+  /** True while the leader's commands wait for the hand-over, which is then as urgent as for an unable leader. */
+  readonly holdsCommands?: boolean
 }
 
 /** What these conditions mean together: the worst of each column. A tag of a later release means nothing. */

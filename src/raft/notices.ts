@@ -27,6 +27,10 @@ export type Notice =
   | { readonly _tag: 'Fitness'; readonly missingSlices: number; readonly unapplied: number; readonly electionPriority: number }
   /** What the conditions of a follower mean. So a leader need not know the conditions of a later release. */
   | { readonly _tag: 'Conditions'; readonly rank: number; readonly stores: boolean }
+  /** The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. */
+  | { readonly _tag: 'LossWanted'; readonly index: number }
+  /** The voter's answer. Null: it has not applied that index yet. */
+  | { readonly _tag: 'Loss'; readonly loss: number | null }
 
 const lengths = { LeaderClosing: 0, Removed: 8, Hung: 9, SnapshotWanted: 10, SlowWork: 21, Fitness: 24 }
 const slowWorkKinds = { Grace: 1, Deposed: 2 }
@@ -70,6 +74,8 @@ export const encodeNotice = (notice: Notice): Uint8Array => {
       view.setFloat64(13, notice.lastIndex)
       return new Uint8Array(view.buffer)
     }
+    case 'LossWanted':
+    case 'Loss':
     case 'Conditions':
       return encodeUtf8(JSON.stringify(notice).padEnd(taggedBytes.min))
   }
@@ -100,7 +106,9 @@ export const decodeNotice = (data: Uint8Array): Notice | null => {
 
 const decodeTagged = (data: Uint8Array): Notice | null => {
   try {
-    const { _tag, rank, stores } = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
+    const { _tag, rank, stores, index, loss } = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
+    if (_tag === 'LossWanted' && typeof index === 'number') return { _tag, index }
+    if (_tag === 'Loss' && (typeof loss === 'number' || loss === null)) return { _tag, loss }
     return _tag === 'Conditions' && typeof rank === 'number' && typeof stores === 'boolean' ? { _tag, rank, stores } : null
   } catch {
     return null

@@ -19,6 +19,8 @@ export interface Annotation extends Verdict, Partial<Delta> {
   readonly state?: unknown
   /** Left out while it stays the same. */
   readonly seeds?: SeedHistory
+  /** The fields of seeds that the state lacks. Left out while they stay the same. 0.6.0 ignores them. */
+  readonly deleted?: ReadonlyArray<string>
   /** The reducer has returned the very state that it got, so `value$` does not emit. */
   readonly isSame?: true
   /** The number of the `Propose` that began with this command. Its sender can so tell the command from an equal one. */

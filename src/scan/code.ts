@@ -33,8 +33,13 @@ export interface Code<S = unknown> {
   readonly decodeCommand: (command: Uint8Array) => unknown
   /** `complete` gets a state that the reducer has returned in place of its draft. Throws if the command fails. */
   readonly reduce: (state: S, command: unknown, complete?: (returned: S) => S) => Reduced<S>
-  /** True if a result goes into the log although it is not an answer. The proposer's server computes the others. */
-  readonly isLogged: (result: unknown) => boolean
+  /** Throws if a value differs between a state and its copy from the codec. Fields may be added or missing. */
+  readonly checkValues: (state: S, restored: S) => void
+  /**
+   * True if a result goes into the log although it is not an answer. The proposer's server computes the others.
+   * `command` is as the reducer has left it.
+   */
+  readonly isLogged: (result: unknown, command: unknown, proposed: Uint8Array) => boolean
   readonly describe: (thrown: unknown) => Failure
   /** Logs a message, unless one with the same `key` was logged. */
   readonly warnOnce: (message: string, key?: string) => void

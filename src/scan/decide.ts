@@ -1,13 +1,17 @@
 import { either } from 'fp-ts'
+import { hasSameItems } from '../hasSameItems.js'
 import { annotate, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
 import { isRecord } from '../store/values/state.js'
 import { type Annotation, writeJson } from './annotation.js'
-import type { Code, Reduced } from './code.js'
-import { compareSeed, fieldsOf, hasOnlyFields, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
+import type { Code } from './code.js'
+import type { CodecFit } from './codecFit.js'
+import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
 import type { Followed } from './follow.js'
-import { areEqual, dataOf, noPieces, type Replica, storedOf, verdictOf } from './replica.js'
+import { isOversized } from './oversized.js'
+import { dataOf, noPieces, type Replica, storedOf, verdictOf } from './replica.js'
+import { gapsInPlace } from './sharing.js'
 
 /*
  * Only the leader reduces, on the state at the end of its own log. If its entry commits, so have all entries before it
@@ -23,16 +27,26 @@ export interface Decided<S> extends Followed<S> {
 const deltaRules = { logFormat: 5 }
 
 /** Reduces a command. Whatever the user's code throws becomes its outcome. `re` goes into its annotation. */
-export const decide = <S>(code: Code<S>, tip: Replica<S>, command: Uint8Array, re?: number): Decided<S> => {
+export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, command: Uint8Array, re?: number): Decided<S> => {
+  if (fit._tag === 'Erases' && fit.unstripped !== undefined) {
+    // This run succeeds only if the command itself converts or deletes all that `encode` would strip.
+    const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, command, re)
+    if (!('thrown' in converted)) return converted
+  }
   try {
-    const previous = knownState(code, tip)
-    const reduced = code.reduce(previous, code.decodeCommand(command), (returned) => keepLaterFields(code, tip, previous, returned))
-    const [annotation, replica] = record(code, tip, previous, reduced, tip.origin !== 'Log')
-    return {
-      entry: annotate(Kind.Applied, command, writeJson({ ...annotation, re })),
-      replica,
-      verdict: { answer: { value: reduced.result } },
-    }
+    if (!('state' in fit)) throw new Error(fit.why)
+    const previous = fit.state
+    const decoded = code.decodeCommand(command)
+    const { state, result, isAnswer } = code.reduce(previous, decoded, (returned) => keepLaterFields(code, tip, previous, returned))
+    const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
+    const answer = { value: result }
+    const isLogged = isAnswer ?? code.isLogged(result, decoded, command)
+    const annotation = writeJson({ ...change, answer: isLogged ? answer : undefined, re })
+    warnOfLoss(code, fit)
+    // The first change of a leader may rewrite the whole state for a good reason, such as a new encoding.
+    if (tip.isOwn === true && isOversized(annotation.length, [previous], isLogged ? [state, result] : [state]))
+      code.warnOnce(oversizedChange(annotation.length), 'oversized')
+    return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { answer } }
   } catch (thrown) {
     const verdict = verdictOf(code, thrown)
     return {
@@ -44,40 +58,32 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, command: Uint8Array, r
   }
 }
 
-/** The leader's whole state as an entry. Throws if the codec does. */
-export const decideWholeState = <S>(code: Code<S>, tip: Replica<S>): Decided<S> => {
-  const state = knownState(code, tip)
-  const [annotation, replica] = record(code, tip, state, { state, result: undefined }, true)
+/** The leader's whole state as an entry. Throws if the codec refuses the state. */
+export const decideWholeState = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>): Decided<S> => {
+  if ('why' in fit) throw new Error(fit.why)
+  const [annotation, replica] = record(code, tip, fit.state, fit.state, true)
+  warnOfLoss(code, fit)
   return { entry: annotate(Kind.State, noBytes, writeJson(annotation)), replica, verdict: {} }
 }
 
-const record = <S>(
-  code: Code<S>,
-  tip: Replica<S>,
-  previous: S,
-  reduced: Reduced<S>,
-  isWhole: boolean,
-): readonly [Annotation, Replica<S>] => {
-  const { state, result, isAnswer } = reduced
-  const stored = keepHiddenFields(code, tip, previous, storedOf(code, state))
+const record = <S>(code: Code<S>, tip: Replica<S>, previous: S, state: S, isWhole: boolean): readonly [Annotation, Replica<S>] => {
+  const written = storedOf(code, state)
+  const stored = keepHiddenFields(code, tip, previous, written)
   const seeds = historyWith(code.seed, tip.fields)
   const hasNewSeed = seeds !== tip.fields.history
+  const deleted = code.isJson || stored !== written ? tip.deleted : seeds.flat().filter((field) => lacks(state, field))
   if (tip.fields.history === null) warnOfMissingField(code, previous)
   const annotation: Annotation = {
-    ...(isWhole ? { state: stored } : deltaOf(tip.stored, stored, deltaRules)[0]),
+    ...(isWhole ? { state: stored } : deltaOf(tip.stored, stored, deltaRules, false, gapsInPlace)[0]),
     ...((isWhole || hasNewSeed) && { seeds }),
     ...(Object.is(state, previous) && { isSame: true }),
-    ...((isAnswer ?? code.isLogged(result)) && { answer: { value: result } }),
+    ...(deleted !== undefined && !hasSameItems(deleted, tip.deleted ?? []) && { deleted }),
   }
   const fields = hasNewSeed ? compareSeed(code.seed, seeds) : tip.fields
-  return [annotation, { origin: 'Log', stored, value: either.right(state), fields, pieces: noPieces, isAnnotated: true }]
-}
-
-/** The state for the reducer. It lacks the fields of later seeds that this codec would not write back. */
-const knownState = <S>(code: Code<S>, { value, fields }: Replica<S>): S => {
-  if (either.isLeft(value))
-    throw new Error(`The leader cannot decode the state: deploy a codec that can. ${code.describe(value.left).text}`)
-  return code.isJson || fields.later.length === 0 ? value.right : code.decode(code.encode(value.right))
+  return [
+    annotation,
+    { origin: 'Log', stored, value: either.right(state), fields, deleted, pieces: noPieces, isAnnotated: true, isOwn: true },
+  ]
 }
 
 /** An older reducer such as `({ n }) => ({ n: n + 1 })` would drop them. A `delete` on the draft counts. */
@@ -94,15 +100,23 @@ const keepLaterFields = <S>(code: Code<S>, { fields }: Replica<S>, previous: S, 
 /** An older codec such as `t.strict` hides them from the reducer. */
 const keepHiddenFields = <S>(code: Code<S>, tip: Replica<S>, previous: S, stored: unknown): unknown => {
   const hidden = code.isJson ? [] : tip.fields.later.filter((field) => lacks(previous, field))
-  if (hidden.length === 0) return stored
-  const before = dataOf(code, tip)
-  const isFlat = hasOnlyFields(before, new Set([...fieldsOf(previous), ...tip.fields.history!.flat()]))
-  const completed = isFlat ? withEncodedFields(stored as Uint8Array, before, hidden) : null
-  if (completed !== null || areEqual(before, code.encode(previous))) return completed ?? stored
-  throw new Error(
-    `The leader's codec would drop a field that a later seed has added (${hidden.join(', ')}): deploy code whose seed has it.`,
-  )
+  return hidden.length === 0 ? stored : (withEncodedFields(stored as Uint8Array, dataOf(code, tip), hidden) ?? stored)
 }
+
+const warnOfLoss = <S>({ warnOnce }: Code<S>, fit: CodecFit<S>): void => {
+  if (fit._tag === 'Erases')
+    warnOnce(
+      `The leader erases stored fields that its codec does not know (${fit.lost.paths.join(', ')}), because no voter that keeps them can take over. To keep unknown fields, use t.type or z.looseObject.`,
+    )
+  if (fit._tag === 'Keeps' && fit.isShorter === true)
+    warnOnce(
+      "The leader's codec writes the stored state in fewer bytes. If it has left out fields that it does not know, they are erased now.",
+    )
+}
+
+const oversizedChange = (bytes: number): string =>
+  `A small change has taken ${bytes} bytes of the log. Add new keys at the end of an object, because each key behind a new one is logged again. ` +
+  'A codec that compresses or encrypts has the same effect on the whole state. Repeats are not logged.'
 
 /** A state of 0.5.0 does not say whether a command has deleted the field, or whether the field is new. */
 const warnOfMissingField = <S>({ seed, warnOnce }: Code<S>, state: S): void => {

@@ -1,4 +1,5 @@
 import { freeze, isDraftable } from 'immer'
+import { parseJson } from '../escapedKeys.js'
 import { decodeUtf8, encodeUtf8 } from '../platform.js'
 import { isRecord, type State } from '../store/values/state.js'
 
@@ -21,6 +22,14 @@ export interface Fields {
 }
 
 export const isPlainRecord = (value: unknown): value is State => isRecord(value) && isDraftable(value)
+
+/** True for what `{}` makes, in any realm. It asks the prototype, because a user's key may be `constructor`. */
+export const isObjectLiteral = (value: unknown): value is State =>
+  isPlainRecord(value) && (Object.getPrototypeOf(value) as object | null)?.constructor?.name === 'Object'
+
+/** An own field or item. Undefined if the value has none with this key. */
+export const partAt = (value: unknown, key: string | number): unknown =>
+  typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined
 
 export const fieldsOf = (value: unknown): ReadonlyArray<string> => (isPlainRecord(value) ? Object.keys(value) : [])
 
@@ -51,24 +60,18 @@ export const withFields = <S>(value: S, source: unknown, fields: ReadonlyArray<s
 
 /** The same for the bytes of a codec. Null unless both are the JSON of a record. */
 export const withEncodedFields = (data: Uint8Array, source: Uint8Array, fields: ReadonlyArray<string>): Uint8Array | null => {
-  const value = recordIn(data)
-  const from = recordIn(source)
-  if (value === null || from === null) return null
+  const value = jsonIn(data)
+  const from = jsonIn(source)
+  if (!isRecord(value) || !isRecord(from)) return null
   const completed = withFields(value, from, fields)
   return completed === value ? data : encodeUtf8(JSON.stringify(completed))
 }
 
-/** True if the bytes are the JSON of a record with only these fields. A codec may also wrap or rename them. */
-export const hasOnlyFields = (data: Uint8Array, fields: ReadonlySet<string>): boolean => {
-  const record = recordIn(data)
-  return record !== null && Object.keys(record).every((key) => fields.has(key))
-}
-
-const recordIn = (data: Uint8Array): State | null => {
+/** The value in the bytes of a codec. Undefined unless they are JSON. */
+export const jsonIn = (data: Uint8Array): unknown => {
   try {
-    const value: unknown = JSON.parse(decodeUtf8(data))
-    return isRecord(value) ? value : null
+    return parseJson(decodeUtf8(data))
   } catch {
-    return null
+    return undefined
   }
 }

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { annotationIn, contentIn, kindIn } from '../raft/annotated.js'
+import { annotationIn, contentIn, kindIn, lacksOutcome } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { concatBytes } from '../store/rows/byteLines.js'
 import { applyDelta } from '../store/values/delta.js'
@@ -7,7 +7,7 @@ import { type Annotation, readAnnotation, type Verdict } from './annotation.js'
 import type { Code } from './code.js'
 import { compareSeed } from './fields.js'
 import { noPieces, readState, type Replica, storedOf, verdictOf } from './replica.js'
-import { shareParts } from './sharing.js'
+import { shareParts, sharePatch } from './sharing.js'
 
 /** A replica after an entry, and the outcome of that entry's command. */
 export interface Followed<S> {
@@ -16,9 +16,6 @@ export interface Followed<S> {
   /** The reducer's error, if the reducer ran at this server. */
   readonly thrown?: unknown
 }
-
-/** True for a command whose leader has not reduced it. */
-export const lacksOutcome = (entry: Uint8Array): boolean => kindIn(entry) <= Kind.Resent
 
 /**
  * Applies an entry. Every server does that, and needs no reducer unless the entry lacks its outcome. Throws if such a
@@ -49,13 +46,14 @@ const applyChange = <S>(code: Code<S>, before: Replica<S>, annotation: Annotatio
     isPatched || either.isLeft(read) || either.isLeft(before.value) ? read : either.right(shareParts(before.value.right, read.right, isNew))
   // Later patches must begin with the shared parts.
   const shared = either.isRight(read) && either.isRight(value) && read.right === stored ? value.right : stored
-  return { origin: isWhole ? 'Log' : before.origin, stored: shared, value, fields, pieces: noPieces, isAnnotated: true }
+  const { deleted = before.deleted } = annotation
+  return { origin: isWhole ? 'Log' : before.origin, stored: shared, value, fields, deleted, pieces: noPieces, isAnnotated: true }
 }
 
 /** A delta follows a state that is not stored only after the snapshot of a leader without the `scanMachine`. */
 const applyDeltaTo = <S>(code: Code<S>, { stored, value }: Replica<S>, { patches = [], splices = [] }: Annotation): unknown => {
   const base = stored === undefined && either.isRight(value) ? storedOf(code, value.right) : stored
-  return base === undefined ? undefined : applyDelta(base, { patches, splices })[0]
+  return base === undefined ? undefined : applyDelta(base, { patches: patches.map((patch) => sharePatch(base, patch)), splices })[0]
 }
 
 const reduceHere = <S>(code: Code<S>, before: Replica<S>, bytes: Uint8Array): Followed<S> => {

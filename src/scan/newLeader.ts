@@ -27,6 +27,9 @@ export const endOfPast = ({ log, commitIndex, settings }: Server, last: number =
   return index
 }
 
+/** The same at any time of a leader's term. */
+export const endOfFormerTerms = (server: Server): number => endOfPast(server, server.log.firstIndexOf(server.currentTerm) - 1)
+
 /**
  * The voter after the leader, among those that answer. Leaders that cannot decode the state pass the lead around this
  * ring, so it reaches a voter that can. Null if there is no other.

@@ -21,6 +21,10 @@ export interface Replica<S = unknown> {
   /** The state as this server's code reads it, or what its codec has thrown. */
   readonly value: either.Either<unknown, S>
   readonly fields: Fields
+  /** The fields of seeds that commands have deleted. An encoding that is not JSON does not show that. */
+  readonly deleted?: ReadonlyArray<string> | undefined
+  /** True if this server's own code has made the state, so its codec is known to fit. */
+  readonly isOwn?: true
   /** The pieces of the next annotation. */
   readonly pieces: ReadonlyArray<Uint8Array>
   /** False while 0.5.0 can read the log, and must therefore be able to read the snapshots. */
@@ -58,6 +62,20 @@ export const readState = <S>(code: Code<S>, stored: unknown, { added }: Fields):
   // The codec may require the new fields.
   const completed = either.isLeft(decoded) && added.length > 0 ? withEncodedFields(bytesOf(stored), code.encode(code.seed), added) : null
   return completed === null ? decoded : decode(completed)
+}
+
+/** The bytes of a state for readers. They gain the new fields of this server's seed, as the state in `value$` does. */
+export const withNewFields = <S>(code: Code<S>, data: Uint8Array, { added }: Fields): Uint8Array => {
+  if (added.length === 0) return data
+  try {
+    const completed = withEncodedFields(data, code.encode(code.seed), added) ?? data
+    if (completed !== data) return completed
+    const decoded = code.decode(data)
+    const state = withFields(decoded, code.seed, added)
+    return state === decoded ? data : code.encode(state)
+  } catch {
+    return data // The reader's own `decode` will say what is wrong.
+  }
 }
 
 /** The outcome of a command whose `reduce` has thrown. */

@@ -1,5 +1,5 @@
 import { absurd } from '../absurd.js'
-import { annotate, annotationIn, contentIn, hasCommand } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, hasCommand, lacksOutcome } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
@@ -8,7 +8,6 @@ import { leaderOf, type Server } from '../raft/state/server.js'
 import type { Transition } from '../transition.js'
 import { readAnnotation } from './annotation.js'
 import { isResent, type Proposed } from './batch.js'
-import { lacksOutcome } from './follow.js'
 import { areEqual } from './replica.js'
 
 /*

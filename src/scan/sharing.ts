@@ -1,6 +1,7 @@
-import { freeze } from 'immer'
+import { freeze, type Patch } from 'immer'
 import { classOf } from '../options/kind.js'
-import { isPlainRecord } from './fields.js'
+import { gapsBetween } from '../store/values/gaps.js'
+import { isObjectLiteral, partAt } from './fields.js'
 
 /*
  * A decoded state consists of new objects. Its unchanged parts get their former identity back, because
@@ -10,8 +11,7 @@ import { isPlainRecord } from './fields.js'
 type Parts = ReadonlyArray<readonly [key: unknown, part: unknown]>
 
 const partsOf = (value: unknown): Parts | null => {
-  if (isPlainRecord(value))
-    return Object.getPrototypeOf(value) !== null && value.constructor?.name === 'Object' ? Object.entries(value) : null
+  if (isObjectLiteral(value)) return Object.entries(value)
   const name = classOf(value)
   const isCollection = ['Array', 'Map', 'Set'].includes(name) && (value as object).constructor.name === name
   return isCollection ? [...(value as ReadonlyMap<unknown, unknown>).entries()] : null
@@ -35,3 +35,31 @@ export const shareParts = <S>(previous: unknown, next: S, isNew = false): S => {
     before.length === shared.length && shared.every(([key, part], i) => key === before[i]![0] && Object.is(part, before[i]![1]))
   return (isEqual && !isNew ? previous : freeze(rebuild(next, shared))) as S
 }
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
+
+/** A patch may replace a whole object for a change of some parts. The other parts keep their identity in `base`. */
+export const sharePatch = (base: unknown, patch: Patch): Patch => {
+  const isInserted = patch.op === 'add' && typeof patch.path.at(-1) === 'number'
+  if (isInserted || !isObject(patch.value)) return patch
+  return { ...patch, value: shareParts(patch.path.reduce(partAt, base), freeze(patch.value, true)) }
+}
+
+/**
+ * An item that has changed in place may now equal its former neighbour. `gapsBetween` takes that for a move, and
+ * followers would then give the item the untouched parts of that neighbour.
+ */
+export const gapsInPlace: typeof gapsBetween = (before, after) => {
+  const gaps = gapsBetween(before, after)
+  const shift = gaps.find(({ removed, added }) => removed.length !== added.length)
+  if (shift === undefined) return gaps
+  const { at, removed, added } = shift
+  const next = after[at + added.length]
+  const hasMoved = isObject(next) && next === before[at + removed.length]
+  const firstShifted = at + Math.min(removed.length, added.length)
+  if (hasMoved || !after.slice(firstShifted).some((item, i) => haveCommonPart(before[firstShifted + i], item))) return gaps
+  return [...gaps.slice(0, gaps.indexOf(shift)), { at, removed: before.slice(at), added: after.slice(at) }]
+}
+
+const haveCommonPart = (a: unknown, b: unknown): boolean =>
+  isObject(a) && isObject(b) && (a === b || Object.entries(a).some(([key, part]) => haveCommonPart(part, partAt(b, key))))

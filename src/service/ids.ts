@@ -2,7 +2,8 @@ import * as t from 'io-ts'
 
 export const natural = <Brand>(n: number): n is t.Branded<number, Brand> => Number.isSafeInteger(n) && n >= 0
 
-interface SessionIdBrand {
+/** Marks a `SessionId` for the compiler. */
+export interface SessionIdBrand {
   readonly SessionId: unique symbol
 }
 /**
@@ -12,7 +13,8 @@ interface SessionIdBrand {
 export const SessionId = t.brand(t.number, natural<SessionIdBrand>, 'SessionId')
 export type SessionId = t.TypeOf<typeof SessionId>
 
-interface SerialBrand {
+/** Marks a `Serial` for the compiler. */
+export interface SerialBrand {
   readonly Serial: unique symbol
 }
 /**

@@ -29,7 +29,7 @@ export interface Bill {
 export interface Release {
   readonly snapshots?: { readonly everyEntries: number }
   readonly lacksSlice?: boolean
-  readonly refusesState?: boolean
+  readonly codec?: 'unreadable' | 'refusing' | 'erasing'
   readonly stopIfOutvoted?: boolean
 }
 

@@ -15,5 +15,6 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan fullDisk@leader unreadable@lower',
   'scan noRoomForSnapshot@all',
   'scan unreadable@all',
+  'scan refusingCodec@leader erasingCodec@lower',
   'scan cut@lower-higher',
 ].map(sceneNamed)

@@ -12,16 +12,24 @@ import { type OpenShop, type Order, rightPrice } from './application.js'
 
 type Tickets = ReadonlyArray<number>
 
-const plain = json<Tickets>()
+const stored = json<{ tickets: Tickets; currency?: string }>()
 
-/** It accepts only the seed. */
-const refusing: Codec<Tickets> = {
-  encode: (tickets) => plain.encode(tickets),
-  decode: (data) => {
-    if (plain.decode(data).length > 0) throw new Error('This release knows no tickets.')
-    return []
-  },
+const usual: Codec<Tickets> = {
+  encode: (tickets) => stored.encode({ tickets, currency: 'EUR' }),
+  decode: (data) => stored.decode(data).tickets,
 }
+
+const onlySeed = (tickets: Tickets): Tickets => {
+  if (tickets.length > 0) throw new Error('This release knows no tickets.')
+  return tickets
+}
+
+const codecs = {
+  usual,
+  unreadable: { ...usual, decode: (data) => onlySeed(usual.decode(data)) },
+  refusing: { ...usual, encode: (tickets) => usual.encode(onlySeed(tickets)) },
+  erasing: { ...usual, encode: (tickets) => stored.encode({ tickets }) },
+} satisfies Record<string, Codec<Tickets>>
 
 const serverHeldUpBy =
   (isApplying$: Observable<boolean>): typeof createScanServer =>
@@ -37,7 +45,7 @@ const serverHeldUpBy =
     )
 
 export const openScanShop: OpenShop = async ({ platform, options, release, isApplying$ }) => {
-  const codec = release.refusesState === true ? refusing : plain
+  const codec: Codec<Tickets> = codecs[release.codec ?? 'usual']
   const machine = scanMachine((tickets: Tickets, { ticket }: Order): Tickets => [...tickets, ticket], [], { codec })
   const withMachine = { ...options, stateMachine: { ...machine, createServer: serverHeldUpBy(isApplying$) } }
   const server = (await openRaftOn(platform, withMachine)) as unknown as ScanRaft<Order, Tickets> & Replica

@@ -19,8 +19,12 @@ it.each(released)('%j keeps the bytes of 0.6.0', (notice, hex) => {
   expect(decodeNotice(Buffer.from(`ff${hex}`, 'hex').subarray(1))).toEqual(notice)
 })
 
-it('a tagged notice is longer than any that a former release reads', () => {
-  const notice: Notice = { _tag: 'Conditions', rank: 2, stores: false }
+it.each<Notice>([
+  { _tag: 'Conditions', rank: 2, stores: false },
+  { _tag: 'LossWanted', index: 1 },
+  { _tag: 'Loss', loss: 0 },
+  { _tag: 'Loss', loss: null },
+])('%j is longer than any notice that a former release reads', (notice) => {
   expect(encodeNotice(notice).length).toBeGreaterThanOrEqual(32)
   expect(decodeNotice(encodeNotice(notice))).toEqual(notice)
 })

@@ -12,5 +12,6 @@ export interface SliceDefinition<S> {
   readonly withCloneInput?: WithCloneInput
 }
 
+/** A slice of any state. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- slices of any state, side by side
 export type AnySlice = { readonly [definition]: SliceDefinition<any> }

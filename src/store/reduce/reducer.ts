@@ -56,6 +56,7 @@ export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A
   readonly warning?: string
 }
 
+/** A reducer with any payload and any reply. */
 export type AnyReducer<D = any> = Reducer<D, any, any, Returned<D>>
 
 /** The options of `reducer`: how the payload is computed, who may dispatch the command, and from which version on. */

@@ -1,6 +1,7 @@
 import type { Patch } from 'immer'
 import { type AnyRecord, diff, diffObjects } from './diff.js'
 import { applyPatches } from './applyPatches.js'
+import { gapsBetween } from './gaps.js'
 import { isBytes } from './plain.js'
 import type { Leaf } from './matches.js'
 import { applySplice, type Splice, spliceOf } from './splice.js'
@@ -22,9 +23,15 @@ const isLong = (value: unknown): value is Leaf => (typeof value === 'string' || 
  * The delta between two values without tables, and the same as patches for readers. `keepsRoot` is for two records
  * whose tables were taken out: a reader would get those again if the record were replaced.
  */
-export const deltaOf = (before: unknown, after: unknown, rules: FormatRules, keepsRoot = false): readonly [Delta, ReadonlyArray<Patch>] => {
+export const deltaOf = (
+  before: unknown,
+  after: unknown,
+  rules: FormatRules,
+  keepsRoot = false,
+  gapsOf = gapsBetween,
+): readonly [Delta, ReadonlyArray<Patch>] => {
   const isKept = keepsRoot && (Object.getPrototypeOf(before) === null) === (Object.getPrototypeOf(after) === null)
-  const all = isKept ? diffObjects(before as AnyRecord, after as AnyRecord, []) : diff(before, after, [])
+  const all = isKept ? diffObjects(before as AnyRecord, after as AnyRecord, [], gapsOf) : diff(before, after, [], gapsOf)
   const isOfLongLeaf = (patch: Patch): boolean => patch.op === 'replace' && isLong(patch.value)
   if (!all.some(isOfLongLeaf)) return [{ patches: all }, all]
   // The path of a patch is the place in `after`. So the other patches bring each former leaf to that place.

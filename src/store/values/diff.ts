@@ -18,9 +18,9 @@ const fewPatches = 8
 /**
  * The patches that make exactly `after` of `before`, with the order of its keys. They have immer's form, so pages of
  * every release apply them. Unlike immer's own, they remove or insert an item of a list without naming those behind it.
- * `undefined` stands for a key that is absent.
+ * `undefined` stands for a key that is absent. `gapsOf` decides which items of two lists belong together.
  */
-export const diff = (before: unknown, after: unknown, path: Patch['path']): ReadonlyArray<Patch> => {
+export const diff = (before: unknown, after: unknown, path: Patch['path'], gapsOf = gapsBetween): ReadonlyArray<Patch> => {
   if (before === after) return []
   if (after === undefined) return [{ op: 'remove', path }]
   if (before === undefined) return [{ op: 'add', path, value: after }]
@@ -34,8 +34,8 @@ export const diff = (before: unknown, after: unknown, path: Patch['path']): Read
     return stateToJson(before) === stateToJson(after) ? [] : replaced
   const patches =
     kind === 'array'
-      ? diffArrays(before as unknown[], after as unknown[], path)
-      : diffObjects(before as AnyRecord, after as AnyRecord, path)
+      ? diffArrays(before as unknown[], after as unknown[], path, gapsOf)
+      : diffObjects(before as AnyRecord, after as AnyRecord, path, gapsOf)
   if (patches === null) return replaced
   if (patches.length <= fewPatches) return patches
   if (outweigh(patches, after as object)) return replaced
@@ -75,11 +75,16 @@ const diffTables = (before: AnyTable, after: AnyTable, path: Patch['path']): Rea
 const sizeOf = (parts: unknown): number => (Array.isArray(parts) ? parts : Object.keys(parts as AnyRecord)).length
 
 /** Null if too many items differ. Their patches are not made then, because they could fill the heap. */
-const diffArrays = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>, path: Patch['path']): ReadonlyArray<Patch> | null => {
-  const gaps = gapsBetween(before, after)
+const diffArrays = (
+  before: ReadonlyArray<unknown>,
+  after: ReadonlyArray<unknown>,
+  path: Patch['path'],
+  gapsOf: typeof gapsBetween,
+): ReadonlyArray<Patch> | null => {
+  const gaps = gapsOf(before, after)
   if (isShorter(after, patchLength * gaps.reduce((count, gap) => count + countSurePatches(gap), 0))) return null
   return gaps.flatMap(({ at, removed, added }) => [
-    ...added.flatMap((item, i) => diff(removed[i], item, [...path, at + i])),
+    ...added.flatMap((item, i) => diff(removed[i], item, [...path, at + i], gapsOf)),
     ...removed.slice(added.length).map((): Patch => ({ op: 'remove', path: [...path, at + added.length] })),
   ])
 }
@@ -94,7 +99,7 @@ const countSurePatches = ({ removed, added }: Gap<unknown>): number =>
 /**
  * A key is added at the end. So from the first key that is out of the former order on, each is removed and added again.
  */
-export const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['path']): ReadonlyArray<Patch> => {
+export const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['path'], gapsOf = gapsBetween): ReadonlyArray<Patch> => {
   const former = Object.keys(before)
   const removed = former.filter((key) => !Object.hasOwn(after, key)).map((key): Patch => ({ op: 'remove', path: [...path, key] }))
   let next = 0
@@ -105,7 +110,7 @@ export const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['pa
   }
   const changed = Object.keys(after).flatMap((key) => {
     const was = Object.hasOwn(before, key) ? before[key] : undefined
-    if (keepsPosition(key)) return was === after[key] ? [] : diff(was, after[key], [...path, key])
+    if (keepsPosition(key)) return was === after[key] ? [] : diff(was, after[key], [...path, key], gapsOf)
     return [...diff(was, undefined, [...path, key]), ...diff(undefined, after[key], [...path, key])]
   })
   return [...removed, ...changed]

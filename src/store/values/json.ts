@@ -1,6 +1,6 @@
 import { isBytes } from './plain.js'
 import { base64Of, bytesOfBase64 } from '../../base64.js'
-import { formerKey, withPlainKeys } from './escapedKeys.js'
+import { formerKey, renameKeys, withPlainKeys } from '../../escapedKeys.js'
 import { internals, isTable } from './tableInternals.js'
 import { isBuffer, newBuffer } from '../../platform.js'
 
@@ -166,9 +166,6 @@ const decodeMarks = (value: object): object => {
   const record = renameKeys(value, (key) => formerKey(key).replace(/^\$/, ''))
   return isBare ? (Object.setPrototypeOf(record, null) as object) : record
 }
-
-const renameKeys = (value: object, rename: (key: string) => string): object =>
-  Object.fromEntries(Object.entries(value).map(([key, item]) => [rename(key), item as unknown]))
 
 /** Like `fromJson`, but returns null for a text that is not JSON. */
 export const tryParse = (text: string): unknown => {

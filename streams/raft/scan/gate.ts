@@ -10,6 +10,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
+import { CodecWatch } from './codecWatch.js'
 import { Leading, type LeadingOptions } from './leading.js'
 import { SlowNotices } from './slowNotices.js'
 
@@ -24,6 +25,7 @@ import { SlowNotices } from './slowNotices.js'
 export class Gate implements Beside {
   readonly message$ = new Subject<Message>()
   readonly isPatient: () => boolean
+  readonly codecWatch: CodecWatch
   /** Null unless the server runs. */
   server: Server | null = null
   private readonly answer$ = new Subject<ClientAnswer>()
@@ -42,7 +44,8 @@ export class Gate implements Beside {
     const send = (message: Message): void => this.message$.next(message)
     this.notices = new SlowNotices(server, send, options.scheduler)
     this.isPatient = this.notices.grace.isPatient
-    this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices)
+    this.codecWatch = new CodecWatch(options, { server, send, wake })
+    this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices, this.codecWatch)
   }
 
   /** The sink of the clients, behind this gate. */
@@ -54,6 +57,7 @@ export class Gate implements Beside {
           this.out = subscriber
           subscriber.add(() => this.stop())
           subscriber.add(state$.subscribe((server) => this.moved(server)))
+          subscriber.add(this.codecWatch.run())
           subscriber.add(effect$.subscribe((answer) => this.answered(answer)))
           const batch$ = clients(this.answer$, state$).pipe(filter((event) => event._tag === 'Proposed'))
           subscriber.add(batch$.subscribe((batch) => this.attempt(() => this.propose(batch))))
@@ -71,7 +75,7 @@ export class Gate implements Beside {
     }
     if (message._tag === 'ProposeReply' && this.resend._tag === 'Awaited' && isMember(this.server, message.from, incarnation))
       this.stepResend(message)
-    return this.notices.takes(event)
+    return this.codecWatch.takes(event) || this.notices.takes(event)
   }
 
   private propose(batch: Proposed): void {

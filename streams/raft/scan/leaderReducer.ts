@@ -1,15 +1,16 @@
 import { either } from 'fp-ts'
-import { contentIn } from '../../../src/raft/annotated.js'
+import { contentIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
 import { type Batch, commandsOf, upkeep } from '../../../src/scan/batch.js'
+import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { decide, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
-import { lacksOutcome } from '../../../src/scan/follow.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
 import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import type { Conditions } from '../server/conditions.js'
+import type { CodecWatch } from './codecWatch.js'
 import type { RunningScan } from './runningScan.js'
 
 export interface LeaderReducerOptions {
@@ -38,6 +39,7 @@ export class LeaderReducer {
 
   constructor(
     private readonly scan: RunningScan,
+    private readonly codecWatch: CodecWatch,
     private readonly options: LeaderReducerOptions,
   ) {}
 
@@ -51,6 +53,7 @@ export class LeaderReducer {
     if (this.look(replica) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
     // Another voter gets the lead soon. If there is none, each command fails with a sentence.
     if (this.finding === 'Unreadable' && nextVoter(server) !== null && conditions?.has('NoSuccessor') !== true) return 'Waiting'
+    if (this.codecWatch.holdsCommands(server)) return 'Waiting'
     const entries = batch === upkeep ? this.reduceUpkeep(replica) : this.reduceCommands(replica, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
   }
@@ -58,6 +61,7 @@ export class LeaderReducer {
   /** Looks at the state at the end of the log. */
   look(replica: Replica): Finding {
     if (either.isRight(replica.value)) warnOfFieldOfClass(this.scan.code, replica.value.right)
+    this.codecWatch.look(replica)
     this.finding = nextFinding(this.finding, replica, this.options.hasUpkeep)
     return this.finding
   }
@@ -90,7 +94,7 @@ export class LeaderReducer {
   private reduceUpkeep(replica: Replica): ReadonlyArray<Uint8Array> {
     const { code } = this.scan
     try {
-      this.last = decideWholeState(code, replica)
+      this.last = decideWholeState(code, replica, this.codecWatch.look(replica))
       return [this.last.entry]
     } catch (thrown) {
       code.warnOnce(`The leader cannot write its state to the log: deploy a codec that accepts it. ${code.describe(thrown).text}`, 'upkeep')
@@ -108,13 +112,14 @@ export class LeaderReducer {
     for (const command of commandsOf(batch)) {
       const begunAt = time
       const re = batch._tag === 'Received' && entries.length === 0 ? batch.message.seq : undefined
-      const decided = decide(code, replica, contentIn(command), re)
+      const fit = replica.value === first.value ? this.codecWatch.look(first) : codecFitOf(code, replica)
+      const decided = decide(code, replica, fit, contentIn(command), re)
       const { entry } = decided
       time = now()
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs), 'slow')
       // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
       if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
-      // With the fields of a later seed, a codec gives the reducer a copy of the state.
+      // With the fields of a later seed, the reducer's state may lack what `decode` gives to readers.
       if (code.isJson || replica.fields.later.length === 0)
         decisions.keep(entry, { before: replica, followed: decided, tookMs: Math.max(0, time - begunAt) })
       entries.push(entry)

@@ -8,6 +8,7 @@ import { type Batch, isResent, type Proposed, upkeep } from '../../../src/scan/b
 import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../../src/scan/lead.js'
 import { endOfPast, nextVoter } from '../../../src/scan/newLeader.js'
 import { expectsSlowWork, graceMsOf } from '../../../src/scan/slowWork.js'
+import type { CodecWatch } from './codecWatch.js'
 import { LeaderReducer, type LeaderReducerOptions } from './leaderReducer.js'
 import type { RunningScan } from './runningScan.js'
 import type { SlowNotices } from './slowNotices.js'
@@ -56,6 +57,7 @@ export class Leading {
     private readonly options: LeadingOptions,
     private readonly ports: LeadingPorts,
     private readonly notices: SlowNotices,
+    private readonly codecWatch: CodecWatch,
   ) {}
 
   /** True while commands must pass the reducer before Raft gets them. */
@@ -78,9 +80,10 @@ export class Leading {
     const { scan, scheduler } = this.options
     if (!leads(server) || !hasOutcomes(server)) this.office = null
     else if (this.office?.term !== server.currentTerm) {
-      const reducer = new LeaderReducer(scan, this.options)
+      const reducer = new LeaderReducer(scan, this.codecWatch, this.options)
       this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server) }
     }
+    if (leads(server) && server.role.transfer !== null) this.codecWatch.dispatch({ _tag: 'Offered', to: server.role.transfer.to }, server)
   }
 
   offer(batch: Batch): void {
@@ -97,6 +100,7 @@ export class Leading {
     const { office } = this
     if (office === null) return
     this.reassureFollowers(server)
+    if (this.lead.batches.length > 0 && this.codecWatch.holdsCommands(server)) this.codecWatch.dispatch({ _tag: 'Held' }, server)
     // A replica hands over by its conditions. A server of `createRaft` has none, and passes the lead around a ring.
     if (office.reducer.finding !== 'Unreadable' || this.options.conditions?.has('Unreadable') === true) return
     // The pause grows, which bounds the rate of elections while no voter can decode the state.

@@ -1,4 +1,5 @@
 import { type Draft, Immer } from 'immer'
+import { parseJson } from '../../../src/escapedKeys.js'
 import { classOf } from '../../../src/options/kind.js'
 import { withoutPollution } from '../../../src/pollution.js'
 import { Declination } from '../../../src/scan/code.js'
@@ -53,7 +54,7 @@ const produce = <S>(state: S, recipe: (draft: unknown) => unknown): S => {
 /** A reply travels through the log as JSON. It may hold parts of the draft, which end with the run. */
 const copyOfReply = (value: unknown): unknown => {
   try {
-    return value === undefined ? value : JSON.parse(jsonOf(value, true))
+    return value === undefined ? value : parseJson(jsonOf(value, true))
   } catch (cause) {
     const problem = (cause as Error).message.replace(/(, which JSON|: propose).*/, '')
     throw new TypeError(`\`answer\` and \`decline\` take only plain JSON, so convert the value: ${problem}.`, { cause })

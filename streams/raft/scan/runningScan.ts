@@ -1,11 +1,11 @@
 import { either } from 'fp-ts'
 import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject } from 'rxjs'
-import { hasCommand, kindIn } from '../../../src/raft/annotated.js'
+import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Failure } from '../../../src/scan/code.js'
-import { follow, type Followed, lacksOutcome } from '../../../src/scan/follow.js'
-import { areEqual, dataOf, firstReplica, type Replica } from '../../../src/scan/replica.js'
+import { follow, type Followed } from '../../../src/scan/follow.js'
+import { areEqual, dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
 import { restoreReplica, snapshotOf } from '../../../src/scan/snapshot.js'
 import type { ScanChanges } from '../server/changes.js'
 import { statePosition } from '../server/position.js'
@@ -104,7 +104,7 @@ export class RunningScan<S = unknown> {
 
   private noteWholeState(entry: Uint8Array, { origin, value }: Replica<S>): void {
     const { code, replica, index } = this
-    this.wholeStates.set(entry, dataOf(code, replica))
+    this.wholeStates.set(entry, withNewFields(code, dataOf(code, replica), replica.fields))
     if (origin !== 'Reducer' || either.isLeft(value) || either.isLeft(replica.value) || value.right === replica.value.right) return
     if (!haveEqualBytes(code, value.right, replica.value.right))
       code.warnOnce(

@@ -1,9 +1,10 @@
-import { type Draft, enableMapSet, freeze } from 'immer'
+import { type Draft, enableMapSet } from 'immer'
 import { identity } from 'rxjs'
 import { fn, having, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { classOf } from '../../../src/options/kind.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
+import { freezeState } from '../../../src/scan/freezing.js'
 import type { Answer, Decline, ReasonOf } from '../../../src/store/reduce/reply.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { ScanServerFactory } from '../server/scanRaft.js'
@@ -63,6 +64,13 @@ export function scanMachine<S, C, T extends Returned<S>, R = S, Seed = S>(
   seed: Seed & NoInfer<SeedOf<S, Seed> & IfReplies<T>>,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
+/** Defines a replicated `scan` by a reducer in Redux's form (docs/scan.md). The state is never `undefined`. */
+// With explicit type arguments `Seed` is `never`, so a reducer without annotations goes on to the next overload.
+export function scanMachine<S, C, R = S, Seed = never>(
+  reducer: (state: S | undefined, command: C) => NoInfer<S> | void,
+  seed: Seed & NoInfer<SeedOf<S, Seed>>,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, R>
 /**
  * Defines a replicated `scan` by a reducer and a seed (docs/scan.md). The reducer returns the next state, or changes
  * its draft.
@@ -107,6 +115,13 @@ export function scanMachine<Seed extends null, C, Next, R = Next>(
   seed: Seed,
   options?: ScanOptions<NoInfer<C>, NoInfer<Next | Seed>, R>,
 ): ScanMachine<C, Next | Seed, R>
+/** Defines a replicated `scan` by a reducer and a seed (docs/scan.md). */
+// TypeScript reports a mistake against the last overload. This one is plain, so that the message names the wrong field.
+export function scanMachine<Seed, C, R = unknown, S = Seed>(
+  reducer: (state: S, command: C) => Returned<NoInfer<S>>,
+  seed: NoInfer<S> | (Seed & NoInfer<S>),
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, unknown, unknown>
 export function scanMachine<S, C>(
   reducer: (draft: never, command: C) => unknown,
   seed: S,
@@ -122,7 +137,7 @@ export function scanMachine<S, C>(
 
   const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, complete = identity) => {
     const { next, answer } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command, complete)
-    const state = freeze(roundTrip(next, previous), true)
+    const state = freezeState(roundTrip(next, previous), previous)
     if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
     return { state, result: result === undefined ? state : result(state, command, previous) }
   }
@@ -145,7 +160,7 @@ const isIoTs = <S>(codec: Codec<S> | IoTsCodec<S>): codec is IoTsCodec<S> => 'va
 /** The states that it decodes are frozen, and share no bytes. */
 const codecOf = <S>(given: Codec<S> | IoTsCodec<S> = json<S>()): Codec<S> => {
   const codec = isIoTs(given) ? json(given) : given
-  return { encode: (state) => commandBytes(codec, state), decode: (data) => freeze(codec.decode(new Uint8Array(data)), true) }
+  return { encode: (state) => commandBytes(codec, state), decode: (data) => freezeState(codec.decode(new Uint8Array(data))) }
 }
 
 const encodeSeed = <S>(seed: S, codec: Codec<S>, roundTrip: RoundTrip): Uint8Array => {

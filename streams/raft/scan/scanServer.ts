@@ -1,17 +1,20 @@
 import { defer, EMPTY, filter, map, type Observable, startWith, take, tap } from 'rxjs'
-import { fn, optional, record } from '../../../src/options/checks.js'
+import { flag, fn, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import { endOfPast } from '../../../src/scan/newLeader.js'
+import { endOfFormerTerms } from '../../../src/scan/newLeader.js'
+import { stateIn } from '../../../src/scan/snapshot.js'
 import { signalIn } from '../../base/abort.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { completeSafely } from '../../base/rx/watcher.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
+import { warnOfMisspelling } from '../../base/warn.js'
 import { plainSteps } from '../loop/throughImmer.js'
+import { handOverFor } from '../server/handOver.js'
 import { tuned, type Tuning } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
-import type { ScanMembers, ScanRaft, ScanRaftOptions, ScanTestWiring } from '../server/scanRaft.js'
+import type { ScanChangesOptions, ScanMembers, ScanRaft, ScanRaftOptions, ScanTestWiring } from '../server/scanRaft.js'
 import { consoleOf } from '../server/warnings.js'
 import { caughtUp } from '../server/whileLeading.js'
 import type { MakeRaft, ScanWiring, Wiring } from '../server/wiring.js'
@@ -20,6 +23,7 @@ import { defaultSnapshots, type SnapshotOptions } from '../sinks/snapshotPolicy.
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { StateMachine } from '../stateMachine/stateMachine.js'
 import { json } from '../wire/codec.js'
+import { presentState } from './fromNow.js'
 import { Gate } from './gate.js'
 import type { Outcome } from './outcome.js'
 import { logReadability, readableState, unreadableCondition, whyUnreadable } from './readability.js'
@@ -54,6 +58,8 @@ export const createScanServer = <C, S, R>(
   const hasWorked = (term: number): boolean => term === termOfWork
   conditions?.follow(unreadableCondition(scan))
   const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep: leaderNoop && !keepsIndexes })
+  conditions?.follow(gate.codecWatch.condition$)
+  const { handOver = handOverFor(gate.codecWatch.condition$) } = wiring
   const ofScan: ScanWiring = {
     message$: gate.message$,
     takes: gate.takes,
@@ -63,13 +69,19 @@ export const createScanServer = <C, S, R>(
       return clients
     },
     changeOf: scan.changeOf,
+    stateIn: (snapshot) => stateIn(code, snapshot),
+    firstState: (how: ScanChangesOptions = {}) => {
+      warnOfMisspelling(how, ['fromNow'])
+      optional(flag)('fromNow', how.fromNow)
+      return how.fromNow === true ? presentState(server, scan, scheduler) : undefined
+    },
     maxApplyMsPerTurn,
   }
   const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > maxLogBytes
   // With this wiring the state machine gets bytes. It has an outcome for each command that a client waits for.
   const stateMachine = scan.stateMachine as unknown as StateMachine<C, Outcome>
   const snapshots = { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true }
-  const server = makeRaft({ ...options, codec, stateMachine, snapshots }, { ...wiring, scan: ofScan, isPatient: gate.isPatient })
+  const server = makeRaft({ ...options, codec, stateMachine, snapshots }, { ...wiring, handOver, scan: ofScan, isPatient: gate.isPatient })
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)
   Object.assign(server.role$, { [caughtUp]: whenCaughtUp(server, gate, scan).pipe(tap((term) => (termOfWork = term))) })
@@ -99,7 +111,7 @@ const whenCaughtUp = ({ inspect$ }: Pick<Raft, 'inspect$'>, gate: Gate, scan: Ru
   defer(() => {
     const { server } = gate
     if (server === null) return EMPTY
-    const last = endOfPast(server, server.log.firstIndexOf(server.currentTerm) - 1)
+    const last = endOfFormerTerms(server)
     return plainSteps(inspect$).pipe(
       startWith(null),
       filter(() => scan.index >= last && scan.isReadable$.value),

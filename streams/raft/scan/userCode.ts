@@ -6,6 +6,7 @@ import type { Warn } from '../server/warnings.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { Codec } from '../wire/codec.js'
 import type { ScanInternals } from './internals.js'
+import { areEquivalent, checkValues } from './roundTrip.js'
 
 /** The user's code at one server, with what only the streams need of it. */
 export type UserCode<S = unknown> = Code<S> & Pick<ScanInternals<unknown, S, unknown>, 'result'>
@@ -23,7 +24,13 @@ export const userCodeOf = <S>(
     isJson,
     reduce,
     result,
-    isLogged: (value) => result !== undefined && isShortJson(value),
+    checkValues,
+    isLogged: (value, command, proposed) => {
+      if (result === undefined) return false
+      if (isShortJson(value)) return true
+      // A follower has only the command as it was proposed, so it would compute another result from a changed one.
+      return !areEquivalent(command, commands.decode(proposed)) && (value === undefined || isShortJson(value, Infinity))
+    },
     decodeCommand: (command) => commands.decode(command),
     describe: (thrown) => {
       const place = placeOf(thrown)

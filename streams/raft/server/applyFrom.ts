@@ -4,8 +4,9 @@ import { after, type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { whole } from '../../../src/options/checks.js'
 import type { Latest } from '../../base/rx/hotInternals.js'
-import type { AppliedSink } from '../sinks/applied.js'
+import type { AppliedSink, RefusedCommand } from '../sinks/applied.js'
 import type { ApplyMsg } from '../stateMachine/stateMachine.js'
+import { type ChangesSources, refusedCommand } from './changes.js'
 
 /**
  * The error of `applyFrom`: a snapshot has replaced the entries from `index` to `snapshotIndex`, so this server cannot
@@ -33,11 +34,12 @@ export class LogCompacted extends Error {
 interface Sources<C> {
   readonly state$: Latest<Server>
   readonly machine: Pick<AppliedSink<C, never>, 'apply$' | 'restore$' | 'givenIndex'>
-  readonly decode: (command: Uint8Array) => C
+  readonly refused$: Observable<RefusedCommand>
+  readonly decode: ChangesSources<C>['decode']
 }
 
 /** The commands from `index` on: those in the log, then the next ones. It fails rather than skip one. */
-export const applyFrom = <C>(index: number, { state$, machine, decode }: Sources<C>): Observable<ApplyMsg<C>> => {
+export const applyFrom = <C>(index: number, { state$, machine, refused$, decode }: Sources<C>): Observable<ApplyMsg<C>> => {
   whole(0)('index', index)
   return new Observable((subscriber) => {
     let next = logIndex(Math.max(index, 1))
@@ -51,10 +53,11 @@ export const applyFrom = <C>(index: number, { state$, machine, decode }: Sources
       if (subscriber.closed || next > machine.givenIndex()) break
       const entry = log.at(next)
       if (entry?.kind === 'command' && hasCommand(entry.command))
-        subscriber.next({ index: next, term: entry.term, command: decode(entry.command) })
+        subscriber.next({ index: next, term: entry.term, command: decode(next, entry) })
       next = after(next)
     }
     subscriber.add(machine.restore$.subscribe((snapshot) => checkSnapshot(snapshot.index)))
+    subscriber.add(refused$.subscribe((msg) => msg.index >= next && subscriber.error(refusedCommand(msg.index, msg, msg.cause))))
     return machine.apply$.pipe(filter((msg) => msg.index >= next)).subscribe({
       next: (msg) => {
         next = after(msg.index)

@@ -44,14 +44,19 @@ export interface ReplayOptions extends ChangesOptions {
 }
 
 /**
- * The error of `changes`. `OtherHistory`: this cluster has never had the position. `Unreadable`: reading the state has
- * failed with `cause`. `Aborted`: the signal was aborted. Any other reason is the one for which the server has failed.
+ * The error of `changes`. `OtherHistory`: this cluster has never had the position. `Unreadable`: reading the state, or
+ * decoding the command at `position`, has failed with `cause`. `Aborted`: the signal was aborted. Any other reason is
+ * the one for which the server has failed.
  *
  * @example
  * server.changes().subscribe({ error: (error) => error instanceof ChangesError && alarm(error.reason._tag) })
  */
 export class ChangesError extends Error {
   override readonly name = 'ChangesError'
+  /** The position of a command that the codec refuses. `changes({ after: position })` resumes behind it. */
+  declare readonly position?: string
+  /** The index of that command. `applyFrom(index + 1)` resumes behind it. */
+  declare readonly index?: LogIndex
   constructor(
     /** Why the stream has failed. */
     readonly reason: { readonly _tag: 'OtherHistory' | 'Unreadable' } | Aborted | Extract<StopReason, { readonly message: string }>,
@@ -68,10 +73,27 @@ const sentences = {
     'This cluster has no change at that position. It belongs to another cluster, or to the time before a restore or a recovery: clear what you have kept, and begin without `after`.',
 }
 
+type CommandEntry = Pick<Entry, 'term' | 'command'>
+
+const positionOf = (index: LogIndex, { term, command }: CommandEntry): string =>
+  positionText({ index, part: Infinity, term, checksum: crc32(command) })
+
+/** The error for a reader that has promised every command, and whose codec refuses this one. */
+export const refusedCommand = (index: LogIndex, entry: CommandEntry, cause: unknown): ChangesError =>
+  Object.assign(new ChangesError({ _tag: 'Unreadable' }, { cause }), {
+    message: `The codec refuses the command at index ${index}: let it accept former commands, or resume behind this one.`,
+    position: positionOf(index, entry),
+    index,
+  })
+
 /** Only a server with a `scanMachine` knows which applied entries have failed, or hold a whole state. */
 export interface ScanChanges {
   /** A `State` if the entry holds the whole state, or `skipped` if its command has failed in this server's reducer. */
   readonly changeOf: (index: LogIndex, entry: Entry) => Step<Change<never>> | undefined
+  /** The `data` of the `State` for a snapshot. */
+  readonly stateIn: (snapshot: Uint8Array) => Uint8Array
+  /** The snapshot with which a reader without a position begins, if its options ask for one. */
+  readonly firstState: (options?: ChangesOptions) => Observable<Snapshot> | undefined
 }
 
 export interface ChangesSources<C> {
@@ -82,7 +104,8 @@ export interface ChangesSources<C> {
   /** Reads a state that includes all entries up to the base of this server's log. */
   readonly readState: (server: Server) => Observable<Snapshot>
   readonly readIndex: () => Observable<ReadEvent<LogIndex>>
-  readonly decode: (command: Uint8Array) => C
+  /** Throws a `ChangesError`. */
+  readonly decode: (index: LogIndex, entry: CommandEntry) => C
   readonly scheduler: SchedulerLike
   readonly scan?: ScanChanges | undefined
 }
@@ -104,8 +127,9 @@ export const changesOptions = (options: ChangesOptions = {}): { readonly after: 
 export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions): CursorObservable<Change<C>> => {
   const { after, signal } = changesOptions(options)
   const first = after === null || options?.isReplay === true ? 1 : after.index + (after.part === Infinity ? 1 : 0)
+  const firstState$ = sources.scan?.firstState(options)
   return new CursorObservable(
-    (reader) => new LogCursor(sources, reader, first, after, signal, options?.isForBackup).step,
+    (reader) => new LogCursor(sources, reader, first, after, signal, firstState$, options?.isForBackup).step,
     sources.scheduler,
   )
 }
@@ -129,6 +153,7 @@ class LogCursor<C> {
     /** The reader's position, until it was compared with the log. */
     private unchecked: Position | null,
     signal: Signal | undefined,
+    firstState$: Observable<Snapshot> | undefined,
     private readonly isForBackup = false,
   ) {
     const { lifetime, wake } = reader
@@ -142,6 +167,7 @@ class LogCursor<C> {
     )
     lifetime.add(whenAborted(signal).subscribe((cause) => this.#fail(new ChangesError({ _tag: 'Aborted' }, { cause }))))
     if (unchecked !== null) lifetime.add(neverCommitted(unchecked.index, sources).subscribe(() => this.#fail(otherHistory())))
+    else if (firstState$ !== undefined) this.#readState(firstState$)
   }
 
   readonly step = (): Step<Change<C>> => {
@@ -161,7 +187,7 @@ class LogCursor<C> {
     const log = this.next > server.log.base.index ? server.log : this.#former.logAt(this.next)
     if (log !== undefined) return this.#takeEntry(log)
     if (this.sources.lifecycle.isEnding || applied < server.log.base.index) return nothing
-    this.#readState(server)
+    this.#readState(this.sources.readState(server), server)
     return 'skipped'
   }
 
@@ -193,11 +219,11 @@ class LogCursor<C> {
     const ofScan = this.sources.scan?.changeOf(index, entry)
     if (ofScan !== undefined) return ofScan
     if (kindIn(command) > Kind.Applied) return 'skipped'
-    const position = positionText({ index, part: Infinity, term, checksum: crc32(command) })
-    return { value: { _tag: 'Command', position, index, term, command: this.sources.decode(command) } }
+    const position = positionOf(index, entry)
+    return { value: { _tag: 'Command', position, index, term, command: this.sources.decode(index, entry) } }
   }
 
-  #readState(server: Server): void {
+  #readState(source$: Observable<Snapshot>, server?: Server): void {
     this.#state = 'reading'
     const done = (state: Snapshot | null): void => {
       this.#state = state
@@ -205,9 +231,11 @@ class LogCursor<C> {
     }
     // A newer snapshot may delete this one while it is being read.
     const error = (cause: unknown): void =>
-      this.#server!.log.base.index === server.log.base.index ? this.#fail(new ChangesError({ _tag: 'Unreadable' }, { cause })) : done(null)
+      server === undefined || this.#server!.log.base.index === server.log.base.index
+        ? this.#fail(new ChangesError({ _tag: 'Unreadable' }, { cause }))
+        : done(null)
     // The reading ends before the storage is closed.
-    const state$ = this.sources.readState(server).pipe(first(), takeUntil(this.sources.lifecycle.haltLoop$))
+    const state$ = source$.pipe(first(), takeUntil(this.sources.lifecycle.haltLoop$))
     this.reader.lifetime.add(state$.subscribe({ next: done, error }))
   }
 
@@ -215,7 +243,12 @@ class LogCursor<C> {
     this.#state = null
     this.next = index + 1
     return {
-      value: { _tag: 'State', position: statePosition(index, log.termAt(index)), index, data: this.isForBackup ? data : contentIn(data) },
+      value: {
+        _tag: 'State',
+        position: statePosition(index, log.termAt(index)),
+        index,
+        data: this.isForBackup ? data : (this.sources.scan?.stateIn ?? contentIn)(data),
+      },
     }
   }
 

@@ -1,4 +1,4 @@
-import { map, Observable, of, switchMap, tap, timer } from 'rxjs'
+import { ignoreElements, map, merge, Observable, of, switchMap, tap, timer } from 'rxjs'
 import { type Condition, meanings, ranks } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { fit, type Fitness, successorsOf } from '../../../src/raft/successors.js'
@@ -45,6 +45,20 @@ export const createHandOver =
     conditions.follow(hung.condition$)
     return { reports, run, successor: () => state$.value && (successorsOf(state$.value, fitnessOf)[0]?.id ?? null) }
   }
+
+/** For a server of `createRaft`, which has no reports. The condition must name its successors. */
+export const handOverFor =
+  (condition$: Observable<Condition | null>): HandOverOf =>
+  ({ state$, scheduler }, hung) => ({
+    run: (transfer) =>
+      merge(
+        hung.successor$.pipe(tap(transfer)),
+        condition$.pipe(
+          map((condition) => (condition === null ? [] : [condition])),
+          handingOver({ state$, milestone$: state$.milestone$, fitnessOf: () => fit, transfer: (to) => transfer(to), scheduler }),
+        ),
+      ).pipe(ignoreElements()),
+  })
 
 const noSuccessor: Condition = {
   _tag: 'NoSuccessor',

@@ -1,6 +1,7 @@
+import { type Observable, Subject } from 'rxjs'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { Sink } from '../loop/sink.js'
-import { applied, type AppliedSink } from '../sinks/applied.js'
+import { applied, type AppliedSink, type RefusedCommand } from '../sinks/applied.js'
 import { lastRuns } from '../sinks/lastRuns.js'
 import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
 import type { ServerConfig } from './config.js'
@@ -12,6 +13,8 @@ import type { Locate, StateLocation } from './stateLocation.js'
 export interface MachineSinks<C, R> extends Pick<StateLocation<C, R>, 'storage' | 'readState'> {
   readonly sinks: ReadonlyArray<Sink>
   readonly applied: AppliedSink<C, R>
+  /** The commands that `apply$` leaves out. */
+  readonly refused$: Observable<RefusedCommand>
   readonly hung: HungMachineWatch
   readonly snapshot: Raft['snapshot']
 }
@@ -23,11 +26,13 @@ export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Loca
     { storage, stateMachine, snapshots },
     { state$, scheduler, warn, opened: () => observed.openStorage!.snapshots },
   )
+  const refused$ = new Subject<RefusedCommand>()
   const machine = applied<C, R>({
     ...location,
     decode: (command) => codec.decode(command),
     maxAppliesPerTurn: tuning.maxAppliesPerTurn,
     maxApplyMsPerTurn: wiring.scan?.maxApplyMsPerTurn,
+    onRefused: (refused) => refused$.next(refused),
     isAnnotated: wiring.scan !== undefined,
     scheduler,
   })
@@ -37,6 +42,7 @@ export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Loca
   return {
     sinks: [policy.sink, lastRuns({ storage: () => observed.openStorage!, scheduler }), machine.sink, hung.sink],
     applied: machine,
+    refused$,
     hung,
     storage: location.storage,
     readState: location.readState,

@@ -140,7 +140,8 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
   changes(options?: ChangesOptions): IterableObservable<Change<C>>
   /**
    * Every command from `index` on: those in the log, then `apply$`, without a gap. Fails with `LogCompacted` if a
-   * snapshot has replaced the next one, at once or later. Throws `InvalidOption` if `index` is not a whole number.
+   * snapshot has replaced the next one, at once or later, and with a `ChangesError` if the codec refuses it.
+   * Throws `InvalidOption` if `index` is not a whole number.
    */
   applyFrom(index: number): IterableObservable<ApplyMsg<C>>
   /**

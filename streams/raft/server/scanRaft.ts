@@ -7,6 +7,7 @@ import type { ReadOptions } from '../sinks/reads.js'
 import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { Codec } from '../wire/codec.js'
+import type { Change, ChangesOptions } from './changes.js'
 import type { RaftOptions } from './options.js'
 import type { Raft } from './raftServer.js'
 import type { Wiring } from './wiring.js'
@@ -38,8 +39,20 @@ export interface ScanMembers<S, R, Input, E = never> {
   readonly whyUnreadable?: () => string | null
 }
 
+/** The options of `changes` at a server with a `scanMachine`. */
+export interface ScanChangesOptions extends ChangesOptions {
+  /** True: without `after`, the stream begins with the present `State`, and not with the log. Default: false. */
+  readonly fromNow?: boolean | undefined
+}
+
+/** The `changes` of a server with a `scanMachine`. */
+export interface ScanFeed<C> {
+  /** Every applied command after a position, once and in order. With `fromNow`, the present state comes first. */
+  changes(options?: ScanChangesOptions): IterableObservable<Change<C>>
+}
+
 /** A server with a `scanMachine`. */
-export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & Raft<C, R, Input>
+export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & ScanFeed<C> & Raft<C, R, Input>
 
 /** The parameter of `propose`: the input of the codec, or the reducer's commands if the codec names no type. */
 export type InputOf<C, Input> = unknown extends Input ? C : Input

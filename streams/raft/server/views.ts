@@ -7,7 +7,7 @@ import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { type States, withPlainSteps } from '../loop/throughImmer.js'
 import { applyFrom } from './applyFrom.js'
-import { changes, type ChangesSources } from './changes.js'
+import { changes, type ChangesSources, refusedCommand } from './changes.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from './config.js'
 import type { Lifecycle } from './lifecycle.js'
@@ -21,7 +21,7 @@ import { withEndOfWork } from './whileLeading.js'
 interface ViewParts<C, R> {
   /** The states as users get them. */
   readonly states: States
-  readonly machine: Pick<MachineSinks<C, R>, 'applied' | 'readState'>
+  readonly machine: Pick<MachineSinks<C, R>, 'applied' | 'refused$' | 'readState'>
   readonly clients: Pick<ClientSinks<R>, 'proposals' | 'reads'>
   readonly calls: Pick<ChangesSources<C>, 'readIndex'>
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
@@ -34,11 +34,17 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
   const { observed, state$, codec, scheduler, warn } = config
   const { scan, reword = identity } = config.wiring
   const { states, calls, lifecycle } = parts
-  const { applied: machine, readState } = parts.machine
+  const { applied: machine, refused$, readState } = parts.machine
   const stopped$ = warnOfUnseenFailure(lifecycle.stopped$, warn)
-  const { apply$, restore$ } = warnOfSkippedCommands(machine, warn)
+  const { apply$, restore$ } = warnOfSkippedCommands(machine, refused$, warn)
   // A codec may return the bytes that it gets, and a subscriber must not reach those of the log.
-  const decode = (command: Uint8Array): C => codec.decode(new Uint8Array(contentIn(command)))
+  const decode: ChangesSources<C>['decode'] = (index, entry) => {
+    try {
+      return codec.decode(new Uint8Array(contentIn(entry.command)))
+    } catch (cause) {
+      throw refusedCommand(index, entry, cause)
+    }
+  }
   const role$ = withEndOfWork(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), observed.endOfWork$)
   const shown$ = replaying(states.state$)
   statesBehind.set(shown$, state$)
@@ -53,7 +59,7 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
     apply$: iterable(apply$),
     changes: (how) =>
       changes({ state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }, how),
-    applyFrom: (index) => iterable(applyFrom(index, { state$, machine, decode })),
+    applyFrom: (index) => iterable(applyFrom(index, { state$, machine, refused$, decode })),
     restore$: iterable(restore$),
     rejected$: iterable(observed.rejected$.pipe(filterMap(reword))),
     metrics$: iterable(metrics(config, parts)),

@@ -1,7 +1,7 @@
-import { defer, finalize, type Observable } from 'rxjs'
+import { defer, filter, finalize, type Observable, take } from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { warn as warnOnConsole } from '../../base/warn.js'
-import type { AppliedSink } from '../sinks/applied.js'
+import type { AppliedSink, RefusedCommand } from '../sinks/applied.js'
 import type { ApplyMsg } from '../stateMachine/stateMachine.js'
 import type { Snapshot } from '../storage/storage.js'
 import { describeFailure, type StopReason } from './stopReason.js'
@@ -44,10 +44,12 @@ export const warnOfUnseenFailure = (stopped$: Observable<StopReason>, warn: Warn
 
 /**
  * `apply$` and `restore$` for users. Warns once if a snapshot replaces commands while only `apply$` has a subscriber.
- * That is not an error, since a program may only log or count the commands.
+ * That is not an error, since a program may only log or count the commands. It also warns of the first command that
+ * the codec refuses.
  */
 export const warnOfSkippedCommands = <C>(
   machine: Pick<AppliedSink<C, never>, 'apply$' | 'restore$'>,
+  refused$: Observable<RefusedCommand>,
   warn: Warn,
 ): { readonly apply$: Observable<ApplyMsg<C>>; readonly restore$: Observable<Snapshot> } => {
   const commands = countSubscribers(machine.apply$)
@@ -66,6 +68,13 @@ export const warnOfSkippedCommands = <C>(
     unseenIndex = snapshots.isObserved() ? null : index
     if (commands.isObserved()) check()
   })
+  refused$
+    .pipe(filter(commands.isObserved), take(1))
+    .subscribe(({ index }) =>
+      warn(
+        `apply$ leaves out each command that the codec refuses, first at index ${index}. To see them, let the codec accept former commands.`,
+      ),
+    )
   // `openRaft` may have read its snapshot before the program can subscribe, and `restore$` does not replay it.
   const apply$ = defer(() => {
     check()

@@ -9,7 +9,7 @@ import {
   take,
   throwIfEmpty,
 } from 'rxjs'
-import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
+import { contentIn, hasCommand, lacksOutcome } from '../../../src/raft/annotated.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type LogIndex, logIndex, type SnapshotRef, type Term } from '../../../src/raft/ids.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
@@ -45,11 +45,18 @@ export interface AppliedOptions<C, R> {
   readonly maxApplyMsPerTurn?: number | undefined
   /** @internal True for a `scanMachine`: it gets each entry and snapshot as bytes, with its annotation. */
   readonly isAnnotated?: boolean | undefined
+  /** @internal Takes a command that `decode` refuses and that no state machine needs. Default: the server stops. */
+  readonly onRefused?: (refused: RefusedCommand) => void
   /**
    * Reads the first `size` bytes of a snapshot, as one value. You may leave it out if the server never has snapshots; a
    * snapshot from a leader then stops the server.
    */
   readonly readSnapshot?: (ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>
+}
+
+/** An entry with an outcome, for whose command the codec has thrown `cause`. */
+export interface RefusedCommand extends ApplyMsg {
+  readonly cause: unknown
 }
 
 /**
@@ -175,25 +182,30 @@ class Applying<C, R> {
   }
 
   readonly #give = (index: LogIndex, term: Term, bytes: Uint8Array): void => {
-    const { stateMachine, decode, isAnnotated = false } = this.options
+    const { stateMachine, decode, onRefused, isAnnotated = false } = this.options
     const isCommand = hasCommand(bytes)
     if (!isCommand && !isAnnotated) {
       this.#skipped.add(index)
       return this.#answerSkipped()
     }
-    let command: C
+    let command = bytes as C
+    let refused: RefusedCommand | undefined
     let copy: ApplyMsg<C> | undefined
     try {
-      command = isAnnotated ? (bytes as C) : decode(contentIn(bytes))
+      if (!isAnnotated) command = decode(contentIn(bytes))
       // Without a listener, make no message: these messages were a third of the allocations of a commit.
       if (this.seen.apply$.observed && isCommand) copy = { index, term, command: decode(new Uint8Array(contentIn(bytes))) }
     } catch (cause) {
-      return this.#fail(
-        `The command at index ${index} cannot be decoded: every server of a cluster must use the same codec. What \`decode\` threw is the cause.`,
-        cause,
-      )
+      const isNeeded = lacksOutcome(bytes) || (!isAnnotated && stateMachine !== null)
+      if (isNeeded || onRefused === undefined)
+        return this.#fail(
+          `The command at index ${index} cannot be decoded: every server of a cluster must use the same codec. What \`decode\` threw is the cause.`,
+          cause,
+        )
+      refused = { index, term, command: bytes, cause }
     }
     this.seen.given(index)
+    if (refused !== undefined) onRefused?.(refused)
     if (copy !== undefined) this.seen.apply$.next(copy)
     if (stateMachine === null) this.#answer(index, undefined as R)
     else this.#apply$.next({ index, term, command })

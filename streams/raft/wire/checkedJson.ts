@@ -1,4 +1,5 @@
 import type * as t from 'io-ts'
+import { parseJson } from '../../../src/escapedKeys.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
 import { printIssues, shortened } from './ioTsIssues.js'
@@ -25,7 +26,7 @@ export interface CheckedJson {
  */
 export const checkedJson = (schema: StandardSchema | IoTsCodec<unknown>): CheckedJson => {
   if (isIoTs(schema)) {
-    const read = (text: string): unknown => decodedBy(schema, JSON.parse(text))
+    const read = (text: string): unknown => decodedBy(schema, parseJson(text))
     const write = (value: unknown): string => {
       const text = jsonOf(encodedBy(schema, value))
       read(text) // `encode` checks nothing, and each reader would fail.
@@ -34,7 +35,7 @@ export const checkedJson = (schema: StandardSchema | IoTsCodec<unknown>): Checke
     return { write, read }
   }
   if (!isStandardSchema(schema)) throw new InvalidOption('schema', 'must be a Standard Schema (zod, valibot, arktype) or an io-ts codec')
-  return { write: (value) => jsonOf(outputOf(schema, value), true), read: (text) => JSON.parse(text) as unknown }
+  return { write: (value) => jsonOf(outputOf(schema, value), true), read: parseJson }
 }
 
 /** A schema of zod has `encode` and `decode` too. */

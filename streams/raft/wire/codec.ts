@@ -1,3 +1,4 @@
+import { parseJson } from '../../../src/escapedKeys.js'
 import { isBytes, kindOf } from '../../../src/options/kind.js'
 import type { StandardSchema } from '../../../src/options/standardSchema.js'
 import { checkedJson, type IoTsCodec } from './checkedJson.js'
@@ -74,8 +75,8 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Code
 // eslint-disable-next-line @typescript-eslint/unified-signatures -- a Standard Schema must be tried before this one
 export function json<C>(codec: IoTsCodec<C>): Codec<C>
 export function json(schema?: StandardSchema | IoTsCodec<unknown>): Codec<unknown> {
-  const { write, read } = schema === undefined ? { write: jsonOf, read: JSON.parse } : checkedJson(schema)
-  return { encode: (value) => encodeUtf8(write(value)), decode: (command) => read(decodeUtf8(command)) as unknown }
+  const { write, read } = schema === undefined ? { write: jsonOf, read: parseJson } : checkedJson(schema)
+  return { encode: (value) => encodeUtf8(write(value)), decode: (command) => read(decodeUtf8(command)) }
 }
 
 /**

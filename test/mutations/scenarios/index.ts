@@ -34,7 +34,7 @@ import { realDisk } from './realDisk.js'
 import { reducers } from './reducers.js'
 import { removals } from './removals.js'
 import { plannedChanges } from './plannedChanges.js'
-import { deployedScan, replicatedScan } from './replicatedScan.js'
+import { deployedScan, replicatedScan, scanCodecs, scanReducers } from './replicatedScan.js'
 import { retention } from './retention.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, service } from './service.js'
@@ -98,6 +98,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   replicatedScan,
   plannedChanges,
   deployedScan,
+  scanCodecs,
+  scanReducers,
   differingReplica,
   killedLeaders,
   initialFields,

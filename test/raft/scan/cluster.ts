@@ -1,7 +1,10 @@
 import { map, mergeMap, of, timer } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
-import { memoryNetwork, memoryStorage, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import { createRaft, memoryNetwork, memoryStorage, type scanMachine, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import { Conditions } from '../../../streams/raft/server/conditions.js'
+import { createHandOver } from '../../../streams/raft/server/handOver.js'
+import { reporting } from '../../../streams/raft/server/reports.js'
 import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
 import { carryingAsk, type Network } from '../../../streams/raft/network/network.js'
@@ -15,6 +18,23 @@ export const ids = ['n1', 'n2', 'n3']
 export type Create = (options: { readonly network: Network; readonly logWarning: (message: string) => void }) => Server
 /** Former releases read their log from the options. */
 export const thisRelease: Create = ({ logWarning: warn, ...options }) => createWiredRaft(options as never, { warn }) as Server
+
+/** A server that hands over by conditions and reports, as with `openRaft`. */
+export const asReplica =
+  (conditions = new Conditions()): Create =>
+  ({ logWarning: warn, ...options }) =>
+    createWiredRaft(options as never, { warn, conditions, handOver: createHandOver({ conditions, reports: reporting() }) }) as Server
+
+/** This build, or the build of a former release. */
+export interface Library {
+  readonly createRaft: typeof createRaft
+  readonly scanMachine: typeof scanMachine
+}
+
+export const createOf = (build: Library, isReplica = false): Create => {
+  if (build.createRaft !== createRaft) return build.createRaft as unknown as Create
+  return isReplica ? asReplica() : thisRelease
+}
 
 /** Stands in for 0.5.0: while a follower reports cluster version 5, the leader appends commands without outcomes. */
 export const asVersion5: Create = ({ network, ...options }) =>

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { map, take } from 'rxjs'
 import { json, scanMachine, whileLeading } from 'rxraft'
 import { answer, decline } from 'rxraft/store'
+import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { decide } from '../../../src/scan/decide.js'
 import { follow } from '../../../src/scan/follow.js'
 import { firstReplica } from '../../../src/scan/replica.js'
@@ -102,7 +103,7 @@ it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the stat
       let leader = firstReplica(code)
       let follower = leader
       for (const state of states) {
-        const decided = decide(code, leader, json().encode(state))
+        const decided = decide(code, leader, codecFitOf(code, leader), json().encode(state))
         leader = decided.replica
         const { replica } = follow(code, follower, decided.entry)
         follower = restoreReplica(code, snapshotOf(code, replica)!)

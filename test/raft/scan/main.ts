@@ -1,6 +1,7 @@
 /**
- * `npm run harness -- scan [--minutes 1] [--first-seed N] [--from 0.5.0] [--control]` runs the model with fresh seeds.
- * With `--from`, the upgrades begin on that build of 0.5.0. `--control` runs that build alone, which must fail.
+ * `npm run harness -- scan [--oracle model|codecs|reducers] [--minutes 1] [--first-seed N] [--from 0.5.0] [--control]`
+ * runs an oracle with fresh seeds. With `--from`, the upgrades of the model begin on that build of 0.5.0. `--control`
+ * runs the build of `--from` alone, which must fail.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,10 +9,14 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 import { buildOf } from '../../upgrade/builds.js'
-import { type Library, runModel } from './model.js'
+import type { Library } from './cluster.js'
+import { runCodecOracle } from './codecOracle.js'
+import { runModel } from './model.js'
+import { runReducerOracle } from './reducerOracle.js'
 
 const { values } = parseArgs({
   options: {
+    oracle: { type: 'string', default: 'model' },
     minutes: { type: 'string', default: '1' },
     'first-seed': { type: 'string', default: String(Math.floor(Math.random() * 1e9)) },
     from: { type: 'string' },
@@ -27,12 +32,15 @@ const load = async (commit: string) => {
 }
 
 const former = values.from === undefined ? undefined : await load(values.from)
+const model = (seed: number, build?: Library) => runModel(seed, former, build)
+const runOracle = { model, codecs: runCodecOracle, reducers: runReducerOracle }[values.oracle]
+if (runOracle === undefined) throw new Error('--oracle must be model, codecs or reducers.')
 const first = Number(values['first-seed'])
 const until = Date.now() + Number(values.minutes) * 60_000
 let seed = first
 let failures = 0
 do {
-  const violations = runModel(seed, former, values.control ? former : undefined)
+  const violations = runOracle(seed, values.control ? former : undefined)
   for (const { check, why } of violations) console.log(`seed ${seed}, ${check}: ${why}`)
   failures += Number(violations.length > 0)
   seed++

@@ -3,14 +3,12 @@ import * as library from '../../../streams/index.js'
 import { decline } from '../../../streams/store.js'
 import { findings, spread, type Violation } from '../../mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
-import { asVersion5, type Create, ids, scanCluster } from './cluster.js'
+import { asVersion5, type Create, ids, type Library, scanCluster } from './cluster.js'
 
 /*
  * Deploys random releases of a ledger under faults. The state lists each applied command with the amount that its
  * release has booked. So the model needs no reducer: it compares that list with what clients and readers were told.
  */
-
-export type Library = Pick<typeof library, 'createRaft' | 'scanMachine'>
 
 type Booking = [id: number, amount: number]
 interface Ledger {

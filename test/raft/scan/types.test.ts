@@ -55,6 +55,17 @@ it('the seed gives it if the reducer names none, or only a part', () => {
   scanMachine((_: number, text: string) => text, 0)
 })
 
+it("a reducer in Redux's form has a state that is never undefined", () => {
+  type Todos = { all: string[] }
+  const reducer = (state: Todos = { all: [] }, text: string): Todos => ({ all: [...state.all, text] })
+  const todos = scanMachine(reducer, { all: [] })
+  typesOf(todos).is<Todos>(true)
+  const counted = scanMachine(reducer, { all: [] }, { result: ({ all }) => all.length })
+  typesOf(counted).is<Todos, number>(true)
+  const explicit = scanMachine<Todos, string>((state, text) => void state.all.push(text), { all: [] })
+  typesOf(explicit).is<Todos>(true)
+})
+
 it('answers and reasons have their types', () => {
   const ledger = scanMachine((all: Accounts, cents: number) => (cents < 0 ? decline('overdrawn') : answer((all['ann'] = cents))), {})
   typesOf(ledger).is<Accounts, number, 'overdrawn'>(true)

@@ -1,0 +1,146 @@
+import {
+  BehaviorSubject,
+  distinctUntilChanged,
+  EMPTY,
+  map,
+  type Observable,
+  type SchedulerLike,
+  type Subscription,
+  switchMap,
+  timer,
+} from 'rxjs'
+import type { Condition } from '../../../src/raft/conditions.js'
+import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
+import { type CodecFit, codecFitOf, lossOf } from '../../../src/scan/codecFit.js'
+import { endOfFormerTerms, endOfPast } from '../../../src/scan/newLeader.js'
+import { noPoll, type PollContext, type PollEvent, type PollResult, reachableVoters, resultOf, stepPoll } from '../../../src/scan/poll.js'
+import type { Replica } from '../../../src/scan/replica.js'
+import { printable } from '../../base/text/printable.js'
+import type { NetworkEvent } from '../network/network.js'
+import { isMember } from '../server/asks.js'
+import type { RunningScan } from './runningScan.js'
+
+interface CodecWatchOptions {
+  readonly scan: RunningScan
+  readonly scheduler: SchedulerLike
+  readonly heartbeatMs: number
+}
+
+interface CodecWatchPorts {
+  readonly server: () => Server | null
+  readonly send: (message: Message) => void
+  /** Lets the leader look at its held commands again. */
+  readonly wake: () => void
+}
+
+/** A follower keeps its condition, so that leaders avoid it. It looks rarely, because that encodes the whole state. */
+const heartbeatsPerLook = 40
+
+/** Knows how this server's codec fits the state. While it does not fit, it runs `stepPoll` and has a condition. */
+export class CodecWatch {
+  private readonly present$ = new BehaviorSubject<Condition | null>(null)
+  readonly condition$: Observable<Condition | null> = this.present$.pipe(
+    distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
+  )
+  private seen: { readonly value: Replica['value']; readonly fit: CodecFit } | null = null
+  private poll = noPoll
+
+  constructor(
+    private readonly options: CodecWatchOptions,
+    private readonly ports: CodecWatchPorts,
+  ) {}
+
+  /** A timer runs only while the server has the condition. */
+  run(): Subscription {
+    const { heartbeatMs, scheduler } = this.options
+    const tick$ = this.present$.pipe(
+      map((condition) => condition !== null),
+      distinctUntilChanged(),
+      switchMap((isUnfit) => (isUnfit ? timer(0, heartbeatMs, scheduler) : EMPTY)),
+    )
+    return tick$.subscribe((count) => this.tick(count))
+  }
+
+  /** Each state passes the codec only once, because a default of a schema may be random. */
+  look(replica: Replica): CodecFit {
+    if (this.seen?.value === replica.value) return this.seen.fit
+    const fit = codecFitOf(this.options.scan.code, replica)
+    this.seen = { value: replica.value, fit }
+    this.poll = noPoll
+    this.publish()
+    return fit
+  }
+
+  /** True while the leader must not write on the last state that it has looked at. */
+  holdsCommands(server: Server): boolean {
+    return this.present$.value !== null && this.result(server).holdsCommands
+  }
+
+  dispatch(event: PollEvent, server: Server): void {
+    if (this.present$.value === null) return
+    this.poll = stepPoll(this.poll, event, this.contextOf(server))
+    this.publish()
+  }
+
+  /** True for the notices of a poll. */
+  takes({ message, incarnation = null }: Extract<NetworkEvent, { readonly _tag: 'Received' }>): boolean {
+    const notice = noticeIn(message)
+    if (notice?._tag !== 'LossWanted' && notice?._tag !== 'Loss') return false
+    const { scan } = this.options
+    const { from, term } = message
+    const server = this.ports.server()
+    if (server?.currentTerm !== term || !isMember(server, from, incarnation)) return true
+    if (notice._tag === 'LossWanted') {
+      const loss = scan.index < notice.index ? null : lossOf(this.look(scan.replica))
+      this.ports.send(noticeTo(server, from, { _tag: 'Loss', loss }))
+    } else {
+      this.dispatch({ _tag: 'Answered', from, loss: notice.loss }, server)
+      this.ports.wake()
+    }
+    return true
+  }
+
+  private tick(count: number): void {
+    const { scan } = this.options
+    const server = this.ports.server()
+    if (server === null) return
+    const isAtRest = server.commitIndex === server.log.lastIndex && scan.index >= endOfPast(server)
+    if (leads(server) ? isAtRest : count % heartbeatsPerLook === 0) this.look(scan.replica)
+    this.dispatch({ _tag: 'Asked' }, server)
+    for (const to of reachableVoters(this.contextOf(server)))
+      this.ports.send(noticeTo(server, to, { _tag: 'LossWanted', index: endOfFormerTerms(server) }))
+  }
+
+  private publish(): void {
+    const server = this.ports.server()
+    const condition = this.seen && conditionOf(this.seen.fit)
+    if (condition !== null) this.options.scan.code.warnOnce(condition.message, condition._tag)
+    this.present$.next(condition && server && { ...condition, ...this.result(server) })
+  }
+
+  private result(server: Server): PollResult {
+    return resultOf(this.poll, this.seen === null ? 0 : lossOf(this.seen.fit), this.contextOf(server))
+  }
+
+  private contextOf(server: Server): PollContext {
+    return { server, now: this.options.scheduler.now(), heartbeatMs: this.options.heartbeatMs }
+  }
+}
+
+/** A server that cannot even decode the state has the condition `Unreadable` instead. */
+const conditionOf = (fit: CodecFit): Condition | null => {
+  if (fit._tag === 'Keeps' || fit._tag === 'Unreadable') return null
+  if (fit._tag === 'Erases')
+    return {
+      _tag: 'ErasingCodec',
+      message: printable(
+        `The codec of this server would erase stored fields (${fit.lost.paths.join(', ')}), so it leads only if no voter keeps more of them. If you need the fields, deploy a codec that keeps them.`,
+      ),
+    }
+  return {
+    _tag: 'RefusingCodec',
+    message: `The codec of this server cannot write the stored state back, so it leads only if no other voter can. Deploy a codec that accepts the state, or send a command that mends it. ${fit.why}`,
+  }
+}

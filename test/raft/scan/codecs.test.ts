@@ -1,0 +1,150 @@
+import { describe, expect, it } from '@jest/globals'
+import * as t from 'io-ts'
+import { BehaviorSubject, filter } from 'rxjs'
+import { type Codec, json, scanMachine } from 'rxraft'
+import { z } from 'zod'
+import { noticeIn } from '../../../src/raft/notices.js'
+import { carryingAsk } from '../../../streams/raft/network/network.js'
+import { Conditions } from '../../../streams/raft/server/conditions.js'
+import { now } from '../server/cluster.js'
+import { asReplica, type Create, scanCluster, thisRelease } from './cluster.js'
+
+type Users = Record<string, Record<string, unknown>>
+
+/** A command is the users to store. `convert` renames a field of each user. */
+const release = (codec: unknown, newFields = {}) => {
+  const reducer = ({ users }: { users: Users }, command: Users | 'convert') => {
+    if (command !== 'convert') Object.assign(users, command)
+    else for (const [name, { phone, ...rest }] of Object.entries(users)) users[name] = { ...rest, tel: phone }
+  }
+  return { stateMachine: scanMachine(reducer, { users: {}, ...newFields }, { codec: codec as Codec<{ users: Users }> }) }
+}
+const withZod = (user: z.ZodType, newFields = {}) => release(json(z.looseObject({ users: z.record(z.string(), user) })), newFields)
+const withIoTs = (user: t.Mixed) => release(t.type({ users: t.record(t.string, user) }))
+const wide = release(json())
+const narrow = withIoTs(t.strict({ plan: t.string }))
+const ann = { plan: 'gold', phone: '555' }
+const bob = { plan: 'free' }
+
+const clusterWithAnn = () => {
+  const cluster = scanCluster()
+  cluster.deploy(wide)
+  cluster.send(0, [{ ann }])
+  return { ...cluster, term: () => now(cluster.servers[0]!.state$)!.currentTerm }
+}
+
+/** Stands in for 0.6.0, which does not answer the poll of its leader. */
+const mute: Create = ({ network, ...options }) =>
+  thisRelease({
+    ...options,
+    network: carryingAsk((message$, user) => network(message$.pipe(filter((one) => noticeIn(one)?._tag !== 'Loss')), user)),
+  })
+
+describe('a codec that would erase stored fields', () => {
+  it('erases them without an election if all voters have it, and names them', () => {
+    const { deploy, send, warnings, term } = clusterWithAnn()
+    deploy(narrow)
+    const before = term()
+    expect(send(1, [{ bob }])).toMatchObject([{ _tag: 'Applied' }])
+    expect(term()).toBe(before)
+    expect(warnings.filter((line) => line.includes('erases'))).toEqual([expect.stringContaining('(users.*.phone)')])
+  })
+
+  it('is a condition of each such replica, until the fields are gone', () => {
+    const { start, run, send } = clusterWithAnn()
+    const all = [new Conditions(), new Conditions(), new Conditions()]
+    all.forEach((conditions, i) => start(i, narrow, asReplica(conditions)))
+    run(3_000)
+    expect(all.map((conditions) => conditions.has('ErasingCodec'))).toEqual([true, true, true])
+    send(0, [{ bob }], 5_000)
+    expect(all.flatMap((conditions) => conditions.all)).toEqual([])
+  })
+
+  it.each([
+    ['keeps the fields', wide, ann],
+    ['is narrow too', narrow, { plan: 'gold' }],
+  ])('offers the lead to a voter that does not answer and %s', (_, third, expected) => {
+    const { deploy, send, run, values } = clusterWithAnn()
+    deploy((i) => (i === 2 ? third : narrow), mute)
+    run(30_000)
+    expect(send(0, [{ bob }])).toMatchObject([{ _tag: 'Applied' }])
+    expect(values()[2]).toEqual({ users: { ann: expected, bob } })
+  })
+
+  it('holds commands only for a limited time if the better voter cannot take over', () => {
+    const { start, run, servers, leader } = clusterWithAnn()
+    const conditions = new Conditions()
+    conditions.follow(new BehaviorSubject({ _tag: 'DiskFull', message: '' } as const))
+    start(0, narrow, asReplica())
+    start(1, narrow, asReplica())
+    start(2, wide, asReplica(conditions))
+    run(5_000)
+    expect(leader()).not.toBe(servers[2])
+    const proposal = leader()!.propose({ bob })
+    run(15_000)
+    expect(now(proposal)).toBeUndefined()
+    run(2_000)
+    expect(now(proposal)).toMatchObject({ _tag: 'Applied' })
+  })
+
+  it('lets a command convert a field that only `encode` strips', () => {
+    const { deploy, send, values } = clusterWithAnn()
+    deploy(withZod(z.object({ plan: z.string(), tel: z.string().optional() })))
+    send(0, ['convert'])
+    expect(values()[1]).toEqual({ users: { ann: { plan: 'gold', tel: '555' } } })
+  })
+
+  it('is not suspected if `decode` renames a field', () => {
+    const { deploy, send, warnings } = clusterWithAnn()
+    const decode = (data: Uint8Array): unknown => JSON.parse(new TextDecoder().decode(data).replace('phone', 'tel'))
+    deploy(release({ ...json(), decode }))
+    expect([send(0, [{ bob }]), warnings]).toMatchObject([[{ _tag: 'Applied' }], []])
+  })
+})
+
+describe.each([
+  ['throws', z.literal('free')],
+  ['changes a value', z.literal('free').catch('free')],
+])('a codec whose `encode` %s', (_, plan) => {
+  const refusing = withZod(z.looseObject({ plan }), { isNew: true })
+
+  it('hands over', () => {
+    const { deploy, send, run, leader, values } = clusterWithAnn()
+    deploy((i) => (i === 2 ? wide : refusing))
+    run(3_000)
+    send(0, [{ bob }])
+    expect([leader()?.id, values()[2]]).toEqual(['n3', { users: { ann, bob } }])
+  })
+
+  it('runs a command that mends the state if no voter is better', () => {
+    const { deploy, send, values } = clusterWithAnn()
+    deploy(refusing)
+    expect(values()[1]).toMatchObject({ users: { ann } })
+    expect(send(1, [{ bob }, { ann: bob }, { bob }]).map((end) => end?._tag)).toEqual(['Threw', 'Applied', 'Applied'])
+  })
+})
+
+it('the next command stores one run of the defaults of a schema', () => {
+  const { deploy, send, values } = clusterWithAnn()
+  let serial = 0
+  deploy(withZod(z.looseObject({ id: z.number().default(() => ++serial) })))
+  send(0, [{}])
+  expect(values()[0]).toEqual({ users: { ann: { ...ann, id: expect.any(Number) } } })
+  expect(values()[1]).toEqual(values()[0])
+})
+
+it.each([2, 1_000])('a deleted field does not stop a shorter binary codec, with a snapshot every %d entries', (everyEntries) => {
+  const { deploy, send, warnings } = scanCluster()
+  const padded = (bytes: number, seed: { legacy?: number }) => {
+    const { encode, decode } = json<typeof seed>()
+    const codec: Codec<typeof seed> = {
+      encode: (state) => Uint8Array.of(...new Uint8Array(bytes), ...encode(state)),
+      decode: (data) => decode(data.filter((byte) => byte > 0)),
+    }
+    return { stateMachine: scanMachine((state) => void delete state.legacy, seed, { codec }), snapshots: { everyEntries } }
+  }
+  deploy(padded(9, { legacy: 1 }))
+  send(0, [1, 2])
+  deploy(padded(1, {}))
+  expect([send(0, [3]), warnings]).toMatchObject([[{ _tag: 'Applied' }], [expect.stringContaining('fewer bytes')]])
+})
