@@ -22,7 +22,7 @@ export type { StopReason } from './raft/server/stopReason.js'
 export type { ScanMachine } from './raft/stateMachine/scanDefinition.js'
 export { scanMachine } from './raft/scan/scanMachine.js'
 export { ReducerError } from './raft/scan/scanProposal.js'
-export type { Declined, ScanCall, ScanFeed, ScanMembers, ScanRaft, Threw } from './raft/server/scanRaft.js'
+export type { Declined, ScanCall, ScanChangesOptions, ScanFeed, ScanMembers, ScanRaft, Threw } from './raft/server/scanRaft.js'
 export { concatMapWithBackpressure } from './base/rx/concatMapWithBackpressure.js'
 export { whileLeading } from './raft/server/whileLeading.js'
 

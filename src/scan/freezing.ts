@@ -1,23 +1,25 @@
 import { freeze, isDraftable } from 'immer'
-import { isPlainRecord, partAt } from './fields.js'
+import { isRecord } from '../store/values/state.js'
 
 /**
- * Freezes a state deeply. immer's own deep freeze stops at a frozen object, whose parts may still be mutable. That is
- * good enough only for the parts that `previous` has too.
+ * Freezes a state deeply. immer's own deep freeze stops at a frozen object, whose parts may still be mutable. This one
+ * stops only at the parts that a frozen `previous` has too.
  */
 export const freezeState = <S>(state: S, previous?: S): S => {
   const ancestors: unknown[] = []
-  const visit = (value: unknown, former: unknown): void => {
-    if (value === former) return void freeze(value, true)
-    if (!isDraftable(value) || ancestors.includes(value)) return
+  const visit = (value: unknown, former?: unknown): void => {
+    if (value === former || typeof value !== 'object' || !isDraftable(value) || ancestors.includes(value)) return
     ancestors.push(freeze(value))
-    const visitPart = (part: unknown, key: unknown): void => {
-      if (typeof part === 'object') visit(part, typeof key === 'string' || typeof key === 'number' ? partAt(former, key) : undefined)
-    }
-    if (isPlainRecord(value)) for (const key of Object.keys(value)) visitPart(value[key], key)
-    else (value as Partial<ReadonlyMap<unknown, unknown>>).forEach?.(visitPart)
+    if (Array.isArray(value)) {
+      const items: ReadonlyArray<unknown> = Array.isArray(former) ? former : []
+      // A queue moves all of its items by one place.
+      for (const [i, item] of value.entries()) if (item !== items[i + 1]) visit(item, items[i])
+    } else if (isRecord(value)) {
+      const fields = isRecord(former) ? former : {}
+      for (const key of Object.keys(value)) visit(value[key], fields[key])
+    } else (value as Partial<ReadonlySet<unknown>>).forEach?.((part) => visit(part))
     ancestors.pop()
   }
-  visit(state, previous)
+  visit(state, Object.isFrozen(previous) ? previous : undefined)
   return state
 }

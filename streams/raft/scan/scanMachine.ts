@@ -44,6 +44,12 @@ type KeysOf<S> = S extends unknown ? keyof S : never
 /** `never` unless a reducer that returns `T` may reply. One that returns `any` does not count. */
 type IfReplies<T> = unknown extends T ? never : T extends Answer<unknown, unknown> | Decline<unknown> ? unknown : never
 
+/** `never` unless the reducer has Redux's form: its parameter `P` admits `undefined`, although the seed is defined. */
+type IfRedux<P, T, Seed> = unknown extends T ? never : undefined extends Seed ? never : undefined extends P ? unknown : never
+
+/** The state of such a reducer. `combineReducers` also takes a partial state, but never returns one. */
+type ReduxState<P, T, Seed> = Exclude<[T | Seed] extends [Extract<P, T>] ? Extract<P, T> : P, undefined>
+
 /** The result of a reducer that returns `T`: its answer, or `R` where it gives none. */
 type ResultOf<T, R> = T extends Answer<infer V, unknown> ? V : T extends Decline<unknown> ? never : R
 
@@ -59,18 +65,17 @@ type ResultOf<T, R> = T extends Answer<infer V, unknown> ? V : T extends Decline
  * const sum = scanMachine((total: number, n: number) => total + n, 0)
  * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
  */
+export function scanMachine<P, C, T extends Returned<P>, Seed, S extends P = ReduxState<P, T, Seed>, R = S>(
+  reducer: (state: P, command: C) => T,
+  seed: Seed & NoInfer<SeedOf<P, Seed> & IfRedux<P, T, Seed>>,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
+/** Defines a replicated `scan` whose reducer may return `answer` or `decline` (docs/scan.md). */
 export function scanMachine<S, C, T extends Returned<S>, R = S, Seed = S>(
   reducer: (state: S, command: C) => T,
   seed: Seed & NoInfer<SeedOf<S, Seed> & IfReplies<T>>,
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
-/** Defines a replicated `scan` by a reducer in Redux's form (docs/scan.md). The state is never `undefined`. */
-// With explicit type arguments `Seed` is `never`, so a reducer without annotations goes on to the next overload.
-export function scanMachine<S, C, R = S, Seed = never>(
-  reducer: (state: S | undefined, command: C) => NoInfer<S> | void,
-  seed: Seed & NoInfer<SeedOf<S, Seed>>,
-  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
-): ScanMachine<C, S, R>
 /**
  * Defines a replicated `scan` by a reducer and a seed (docs/scan.md). The reducer returns the next state, or changes
  * its draft.

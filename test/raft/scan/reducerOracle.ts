@@ -97,7 +97,7 @@ export const runReducerOracle = (seed: number, build: Library = library): Readon
     const state = produce(previous, (draft) => reduce(draft, command, reordered))
     return { ofCommand, previous, state, reordered, selected: result(state, command, previous) }
   }
-  const steps = now(from(seeds).pipe(scan(stepOf, { state: first }), toArray()))!
+  const steps = now(from(seeds).pipe(scan<number, ReturnType<typeof stepOf>, { state: Parts }>(stepOf, { state: first }), toArray()))!
 
   const cluster = scanCluster({ seed: spread(seed) })
   const stateMachine = build.scanMachine((draft: Parts, command: Command) => reduce(draft, command), first, { result })

@@ -62,6 +62,14 @@ it("a reducer in Redux's form has a state that is never undefined", () => {
   typesOf(todos).is<Todos>(true)
   const counted = scanMachine(reducer, { all: [] }, { result: ({ all }) => all.length })
   typesOf(counted).is<Todos, number>(true)
+  const combined = scanMachine((state: Todos | Partial<Todos> | undefined): Todos => ({ all: state?.all ?? [] }), { all: [] })
+  typesOf(combined).is<Todos>(true)
+  const declining = scanMachine((state: Todos | undefined, text: string) => (text === '' ? decline('empty') : reducer(state, text)), {
+    all: [],
+  })
+  typesOf(declining).is<Todos, Todos, 'empty'>(true)
+  const annotated: ScanMachine<string, Todos | undefined> = scanMachine(reducer, { all: [] })
+  expect(annotated.seed()).toEqual({ all: [] })
   const explicit = scanMachine<Todos, string>((state, text) => void state.all.push(text), { all: [] })
   typesOf(explicit).is<Todos>(true)
 })
