@@ -40,6 +40,8 @@ export const meanings = {
   HungStateMachine:  { isReady: true,  reduces: true,  stores: true,  rank: unable },
   WrongClock:        { isReady: true,  reduces: false, stores: true,  rank: unable },
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
+  RefusingCodec:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
+  ErasingCodec:      { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   BusyThreadPool:    { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   SlowDisk:          { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   NoSuccessor:       { isReady: true,  reduces: true,  stores: true,  rank: wanted },
@@ -59,6 +61,8 @@ export interface Condition {
   readonly message: string
   /** The only voters to which a leader hands over because of this condition. Default: any voter of a better rank. */
   readonly successors?: ReadonlyArray<NodeId>
+  /** True while the leader's commands wait for the hand-over, which is then as urgent as for an unable leader. */
+  readonly holdsCommands?: boolean
 }
 
 /** The meaning of these conditions together: the worst of each column. A tag of a later release means nothing. */

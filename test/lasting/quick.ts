@@ -15,6 +15,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan fullDisk@leader unreadable@lower',
   'scan noRoomForSnapshot@all',
   'scan unreadable@all',
+  'scan refusingCodec@leader erasingCodec@lower',
   'scan cut@lower-higher',
   'store busyThreadPool',
   'scan syncsOf3s',

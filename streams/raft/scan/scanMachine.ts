@@ -1,9 +1,10 @@
-import { type Draft, enableMapSet, freeze } from 'immer'
+import { type Draft, enableMapSet } from 'immer'
 import { identity } from 'rxjs'
 import { fn, having, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { classOf } from '../../../src/options/kind.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
+import { freezeState } from '../../../src/scan/freezing.js'
 import type { Answer, Decline, ReasonOf } from '../../../src/store/reduce/reply.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { ScanServerFactory } from '../server/scanRaft.js'
@@ -43,6 +44,12 @@ type KeysOf<S> = S extends unknown ? keyof S : never
 /** `never` unless a reducer that returns `T` may reply. One that returns `any` does not count. */
 type IfReplies<T> = unknown extends T ? never : T extends Answer<unknown, unknown> | Decline<unknown> ? unknown : never
 
+/** `never` unless the reducer has Redux's form: its parameter `P` admits `undefined`, although the seed is defined. */
+type IfRedux<P, T, Seed> = unknown extends T ? never : undefined extends Seed ? never : undefined extends P ? unknown : never
+
+/** The state of such a reducer. `combineReducers` also takes a partial state, but never returns one. */
+type ReduxState<P, T, Seed> = Exclude<[T | Seed] extends [Extract<P, T>] ? Extract<P, T> : P, undefined>
+
 /** The result of a reducer that returns `T`: its answer, or `R` where it gives none. */
 type ResultOf<T, R> = T extends Answer<infer V, unknown> ? V : T extends Decline<unknown> ? never : R
 
@@ -58,6 +65,12 @@ type ResultOf<T, R> = T extends Answer<infer V, unknown> ? V : T extends Decline
  * const sum = scanMachine((total: number, n: number) => total + n, 0)
  * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
  */
+export function scanMachine<P, C, T extends Returned<P>, Seed, S extends P = ReduxState<P, T, Seed>, R = S>(
+  reducer: (state: P, command: C) => T,
+  seed: Seed & NoInfer<SeedOf<P, Seed> & IfRedux<P, T, Seed>>,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, ResultOf<T, R>, ReasonOf<T>>
+/** Defines a replicated `scan` whose reducer may return `answer` or `decline` (docs/scan.md). */
 export function scanMachine<S, C, T extends Returned<S>, R = S, Seed = S>(
   reducer: (state: S, command: C) => T,
   seed: Seed & NoInfer<SeedOf<S, Seed> & IfReplies<T>>,
@@ -107,6 +120,13 @@ export function scanMachine<Seed extends null, C, Next, R = Next>(
   seed: Seed,
   options?: ScanOptions<NoInfer<C>, NoInfer<Next | Seed>, R>,
 ): ScanMachine<C, Next | Seed, R>
+/** Defines a replicated `scan` by a reducer and a seed (docs/scan.md). */
+// TypeScript reports a mistake against the last overload. This one is plain, so that the message names the wrong field.
+export function scanMachine<Seed, C, R = unknown, S = Seed>(
+  reducer: (state: S, command: C) => Returned<NoInfer<S>>,
+  seed: NoInfer<S> | (Seed & NoInfer<S>),
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, unknown, unknown>
 export function scanMachine<S, C>(
   reducer: (draft: never, command: C) => unknown,
   seed: S,
@@ -122,7 +142,7 @@ export function scanMachine<S, C>(
 
   const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, complete = identity) => {
     const { next, answer } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command, complete)
-    const state = freeze(roundTrip(next, previous), true)
+    const state = freezeState(roundTrip(next, previous), previous)
     if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
     return { state, result: result === undefined ? state : result(state, command, previous) }
   }
@@ -145,7 +165,7 @@ const isIoTs = <S>(codec: Codec<S> | IoTsCodec<S>): codec is IoTsCodec<S> => 'va
 /** The states that it decodes are frozen, and share no bytes. */
 const codecOf = <S>(given: Codec<S> | IoTsCodec<S> = json<S>()): Codec<S> => {
   const codec = isIoTs(given) ? json(given) : given
-  return { encode: (state) => commandBytes(codec, state), decode: (data) => freeze(codec.decode(new Uint8Array(data)), true) }
+  return { encode: (state) => commandBytes(codec, state), decode: (data) => freezeState(codec.decode(new Uint8Array(data))) }
 }
 
 const encodeSeed = <S>(seed: S, codec: Codec<S>, roundTrip: RoundTrip): Uint8Array => {
