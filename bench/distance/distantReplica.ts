@@ -20,7 +20,7 @@ type Row = t.TypeOf<typeof Row>
 const rows = slice({
   name: 'rows',
   initial: table<Row>(),
-  reducers: (reducer) => ({ put: reducer(Row, (all, row) => void all.set(row.key, row)) }),
+  reducers: (reducer) => ({ put: reducer(Row, (all, row) => all.set(row.key, row)) }),
 })
 const store = await openStore({ id, peers, data, listen, log: null, slices: { rows } })
 
