@@ -19,8 +19,8 @@ describe('a command that the codec refuses', () => {
     const read = () => [
       seen(server.changes(), print),
       commandsIn(server.applyFrom(1)),
-      seen(server.changes().pipe(catchError(({ position }: ChangesError) => server.changes({ after: position }))), print),
-      commandsIn(server.applyFrom(1).pipe(catchError(({ index }: ChangesError) => server.applyFrom(index! + 1)))),
+      seen(server.changes().pipe(catchError((error: unknown) => server.changes({ after: (error as ChangesError).position }))), print),
+      commandsIn(server.applyFrom(1).pipe(catchError((error: unknown) => server.applyFrom((error as ChangesError).index! + 1)))),
     ]
     const live = read()
     send(0, [1, '2', 3])

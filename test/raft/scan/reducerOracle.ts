@@ -51,8 +51,8 @@ const change = (parent: Parts, key: string, path: string, below: Below, reordere
         () => part.push(fresh),
         () => void part.pop(),
         () => (parent[key] = part.map((item: unknown) => (isObject(item) && !Array.isArray(item) ? { ...item } : item))),
-        moving(() => part.reverse()),
-        moving(() => part.splice(below(part.length), below(3), fresh)),
+        moving(() => void part.reverse()),
+        moving(() => void part.splice(below(part.length), below(3), fresh)),
       ]
     : [
         () => (part[newKey] = fresh),
@@ -60,7 +60,8 @@ const change = (parent: Parts, key: string, path: string, below: Below, reordere
         () => (parent[key] = { [newKey]: fresh, ...part }),
         () => (parent[key] = Object.fromEntries(Object.entries(part).reverse())),
       ]
-  return (changes[below(changes.length + 2)] ?? count)()
+  const chosen: () => unknown = changes[below(changes.length + 2)] ?? count
+  return chosen()
 }
 
 const reduce = (draft: Parts, command: Command, reordered = new Set<string>()): void => {
