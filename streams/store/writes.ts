@@ -97,7 +97,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
       reduceWhileLeading({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
       performDuties({ ...leader, isCurrent$ }),
       proposeSweeps({ ...leader, isCurrent$ }),
-      compactAfterSweeps(raft, machine, scheduler),
+      compactAfterSweeps(raft, machine, options),
       ownFieldWarnings(options, store$, scheduler),
       wrongClockWarnings(raft, clock, scheduler),
       routes(state$, store$).pipe(

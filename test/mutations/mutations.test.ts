@@ -10,7 +10,7 @@ describe('without a mistake', () => {
     dividing: 1,
     dueRows: 2,
     activation: 4,
-    erasure: 3,
+    erasure: 4,
     application: 1,
     'application with two versions': 1,
     'application with pages': 1,

@@ -3,7 +3,7 @@ import * as shape from '../format/shape.js'
 /*
  * A deleted value has copies: in the log, in the last snapshot, and in the replies that are kept for retries. A sweep
  * is the entry that limits their age (docs/erasure.md). It dates the changes since the previous sweep, and expires the
- * replies that an earlier sweep has dated. Each replica then replaces its log and its snapshot.
+ * replies that an earlier sweep has dated. Three intervals later, each replica replaces its log up to that sweep.
  *
  *   changes   -a-b---------------------------
  *   sweeps    -----1--------------------2----     1 dates a and b, and 2 expires their replies. Then the store rests.
@@ -18,12 +18,13 @@ export const SweepEntry = shape.type({
   wallMs: shape.number,
   /** The replies of all entries before this index expire. */
   expiresBefore: shape.number,
-  /** Replicas keep the log for up to this time, because a follower or a reader may still lack the latest changes. */
+  /** Replicas spread their snapshots over this time. A replica of 0.6.0 keeps its log only for this time. */
   graceMs: shape.number,
 })
 export type SweepEntry = shape.TypeOf<typeof SweepEntry>
 
 const Sweep = shape.type({ index: shape.number, wallMs: shape.number })
+type Sweep = shape.TypeOf<typeof Sweep>
 
 export const Sweeps = shape.type({
   last: shape.type({ ...Sweep.props, graceMs: shape.number }),
@@ -47,6 +48,25 @@ export const defaultForgetAfterMs = 21 * 86_400_000
 
 /** The shortest time between two sweeps, which is a day by default. So about 21 sweeps are unexpired at most. */
 export const sweepIntervalOf = (forgetAfterMs: number): number => Math.ceil(forgetAfterMs / 21)
+
+/** The log before a sweep stays for this many intervals, so a nightly reader of `changes()` may even miss a night. */
+const keptIntervals = 3
+
+/**
+ * The time since the log before this sweep was due to go, which is negative until then. A sweep far in the future shows
+ * a wrong clock, which must not postpone an erasure.
+ */
+export const overdueMs = ({ wallMs }: Sweep, nowMs: number, forgetAfterMs: number): number => {
+  const intervalMs = sweepIntervalOf(forgetAfterMs)
+  return wallMs - nowMs > intervalMs / 2 ? wallMs - nowMs : nowMs - wallMs - keptIntervals * intervalMs
+}
+
+/**
+ * True if a snapshot is a whole interval late, as after an outage. The next sweep must then wait: a snapshot ends the
+ * present log file, and only the snapshot of a later sweep removes that file.
+ */
+export const isCompactionLate = ({ unexpired, last }: Sweeps, baseIndex: number, nowMs: number, forgetAfterMs: number): boolean =>
+  [...unexpired, last].some((sweep) => sweep.index > baseIndex && overdueMs(sweep, nowMs, forgetAfterMs) >= sweepIntervalOf(forgetAfterMs))
 
 /** Notes an entry that may hold or delete a value. An entry without a time counts as old. */
 export const noteChange = (sweeps: Sweeps, wallMs = 0): Sweeps => ({

@@ -2,7 +2,7 @@ import { EMPTY, exhaustMap, filter, ignoreElements, map, merge, type Observable,
 import { supports } from '../../../src/store/format/formats.js'
 import { isUsable } from '../../../src/store/lead/clockVerdict.js'
 import { encodeEntry } from '../../../src/store/log/entry.js'
-import { nextSweep, sweepIntervalOf } from '../../../src/store/log/sweeps.js'
+import { isCompactionLate, nextSweep, sweepIntervalOf } from '../../../src/store/log/sweeps.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { ClockCheck } from './clockCheck.js'
@@ -23,12 +23,11 @@ export const proposeSweeps = (options: SweepOptions): Observable<string> => {
   const { raft, store$, isCurrent$, clock, forgetAfterMs, scheduler } = options
   const wallNow = wallNowOf(scheduler)
   const intervalMs = sweepIntervalOf(forgetAfterMs)
-  // A log file with entries after a snapshot stays until the next snapshot. So two sweeps must not share a snapshot.
-  const isCompacted = (): boolean => store$.value.sweeps.last.index <= (present(raft.state$)?.log.base.index ?? 0)
+  const isLate = (): boolean => isCompactionLate(store$.value.sweeps, present(raft.state$)?.log.base.index ?? 0, wallNow(), forgetAfterMs)
   const sweep$ = timer(0, Math.min(Math.ceil(intervalMs / 4), maxPollMs), scheduler).pipe(
     map(() => nextSweep(store$.value.sweeps, Math.floor(wallNow()), forgetAfterMs)),
     filter((entry) => entry !== null),
-    filter(() => isCompacted() && isUsable(clock.verdict())),
+    filter(() => !isLate() && isUsable(clock.verdict())),
     exhaustMap((entry) => raft.propose(encodeEntry(entry))),
     ignoreElements(),
   )

@@ -30,7 +30,7 @@ import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { emptyReplica, type MachineConfig, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 import { applyEntriesSliced } from '../../../src/store/log/apply.js'
-import type { Sweeps } from '../../../src/store/log/sweeps.js'
+import { overdueMs, sweepIntervalOf, type Sweeps } from '../../../src/store/log/sweeps.js'
 import { budgetOf } from '../../../src/store/changes/footprint.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
@@ -136,43 +136,47 @@ export const createStoreMachine = (
   return { ...machine, stateMachine, result$, readIndexOf, check, write, countAsReplay, boundReplay }
 }
 
-/** The state of a sweep holds the rows that later entries replace. So its grace ends after this many bytes of them. */
+/** The state of a sweep holds the rows that later entries replace. So the wait ends after this many bytes of them. */
 const maxGraceBytes = 1 << 20
 
 /** A follower that never catches up must not keep deleted values on the leader's disk. */
 const maxFeedingMs = 3_600_000
 
 /** Each member has its own part of the grace, so that they do not all write at the same time. */
-const mayCompact = (server: Server, { index, wallMs, graceMs }: Sweeps['last'], nowMs: number): boolean => {
+const mayCompact = (server: Server, { index, graceMs }: Sweeps['last'], lateMs: number): boolean => {
   const { id, log } = server
   const part = partOf(id, log.configuration)
-  const ageMs = Math.abs(nowMs - wallMs)
-  const hasGraceEnded = ageMs >= part * graceMs || log.bytesFrom(logIndex(index)) >= part * maxGraceBytes
-  return hasGraceEnded && (!feedsLateFollower(server) || ageMs >= graceMs + maxFeedingMs)
+  const hasGraceEnded = lateMs >= part * graceMs || log.bytesFrom(logIndex(index)) >= part * maxGraceBytes
+  return hasGraceEnded && (!feedsLateFollower(server) || lateMs >= graceMs + maxFeedingMs)
 }
 
 /**
- * Replaces the log up to each sweep, and the former snapshot. The snapshot is written after the grace, but has the
- * state of the sweep. So the latest entries stay for followers, for readers and for the archive. Emits nothing.
+ * Replaces the log up to each sweep, and the former snapshot. The snapshot is written three intervals later, but has
+ * the state of the sweep. So the latest entries stay for followers, for readers and for the archive. A later sweep
+ * must not cancel the wait, or a store with daily changes would never erase. Emits nothing.
+ *
+ *   sweeps      -1-2-3-4-------
+ *   snapshots   -------1-2-3-4-
  */
 export const compactAfterSweeps = (
   raft: Pick<Raft, 'state$' | 'snapshot'>,
   { store$, write }: Pick<StoreMachine, 'store$' | 'write'>,
-  scheduler: SchedulerLike,
+  { forgetAfterMs, scheduler }: { readonly forgetAfterMs: number; readonly scheduler: SchedulerLike },
 ): Observable<never> => {
   const wallNow = wallNowOf(scheduler)
+  const pollMs = Math.min(Math.ceil(sweepIntervalOf(forgetAfterMs) / 8), snapshotRetryMs)
   const compactUpTo = (swept: ReplicaState): Observable<unknown> =>
-    timer(0, Math.min(swept.sweeps.last.graceMs || Infinity, snapshotRetryMs), scheduler).pipe(
+    timer(0, pollMs, scheduler).pipe(
       map(() => currentServer(raft.state$)),
       takeWhile((server) => server !== null),
       takeWhile(({ log }) => log.base.index < swept.sweeps.last.index),
-      filter((server) => mayCompact(server, swept.sweeps.last, wallNow())),
+      filter((server) => mayCompact(server, swept.sweeps.last, overdueMs(swept.sweeps.last, wallNow(), forgetAfterMs))),
       exhaustMap(() => shrinking(raft, () => write(swept, scheduler))),
     )
   return store$.pipe(
     distinctUntilChanged(Object.is, ({ sweeps }) => sweeps.last.index),
     filter(({ sweeps }) => sweeps.last.index > 0),
-    switchMap(compactUpTo),
+    concatMap(compactUpTo),
     ignoreElements(),
   )
 }

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { gunzipSync } from 'node:zlib'
-import { EMPTY, of } from 'rxjs'
+import { EMPTY, of, type Subscription } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { archiving } from '../../../streams/open/archive/archiving.js'
@@ -61,15 +61,16 @@ const newDisk = (id: string) => {
 
 /**
  * Three replicas with an archive erase a customer, and every stored byte is searched for the address. By the seed,
- * the store is idle or busy, its sessions end or stay, and all replicas restart twice a day or never.
+ * the store is idle or busy, its sessions end or stay, and all replicas restart twice a day or never. For 40 days,
+ * a reader resumes `changes()` each night, at one replica after another.
  */
 export const erasure: Scenario = {
   name: 'erasure',
-  checks: ['erased in time', 'replies are kept', 'an idle store rests'],
+  checks: ['erased in time', 'replies are kept', 'an idle store rests', 'a nightly reader gets every command'],
   run: (seed) => {
     const { say, violations } = findings()
-    const isBusy = seed % 3 === 1
-    const restarts = seed % 3 === 2
+    const isBusy = seed % 4 >= 2
+    const restarts = seed % 4 === 1 || seed % 4 === 2
     const sessionTtlMs = seed % 2 === 0 ? dayMs / 4 : 1_000 * dayMs
     const options = { forgetAfterMs: 21 * dayMs, sessionTtlMs, hashCheckMs: dayMs / 4 }
     const cluster = storeCluster({ customers }, options, seed)
@@ -85,10 +86,23 @@ export const erasure: Scenario = {
         store.start()
       }
     }
+    const reader: { after?: string; nights: number } = { nights: 0 }
+    const readChanges = (): Subscription => {
+      const night = reader.nights++
+      return cluster
+        .store(ids[night % ids.length]!)
+        .changes({ after: reader.after })
+        .subscribe(({ _tag, position }) => {
+          if (_tag === 'State' && night > 0) say('a nightly reader gets every command', `it got the whole state in night ${night}`)
+          reader.after = position
+        })
+    }
     const live = (days: number): void => {
       for (let half = 0; half < 2 * days; half++) {
         if (isBusy) cluster.store('n3').dispatch(customers.signedUp(`${cluster.scheduler.now()}@example.org`))
+        const reading = isBusy && half % 2 === 0 ? readChanges() : null
         cluster.run(dayMs / 2)
+        reading?.unsubscribe()
         if (!restarts) continue
         ids.forEach(cluster.crash)
         startAll()
@@ -109,12 +123,11 @@ export const erasure: Scenario = {
     cluster.store('n2').dispatch(customers.erased(marker))
     live(20)
     if (onDisks() === '' || inArchive() === '') say('replies are kept', 'the replies are gone after 20 days')
-    live(4)
-    if (onDisks() !== '') say('erased in time', `after 24 days the address is in ${onDisks()}`)
-    live(3)
+    live(7)
+    if (onDisks() !== '') say('erased in time', `after 27 days the address is in ${onDisks()}`)
     if (inArchive() !== '') say('erased in time', `after 27 days the address is in ${inArchive()}`)
     const atRest = allNames()
-    live(3)
+    live(13)
     if (!isBusy && allNames() !== atRest) say('an idle store rests', `${atRest} became ${allNames()}`)
     return violations()
   },

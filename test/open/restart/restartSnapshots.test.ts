@@ -101,7 +101,7 @@ describe('a restart snapshot', () => {
     await first.write()
     await first.close()
     const { baseIndex } = await machine.open(options)
-    await machine.run(5_000)
+    await machine.run(65_000)
     expect(baseIndex()).toBe(sweep().index)
   })
 

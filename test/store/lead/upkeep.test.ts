@@ -158,12 +158,13 @@ describe('a leader', () => {
   })
 
   it.each([
-    [0, 1],
-    [7, 0],
-  ])('without a snapshot, and with the last sweep at entry %d, proposes %d sweeps', (index, count) => {
+    [0, -4_000, 1],
+    [7, 0, 1],
+    [7, -4_000, 0],
+  ])('without a snapshot, and with the last sweep at entry %d and at %d ms, proposes %d sweeps', (index, wallMs, count) => {
     const { raft, proposed } = raftWith(1, 1)
     const scheduler = new VirtualScheduler()
-    const sweeps = { ...noSweeps, last: { ...noSweeps.last, index }, changedAt: 0 }
+    const sweeps = { ...noSweeps, last: { ...noSweeps.last, index, wallMs }, changedAt: 0 }
     const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(rootReducer), sweeps })
     proposeSweeps({ ...sweeping, raft, store$, scheduler }).subscribe()
     scheduler.runUntil(1_100)

@@ -44,9 +44,18 @@ const sweptCluster = () => {
   return { ...cluster, sweep: cluster.lastSweep() }
 }
 
-it('an idle store drops its log at the sweep', () => {
+it('an idle store drops its log three days after the sweep', () => {
   const { goToHour, bases } = changedCluster()
   goToHour(24)
+  goToHour(95)
+  expect(bases()).toEqual([0, 0, 0])
+  goToHour(96)
+  expect(bases()).not.toContain(0)
+})
+
+it('a clock that was set back postpones no snapshot', () => {
+  const { goToHour, bases } = sweptCluster()
+  goToHour(1)
   expect(bases()).not.toContain(0)
 })
 
@@ -56,7 +65,7 @@ it('the replicas of a busy store drop their logs one by one, and a reader resume
   write('third')
   const after = changes.at(-1)!.position
   write('fourth')
-  const steps = [25, 26.1, 26.6, 27.1].map((hour) => {
+  const steps = [97, 98.1, 98.6, 99.1].map((hour) => {
     goToHour(hour)
     return bases().filter((base) => base === sweep).length
   })
@@ -66,7 +75,7 @@ it('the replicas of a busy store drop their logs one by one, and a reader resume
   expect(resumed).toMatchObject([{ _tag: 'Command' }])
 })
 
-it('many changes end the grace, so that the state of the sweep leaves the memory', () => {
+it('many changes end the wait, so that the state of the sweep leaves the memory', () => {
   const { write, bases, sweep } = sweptCluster()
   expect(bases()).toEqual([0, 0, 0])
   for (const letter of 'abcdef') write(letter.repeat(200_000))
