@@ -1,5 +1,6 @@
 import { firstValueFrom } from 'rxjs'
 import { conditionTags } from '../../src/raft/conditions.js'
+import type { ReportBug } from '../base/http/bugs.js'
 import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../raft/server/metricFamilies.js'
 import { prometheusText, prometheusType } from '../raft/server/prometheusText.js'
 import { processText } from '../recorder/processMetrics.js'
@@ -23,7 +24,7 @@ export interface Probes {
   metrics(): Promise<string>
   /**
    * Answers `GET /livez`, `/readyz` and `/metrics`, and returns true. For any other request it calls `next`, and
-   * returns false. So it is a middleware for Express too.
+   * returns false. So it is a middleware for Express too. A probe that fails answers 500, and never throws.
    */
   readonly handle: (request: Request, response: Response, next?: () => void) => boolean
 }
@@ -60,7 +61,8 @@ const versionFamilies = ({ version = null, activation = null }: ReplicaHealth): 
 export const probesOf = (
   health: () => ReplicaHealth,
   raft: Pick<Raft, 'metrics$'>,
-  families: () => ReadonlyArray<MetricFamily> = () => [],
+  families: () => ReadonlyArray<MetricFamily>,
+  reportBug: ReportBug,
 ): Probes => {
   const metrics = async (): Promise<string> => {
     const ofRaft = await firstValueFrom(raft.metrics$, { defaultValue: null })
@@ -83,14 +85,21 @@ export const probesOf = (
       response.end(body)
     }
     const path = method === 'GET' || method === 'HEAD' ? url.split('?', 1)[0] : null
-    if (path === '/metrics') void metrics().then((text) => send(200, prometheusType, text + processText()))
-    else if (path === '/livez' || path === '/readyz') {
-      const now = health()
-      send((path === '/livez' ? now.isLive : now.isReady) ? 200 : 503, 'application/json', `${JSON.stringify(now)}\n`)
-    } else {
+    if (path !== '/metrics' && path !== '/livez' && path !== '/readyz') {
       next?.()
       return false
     }
+    const answer = async (): Promise<void> => {
+      if (path === '/metrics') return send(200, prometheusType, (await metrics()) + processText())
+      const now = health()
+      send((path === '/livez' ? now.isLive : now.isReady) ? 200 : 503, 'application/json', `${JSON.stringify(now)}\n`)
+    }
+    const fail = (error: unknown): void => {
+      reportBug(error)
+      send(500, 'text/plain', 'The replica could not answer, and its log says why.\n')
+    }
+    // The response itself may be broken, and an unhandled rejection would end the application.
+    answer().catch(fail).catch(reportBug)
     return true
   }
   return { metrics, handle }

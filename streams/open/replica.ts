@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream'
 import { firstValueFrom, map, merge, type Observable, takeUntil } from 'rxjs'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
+import { bugReporter } from '../base/http/bugs.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { printable } from '../base/text/printable.js'
 import { wallNowOf } from '../base/time/clock.js'
@@ -9,6 +10,7 @@ import { warn } from '../base/warn.js'
 import type { Piloted } from '../raft/autopilot/autopilot.js'
 import type { AdmitAdmin } from '../raft/network/tcp/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
+import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { describeFailure } from '../raft/server/stopReason.js'
 import { stall$ } from '../recorder/eventLoop.js'
 import { accessOf } from './admin/access.js'
@@ -85,7 +87,8 @@ export const openReplica = async <S extends Startable>(site: Site, service: Serv
   const health = (): ReplicaHealth =>
     parts.reduce((all, part) => ({ ...all, ...part.health?.(server) }), healthOf(site.autopilot, raft, server.stopped$))
   const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
-  const probes = probesOf(health, raft, () => [backups.family(), ...parts.flatMap((part) => part.families?.(server) ?? [])])
+  const families = (): ReadonlyArray<MetricFamily> => [backups.family(), ...parts.flatMap((part) => part.families?.(server) ?? [])]
+  const probes = probesOf(health, raft, families, bugReporter(site.events.notice))
   const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
 
   attachParts(site, service)

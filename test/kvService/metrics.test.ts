@@ -30,7 +30,12 @@ beforeAll(async () => {
     ...pageFamilies({ pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }),
     ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never),
   ]
-  const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft, () => families).metrics()
+  const ofReplica = await probesOf(
+    health,
+    cluster.servers.get('n1')!.raft,
+    () => families,
+    () => undefined,
+  ).metrics()
   reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
 })
 afterAll(() => cluster.close())

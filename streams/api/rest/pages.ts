@@ -33,7 +33,7 @@ export const pagesOf = (folder: string | null) => {
   return (file: PageFile, { headers }: Pick<IncomingMessage, 'headers'>): HttpAnswer => {
     if (folder === null) return noPages
     const answer = read.get(file) ?? answerFrom(folder, file)
-    read.set(file, answer)
+    if (answer !== noPages) read.set(file, answer) // A read also fails while the process has no free descriptors.
     return answer.status === 200 && isKnown(headers, answer.headers['etag']!) ? { ...answer, status: 304, body: '' } : answer
   }
 }

@@ -98,7 +98,10 @@ const listen = (
     pages++
     servePage(socket, req.socket, context).subscribe({ complete: () => pages-- })
   })
-  sockets.on('error', (error) => subscriber.error(listenError(error, { host, port: port ?? 0 })))
+  sockets.on('error', (error) => {
+    if (server.listening) report('A connection could not be accepted, and the server goes on', error.message)
+    else subscriber.error(listenError(error, { host, port: port ?? 0 }))
+  })
   const emitAddress = (): void => {
     const { address, port: bound } = server.address() as AddressInfo
     if (options.admitsAll && isExposed(address)) options.onTrouble(exposed(address))
