@@ -8,6 +8,7 @@ import type { Survey } from './survey.js'
 const windowMs = 60_000
 
 export const commandsCounter = 'store_commands_total'
+const refusalsCounter = 'store_command_refusals_total'
 
 const kinds = [
   { kind: 'reducer', label: 'type', counter: commandsCounter, histogram: 'store_reducer_seconds' },
@@ -41,13 +42,15 @@ export const emptyMinute: Minute = {
   intervals: [],
 }
 
+const isRefusal = ({ name }: Sample): boolean => name === refusalsCounter
+
 const isOfActivity = ({ name }: Sample): boolean => kinds.some(({ counter, histogram }) => name === counter || name.startsWith(histogram))
 
 /** While a member lacks metrics, the counters of the others miss commands. Then the followed commands count instead. */
 export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 'members'>, followed: Samples): Minute => {
   const counters = new Map(
     members.flatMap(({ name, samples }) => {
-      const own = samples?.filter(isOfActivity) ?? minute.counters.get(name)
+      const own = samples?.filter((sample) => isOfActivity(sample) || isRefusal(sample)) ?? minute.counters.get(name)
       return own === undefined ? [] : [[name, own] as const]
     }),
   )
@@ -90,7 +93,7 @@ const countNamed = (samples: Samples, wanted: string): number => totalOf(samples
 export const activitiesOf = ({ totals, intervals }: Minute): ReadonlyArray<Activity> =>
   kinds.flatMap(({ kind, label, counter, histogram }) => {
     const growths = intervals.map(({ growth }) => groupBy(growth, label))
-    return Array.from(groupBy(totals, label), ([name, total]): Activity => {
+    return Array.from(groupBy(totals.filter(isOfActivity), label), ([name, total]): Activity => {
       const own = growths.map((growth) => growth.get(name) ?? [])
       return {
         kind,
@@ -104,6 +107,19 @@ export const activitiesOf = ({ totals, intervals }: Minute): ReadonlyArray<Activ
       }
     })
   })
+
+const maxNamedRefusals = 3
+
+/** A sentence about the refused commands of the last minute, with the most frequent first. Null if there were none. */
+export const refusalsIn = ({ intervals }: Minute): string | null => {
+  const refused = intervals.flatMap(({ growth }) => growth.filter(isRefusal))
+  const groups = [...groupBy(refused, 'type')]
+    .flatMap(([type, own]) => Array.from(groupBy(own, 'reason'), ([reason, samples]) => ({ type, reason, total: totalOf(samples) })))
+    .sort((a, b) => b.total - a.total)
+  if (groups.length === 0) return null
+  const named = groups.slice(0, maxNamedRefusals).map(({ type, reason, total }) => `${total} of ${type} (${reason})`)
+  return `Commands of pages were refused in the last minute: ${named.join(', ')}${groups.length > named.length ? ', and others' : ''}.`
+}
 
 /** The growth lacks empty buckets, so the bounds come from the totals. */
 const durationsOf = (histogram: string, total: Samples, growth: Samples): Durations | null => {

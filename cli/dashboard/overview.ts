@@ -2,7 +2,7 @@ import { addressText } from '../../src/raft/state/address.js'
 import type { Figures, Overview } from '../../streams/open/admin/dashboard.js'
 import { adviceOn } from '../replicas/advice.js'
 import { newestFirst } from '../replicas/status.js'
-import { activitiesOf, emptyMinute, type Minute, stepMinute } from './activity.js'
+import { activitiesOf, emptyMinute, type Minute, refusalsIn, stepMinute } from './activity.js'
 import { type Sample, totalOf } from './samples.js'
 import type { Survey, Surveyed } from './survey.js'
 import { verdictOf } from './verdict.js'
@@ -30,6 +30,7 @@ export const overviewOf = ({ latest, answered, minute }: Knowledge, hasArchive: 
     cluster: members.flatMap(({ clusterName }) => clusterName ?? [])[0] ?? null,
     at: answered?.at ?? null,
     verdict: verdictOf(latest.members, figures),
+    refusals: refusalsIn(minute),
     notes: notesOn(members),
     hasArchive,
   }

@@ -10,7 +10,11 @@ export interface CodeMonitor {
   readonly watchView: () => QueryWatch
   /** `isFailure` is for a job whose runs emit their failure as a value. */
   readonly watchJob: (name: string, isFailure?: (value: unknown) => boolean) => WatchRun
+  /** Notes a refused command of a page. `type` is null if no reducer has it, because a page can send any text. */
+  readonly countRefusal: (type: string | null, reason: RefusalReason) => void
 }
+
+export type RefusalReason = 'unknownReducer' | 'invalidPayload' | 'otherVersion' | 'internal' | 'denied' | 'tooLarge'
 
 export interface QueryWatch {
   /** Calls a function of the query. One result may need several calls. */

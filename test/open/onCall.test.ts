@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { filter, firstValueFrom, lastValueFrom, Subscription } from 'rxjs'
 import { WebSocket } from 'ws'
+import { z } from 'zod'
 import { directorySink, openStore } from '../../streams/node.js'
 import { stall$ } from '../../streams/recorder/eventLoop.js'
 import { processText } from '../../streams/recorder/processMetrics.js'
-import { connectStore, query, remoteQueries } from '../../streams/store.js'
+import { connectStore, query, remoteQueries, slice, table } from '../../streams/store.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { start } from '../cli/replicas/site.js'
 import { brokenLine, shopWith, sumIn } from './monitored.js'
@@ -34,7 +35,13 @@ const open = async () => {
   const archive = { sink: directorySink(place, { reserveBytes: 0 }) }
   const store = await openStore({ id: 'n1', peers: 'local', data, archive, log: null, slices: { shop } })
   lifetime = new Subscription(() => store.kill())
-  const served$ = serveStore(store, { port: 0, view: () => ({}), queries, onTrouble: () => undefined })
+  const served$ = serveStore(store, {
+    port: 0,
+    view: () => ({}),
+    queries,
+    mayDispatch: ({ payload }) => payload !== 'forbidden',
+    onTrouble: () => undefined,
+  })
   const { port } = await new Promise<StoreListening>((resolve) => lifetime.add(served$.subscribe(resolve)))
   const page = connectStore({
     url: `ws://127.0.0.1:${port}`,
@@ -46,7 +53,7 @@ const open = async () => {
   lifetime.add(() => rmSync(root, { recursive: true, force: true, maxRetries: 10 }))
   await store.dispatch(shop.shipped('first')).result()
   const logged = (text: string) => firstValueFrom(store.event$.pipe(filter(({ message }) => message.includes(text))))
-  return { root, data, place, store, page, logged }
+  return { root, data, place, port, store, page, logged }
 }
 
 it('follow and the archive show the origin of an operator, which a page cannot claim', async () => {
@@ -108,4 +115,26 @@ it('the Grafana dashboard for stores uses only metrics that a store has', async 
   const text = (await store.metrics()) + processText()
   const names = readFileSync('examples/service/grafana-store.json', 'utf8').match(/\b(rxraft|process|nodejs)_\w+/g)!
   expect(names.filter((name) => !text.includes(`# TYPE ${name.replace(/_(bucket|sum|count)$/, '')} `))).toEqual([])
+})
+
+it('counts each refused command of a page, and logs its reducer and reason once, without any text of the page', async () => {
+  const { store, port } = await open()
+  const former = slice({
+    name: 'shop',
+    initial: table(),
+    reducers: (reducer) => ({ ordered: reducer(z.any(), () => undefined), secret: reducer(() => undefined) }),
+  })
+  const page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { shop: former }, webSocket: WebSocket })
+  lifetime.add(() => page.close())
+  const lines: string[] = []
+  store.event$.subscribe(({ message }) => lines.push(message))
+  const commands = [former.ordered({ secret: 1 }), former.ordered('fine'), former.ordered(2), former.secret(), former.ordered('forbidden')]
+  await Promise.allSettled(commands.map((command) => page.dispatch(command).result()))
+  expect((await store.metrics()).match(/(?<=^rxraft_store_command_refusals_total).*/gm)).toEqual([
+    '{type="shop/ordered",reason="invalidPayload"} 2',
+    '{type="unknown",reason="unknownReducer"} 1',
+    '{type="shop/ordered",reason="denied"} 1',
+  ])
+  expect(lines.join().match(/reducer \S+, reason \w+/g)).toHaveLength(3)
+  expect(lines.join()).not.toMatch(/secret|forbidden/)
 })

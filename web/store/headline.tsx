@@ -13,9 +13,10 @@ interface HeadlineProps {
 
 /** The name of the cluster, the links to the views, and the verdict. */
 export const Headline = ({ overview, views, view }: HeadlineProps) => {
-  const { cluster, at, verdict } = overview
+  const { cluster, at, verdict, refusals } = overview
   const name = cluster ?? 'rxraft'
   const age = verdict.health === 'Unknown' && at !== null ? [`This data is old: it is from ${dateOf(at)}.`] : []
+  const findings = [...age, ...verdict.findings, ...(refusals === null ? [] : [refusals])]
   useEffect(() => void (document.title = `${verdict.health} · ${name}`), [verdict.health, name])
   return (
     <header>
@@ -30,7 +31,7 @@ export const Headline = ({ overview, views, view }: HeadlineProps) => {
         </nav>
         {at !== null && <p class="faint more">seen at {timeOf(at)}</p>}
       </div>
-      <Summary verdict={{ ...verdict, findings: [...age, ...verdict.findings] }} totals={totalsOf(overview)} />
+      <Summary verdict={{ ...verdict, findings }} totals={totalsOf(overview)} />
     </header>
   )
 }

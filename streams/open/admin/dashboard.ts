@@ -65,6 +65,8 @@ export interface Overview extends Figures {
   /** When a replica has last answered; null if none ever has. */
   readonly at: number | null
   readonly verdict: Verdict
+  /** A sentence about refused commands. They do not affect the verdict, because any page can cause them. */
+  readonly refusals: string | null
   /** Advice and facts that do not affect the verdict. */
   readonly notes: ReadonlyArray<string>
   readonly hasArchive: boolean

@@ -3,6 +3,7 @@ import { printable } from '../../base/text/printable.js'
 import { Histogram } from '../../raft/server/durations.js'
 import { counter, histogram, type MetricFamily } from '../../raft/server/metricFamilies.js'
 import type { Culprits } from '../../recorder/culprits.js'
+import { Repeats } from './repeats.js'
 
 /** Reducers, queries or jobs. */
 export interface Kind<Outcome extends string> {
@@ -28,9 +29,6 @@ export interface MeterContext {
 
 type Trouble = 'threw' | 'blocked' | 'suspected' | 'poison'
 
-/** Each trouble of one reducer, query or job is logged at most once in this time. */
-const quietMs = 60_000
-
 /** A shorter call is not worth a note for the next stall. */
 const notableMs = 1
 
@@ -39,7 +37,7 @@ export class Meter<Outcome extends string> {
   readonly title: string
   readonly times = new Histogram()
   readonly counts = new Map<Outcome, number>()
-  private readonly logged = new Map<Trouble, { readonly at: number; repeats: number }>()
+  private readonly repeats = new Repeats<Trouble>()
 
   constructor(
     name: string,
@@ -72,11 +70,8 @@ export class Meter<Outcome extends string> {
 
   /** Logs a sentence whose subject is this code, unless the same trouble was logged a short time ago. */
   log(trouble: Trouble, predicate: () => string, write = this.context.warn): void {
-    const at = this.context.now()
-    const last = this.logged.get(trouble)
-    if (last !== undefined && at < last.at + quietMs) return void last.repeats++
-    this.logged.set(trouble, { at, repeats: 0 })
-    const repeats = last === undefined || last.repeats === 0 ? '' : ` Repeats since the last such line: ${last.repeats}.`
+    const repeats = this.repeats.note(trouble, this.context.now())
+    if (repeats === null) return
     const line = printable(`${this.title.replace('the', 'The')} ${predicate()}${repeats}`)
     if (trouble === 'threw' || trouble === 'poison') this.context.onFailure?.(line)
     write(line)

@@ -9,6 +9,7 @@ import { internalsOfStore } from '../../store/internals.js'
 import { jobKind, logSuspects, watchJob } from './jobs.js'
 import { type Kind, type MeterContext, Meters } from './meters.js'
 import { countCommands, reducerKind, watchReducers } from './reducers.js'
+import { createRefusals } from './refusals.js'
 
 interface MonitorOptions {
   readonly scheduler?: SchedulerLike | undefined
@@ -42,6 +43,7 @@ export const createMonitor = ({ scheduler, warn, inform }: MonitorOptions): Moni
   const reducers = new Meters(reducerKind, { ...context, onFailure: (line) => failure$.next(line) })
   const queries = new Meters(queryKind, context)
   const jobs = new Meters(jobKind, context)
+  const refusals = createRefusals(context)
   const queryNames = new WeakMap<AnyQuery, string>()
   return {
     failure$,
@@ -52,11 +54,12 @@ export const createMonitor = ({ scheduler, warn, inform }: MonitorOptions): Moni
     },
     watchView: () => queries.of('(view)'),
     watchJob: (name, isFailure) => watchJob(jobs.of(name), context, isFailure),
+    countRefusal: refusals.count,
     attach: (store) => {
       countCommands(reducers, store.raft, internalsOfStore(store))
       if (isRealTime(scheduler)) stall$.pipe(takeUntil(store.stopped$)).subscribe((stall) => logSuspects(jobs, stall, inform))
     },
-    families: () => [reducers, queries, jobs].flatMap((meters) => meters.families()),
+    families: () => [...[reducers, queries, jobs].flatMap((meters) => meters.families()), refusals.family()],
   }
 }
 

@@ -53,7 +53,13 @@ export const answerProposal = (
   page.session = batch.session
   const proposal = validateBatch(entry, user, context)
   if (proposal._tag === 'Unfit') return of(failed('badBatch'))
-  if (proposal._tag === 'Refused' && !isRetry) return of(answer(proposal, false))
+  if (proposal._tag === 'Refused' && !isRetry) {
+    const { reason, ...refused } = proposal
+    const { type } = entry.commands[refused.at]!
+    // A command that only overfills its batch comes again in the next one.
+    if (refused.isFull !== true) store.codeMonitor?.countRefusal(store.rootReducer.reducerOf(type) ? type : null, reason)
+    return of(answer(refused, false))
+  }
   return execute(
     proposal._tag === 'Entry' ? { ...proposal.entry, isRetry } : reduceEntry({ ...batch, commands: [] }),
     ({ result, mayBeApplied }) => {

@@ -9,6 +9,7 @@ import { validatePageCommand } from '../../../src/store/reduce/rootReducer.js'
 import { findAnswer } from '../../../src/store/log/batches.js'
 import { clonePlain, toJson } from '../../../src/store/values/json.js'
 import { convertCommand, isOutdated } from '../../../src/store/reduce/conversions.js'
+import type { RefusalReason } from '../codeMonitor.js'
 import type { PagesContext } from './context.js'
 import type { User } from './options.js'
 import { supports } from '../../../src/store/format/formats.js'
@@ -18,7 +19,8 @@ import { outdatedProblem } from '../../../src/store/format/problems.js'
 
 type Batch = Extract<Extract<PageMessage, { readonly _tag: 'Propose' }>['entry'], { readonly _tag: 'Reduce' }>
 
-export type BatchVerdict = { readonly _tag: 'Entry'; readonly entry: LoggedReduce } | Refused | { readonly _tag: 'Unfit' }
+export type BatchVerdict =
+  { readonly _tag: 'Entry'; readonly entry: LoggedReduce } | (Refused & { readonly reason: RefusalReason }) | { readonly _tag: 'Unfit' }
 
 /**
  * Validates and authorizes the commands of a page. The accepted batch has the outputs of their schemas, and the
@@ -38,20 +40,21 @@ export const validateBatch = (
   const accepted: LoggedCommand[] = []
   let bytes = envelopeBytes
   for (const [at, command] of commands.entries()) {
+    const refuse = (reason: RefusalReason, message: string) => ({ _tag: 'Refused', at, message, reason }) as const
     const { version = options.defaultVersion } = command
-    if (version !== undefined && !KnownVersion.is(version)) return { _tag: 'Refused', at, message: 'A version is a whole number from 1.' }
-    if (!isRetry && isOutdated(store, version, replica)) return { _tag: 'Refused', at, message: outdatedProblem }
-    if (version !== undefined && version > replica.version) return { _tag: 'Refused', at, message: `Version ${version} is not active yet.` }
+    if (version !== undefined && !KnownVersion.is(version)) return refuse('otherVersion', 'A version is a whole number from 1.')
+    if (!isRetry && isOutdated(store, version, replica)) return refuse('otherVersion', outdatedProblem)
+    if (version !== undefined && version > replica.version) return refuse('otherVersion', `Version ${version} is not active yet.`)
     const logged = validatePageCommand(rootReducer, command, replica.version)
-    if (logged._tag === 'Left') return { _tag: 'Refused', at, message: logged.left }
+    if (logged._tag === 'Left') return refuse(whyInvalid(rootReducer.reducerOf(command.type), replica.version), logged.left)
     const next = normalizeCommand({ ...logged.right, user: user?.id, version: supports(replica, 'commandVersions') ? version : undefined })
     if (!isRetry && isInternal(next, store))
-      return { _tag: 'Refused', at, message: `${command.type}: its reducer is internal, so only a server may dispatch it` }
+      return refuse('internal', `${command.type}: its reducer is internal, so only a server may dispatch it`)
     const message = noUsers ?? (isRetry ? null : access.whyNot({ ...logged.right, ...(version !== undefined && { version }) }, user))
-    if (message !== null) return { _tag: 'Refused', at, message }
+    if (message !== null) return refuse(noUsers === null ? 'denied' : 'otherVersion', message)
     bytes += Buffer.byteLength(toJson(next)) + 1
     if (bytes > maxCommandBytes)
-      return { _tag: 'Refused', at, message: `${command.type}: with it, the batch is longer than maxCommandBytes`, isFull: at > 0 }
+      return { ...refuse('tooLarge', `${command.type}: with it, the batch is longer than maxCommandBytes`), isFull: at > 0 }
     accepted.push(next)
   }
   const hasSchema = commands.some(({ type }) => rootReducer.reducerOf(type)!.schema !== undefined)
@@ -62,6 +65,11 @@ export const validateBatch = (
   if (hasSchema) hash = hashOf(commands, supports(replica, 'usersInHashes') ? user : null)
   else if (hasVersions) hash = hashOfBatch(bare())
   return { _tag: 'Entry', entry: reduceEntry({ session, serial, commands: accepted, ...(hash !== undefined && { hash }) }) }
+}
+
+const whyInvalid = (reducer: { readonly since: number } | undefined, version: number): RefusalReason => {
+  if (reducer === undefined) return 'unknownReducer'
+  return reducer.since > version ? 'otherVersion' : 'invalidPayload'
 }
 
 /** True for a command of an internal reducer, and for one of an older version that would be converted into one. */

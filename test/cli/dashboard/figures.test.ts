@@ -57,6 +57,20 @@ it('a silent learner comes with the advice to remove it', () => {
   expect(after([['', '', '', '', null]], { learners: ['n4', 'n5'] }).notes).toEqual([expect.stringContaining('`rxraft member remove n5`')])
 })
 
+it('refused commands are named for a minute, and change neither the verdict nor the table of reducers', () => {
+  const refused = (count: number): string => `rxraft_store_command_refusals_total{type="unknown",reason="unknownReducer"} ${count}\n`
+  const [quiet, later] = [
+    ['', '', ''],
+    [refused(3), refused(4), ''],
+  ]
+  expect(after([quiet, later])).toMatchObject({
+    refusals: 'Commands of pages were refused in the last minute: 7 of unknown (unknownReducer).',
+    verdict: { health: 'Healthy', findings: [] },
+    activities: [],
+  })
+  expect(after([quiet, ...Array.from({ length: 62 }, () => later)]).refusals).toBeNull()
+})
+
 describe('the overview', () => {
   it('adds the replicas up, through a silence and a restart', () => {
     const { activities } = after([

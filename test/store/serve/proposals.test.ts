@@ -32,6 +32,7 @@ it('a page may not dispatch an internal reducer, but still gets the answer of on
   expect(validateBatch(batch, null, serverWith(rootReducer))).toEqual({
     _tag: 'Refused',
     at: 1,
+    reason: 'internal',
     message: expect.stringContaining('is internal'),
   })
   expect(validateBatch(batch, null, serverWith(rootReducer, 7))._tag).toBe('Entry')
