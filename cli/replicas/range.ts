@@ -29,7 +29,7 @@ export const rangeIn = (call: CommandCall): either.Either<Outcome, Range> => {
     ?.split(',')
     .map((field) => field.trim())
   if (by === undefined && options['is'] !== undefined) return either.left(usage('Usage', '--is goes with --by: --by owner --is ann'))
-  const boundOf = (name: string): ReadonlyArray<IndexValue> | undefined => {
+  const boundOf = (name: string): Range['is'] => {
     const text = textOption(call, name)
     if (text === null) return undefined
     return by === undefined ? [text] : valuesIn(`--${name}`, text)
@@ -50,15 +50,15 @@ export const rangeIn = (call: CommandCall): either.Either<Outcome, Range> => {
  * `7` is a number, `ann` and `"7"` are texts, and `["ann",7]` has a value for each of two fields. Digits that a number
  * would round are a text.
  */
-export const valuesIn = (flag: string, text: string): ReadonlyArray<IndexValue> => {
+export const valuesIn = (flag: string, text: string): ReadonlyArray<IndexValue | null> => {
   if (isRounded(text.trim())) return [text.trim()]
   const json = jsonIn(flag, text)
   if (either.isLeft(json) && !/^["[]/.test(text)) return [text]
   const rounded = literalsIn(text).find(isRounded)
   if (rounded !== undefined) throw new InvalidOption(flag, `has ${rounded}, which a number would round: write it as a string, "${rounded}"`)
   const values = either.isLeft(json) ? null : [json.right].flat()
-  if (values?.every(isIndexValue) === true) return values
-  throw new InvalidOption(flag, `takes a string, a number, true or false, or a list of them in JSON, such as '["ann",7]'`)
+  if (values?.every((value) => value === null || isIndexValue(value)) === true) return values
+  throw new InvalidOption(flag, `takes a string, a number, true, false or null, or a list of them in JSON, such as '["ann",7]'`)
 }
 
 /** The numbers and booleans in a text of JSON, as they were typed. */

@@ -5,6 +5,7 @@ import { showState, type StateAt } from '../../streams/open/admin/showState.js'
 import { BackupError, contentsIn } from '../../streams/open/backup/format.js'
 import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
 import { CannotApply } from '../../src/store/format/cannotApply.js'
+import { withDefinitions } from '../../src/store/table/definitions.js'
 import { parseSnapshot } from '../../streams/store/log/snapshots.js'
 import { openBackup } from '../client/backupFile.js'
 import { withScratch } from '../client/scratch.js'
@@ -43,8 +44,8 @@ export const state: Command = async (call) => {
 const stateIn = (file: LargeBytes): StateAt => {
   const { base, snapshot: data } = contentsIn(file)
   try {
-    const [{ appliedIndex, version }, read] = atOnce(parseSnapshot({ index: base.index, data }, { version: Infinity }))
-    return { appliedIndex, version, state: read }
+    const [{ appliedIndex, version, indexes = [] }, read] = atOnce(parseSnapshot({ index: base.index, data }, { version: Infinity }))
+    return { appliedIndex, version, state: withDefinitions(read, indexes) }
   } catch (cause) {
     if (!(cause instanceof CannotApply)) throw cause
     throw new BackupError('It has no state that this command can read: it is from `openRaft`, or from a later release.', { cause })
@@ -72,6 +73,7 @@ const printing = (call: CommandCall, range: Range): Required<Pick<Question<Shown
       }
       const note = noteOn(page, range.by === undefined ? undefined : typedLiteralOf(call))
       if (note !== null) await print(io.stderr, `rxraft: ${note}\n`)
+      if (page.leftOut !== undefined) await print(io.stderr, `rxraft: ${noteOnLeftOut(page.leftOut)}\n`)
       return done({ index, version, ...page }, range.limit === 0 ? `${page.count}\n` : '')
     },
   }
@@ -85,3 +87,7 @@ const noteOn = ({ count, next }: NonNullable<Shown['page']>, other: string | und
   if (count > 0) return null
   return other === undefined ? 'no row was found' : `no row was found. If ${other} is a string there, write '"${other}"'`
 }
+
+const noteOnLeftOut = (count: number): string =>
+  `this data does not say whether the index has withNull, so the search ignores ${counted(count, 'row')} without a value in a later field. ` +
+  `Search for such rows with null, as in --by team,assignee --is '["acme",null]'`

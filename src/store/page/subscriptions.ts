@@ -105,11 +105,13 @@ export const stepSubscriptions = <Page extends ReceivedState>(
       return reconcile({ ...state, subscriptions: new Map([...others, [event.key, event._tag]]) })
     }
     case 'Restored': {
-      // They count as the newest, and replace none.
+      // They are evicted last, and replace none.
       const all = new Map([...results, ...event.results, ...results])
-      if (connection._tag === 'Offline') return reconcile({ ...state, results: all })
+      // Their stored order is their age, also for a query that was shown before they came.
+      const byAge = [...[...event.results.keys()].filter((key) => !results.has(key)), ...state.byAge]
+      if (connection._tag === 'Offline') return reconcile({ ...state, results: all, byAge })
       const late = [...results.values()].filter((result) => connection.late.includes(result))
-      return reconcile({ ...state, results: all, connection: { ...connection, late: [...late, ...event.results.values()] } })
+      return reconcile({ ...state, results: all, byAge, connection: { ...connection, late: [...late, ...event.results.values()] } })
     }
     case 'Welcomed': {
       const { limits } = event

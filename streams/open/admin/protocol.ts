@@ -26,7 +26,13 @@ const orNull = <C extends t.Mixed>(codec: C) => t.union([codec, t.null])
 export const Welcome = t.intersection([t.type({ id: NodeId, cluster: t.string }), t.partial({ takesMore: t.boolean })])
 export type Welcome = t.TypeOf<typeof Welcome>
 
-const Values = t.readonlyArray(t.union([t.string, t.number, t.boolean]))
+const Values = t.readonlyArray(t.union([t.string, t.number, t.boolean, t.null]))
+
+const Page = t.intersection([
+  t.type({ count: t.number, next: orNull(t.string) }),
+  /** The rows that the index would add with `withNull`, if it is unknown whether the index has that option. */
+  t.partial({ leftOut: t.number }),
+])
 
 /** The rows of a table. Without `by`, the bounds are keys. */
 const Range = t.partial({
@@ -133,5 +139,5 @@ export const Status = t.intersection([
 export type Status = t.TypeOf<typeof Status>
 
 /** The result of `State`. `page` is null unless the path ends at a table. `count` does not depend on the limit. */
-export const Shown = t.type({ index: t.number, version: t.number, page: orNull(t.type({ count: t.number, next: orNull(t.string) })) })
+export const Shown = t.type({ index: t.number, version: t.number, page: orNull(Page) })
 export type Shown = t.TypeOf<typeof Shown>

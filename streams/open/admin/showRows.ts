@@ -1,6 +1,7 @@
 import { buildIndexes, type Contents, type Index, jsonOfLine } from '../../../src/store/rows/contents.js'
+import { headOfValueOrNull } from '../../../src/store/rows/entries.js'
 import { above } from '../../../src/store/rows/lines.js'
-import { headOfKey, headOfLine, headOfValue, keyOfHead } from '../../../src/store/rows/order.js'
+import { headOfKey, headOfLine, keyOfHead } from '../../../src/store/rows/order.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { nextOf, rowLinesIn, type Span, type SpanBounds, spanOf } from '../../../src/store/table/span.js'
 import { joinIntoChunks, withoutBareMarks } from '../../../src/store/values/json.js'
@@ -11,30 +12,42 @@ const defaultLimit = 100
 
 /** Writes a line for each row: its key as JSON, a tab, and its JSON. No row is parsed. Throws `InvalidOption`. */
 export const showRows = async (contents: Contents, range: Range, write: Caller['write']): Promise<Shown['page']> => {
-  const wanted = range.by === undefined ? null : indexBy(contents, range.by)
+  const wanted = range.by === undefined ? null : indexBy(contents, range.by, range)
   const query = queryOf(range, wanted)
   const index = wanted === null ? null : await built(contents, wanted, () => write(''))
   const [page, all] = [spanOf(contents, index, query), spanOf(contents, index, { ...query, limit: Infinity })]
   for (const piece of joinIntoChunks(linesIn(page))) await write(piece)
   const next = query.limit === 0 ? null : nextOf(page)
-  return { count: all.end - all.start, next: next === null ? null : tokenOf(index, next) }
+  const mayLackRows = contents.indexes.length === 0 && range.is?.length !== index?.fields.length
+  const leftOut = mayLackRows ? (index?.leftOut ?? 0) : 0
+  return { count: all.end - all.start, next: next === null ? null : tokenOf(index, next), ...(leftOut > 0 && { leftOut }) }
 }
 
 function* linesIn(span: Span): Generator<string, void> {
   for (const line of rowLinesIn(span)) yield `${JSON.stringify(keyOfHead(headOfLine(line)))}\t${withoutBareMarks(jsonOfLine(line))}\n`
 }
 
-/** A table from a backup has no indexes, and knows the fields of those that it had. */
+/** Without the definitions of its indexes, as in an archive, a table knows only their fields. */
 export const indexesOf = ({ indexes, counted }: Contents): ReadonlyArray<Index> =>
   indexes.length > 0 ? indexes : counted.indexes.map((fields) => ({ name: fields.join(), fields, entries: null }))
 
-/** The shortest index that begins with these fields. */
-const indexBy = (contents: Contents, by: ReadonlyArray<string>): Index => {
+/** The shortest index that begins with these fields, and that has null if the search asks for it. */
+const indexBy = (contents: Contents, by: ReadonlyArray<string>, { is, from, to }: Range): Index => {
   const indexes = [...indexesOf(contents)].sort((a, b) => a.fields.length - b.fields.length)
-  const found = indexes.find(({ fields }) => by.every((field, i) => field === fields[i]))
-  if (found !== undefined) return found
-  const known = indexes.map(({ fields }) => fields.join()).join(' or ') || 'the table has none'
-  throw new InvalidOption('--by', `takes the first fields of an index: ${known}. For other fields, search the output of --all`)
+  const fitting = indexes.filter(({ fields }) => by.every((field, i) => field === fields[i]))
+  const [shortest] = fitting
+  if (shortest === undefined) {
+    const known = indexes.map(({ fields }) => fields.join()).join(' or ') || 'the table has none'
+    throw new InvalidOption('--by', `takes the first fields of an index: ${known}. For other fields, search the output of --all`)
+  }
+  const bounds = [is, from, to]
+  if (!bounds.some((values) => values?.includes(null))) return shortest
+  const found = contents.indexes.length === 0 ? { ...shortest, withNull: true } : fitting.find(({ withNull }) => withNull)
+  if (found !== undefined && bounds.every((values) => values?.[0] !== null)) return found
+  throw new InvalidOption(
+    'null',
+    'is found only by an index with `withNull`, after its first field. For the string, write "null" in quotes',
+  )
 }
 
 const built = async (contents: Contents, index: Index, pause: () => Promise<void>): Promise<Index> => {
@@ -52,7 +65,7 @@ const queryOf = (range: Range, index: Index | null): SpanBounds => {
     if (values === undefined) return null
     if (values.length === 0 || values.length > by.length)
       throw new InvalidOption(`--${name}`, `takes a value for ${by.join(', then for ')}, and got ${values.length}`)
-    return index === null ? headOfKey(String(values[0])) : values.map(headOfValue).join('')
+    return index === null ? headOfKey(String(values[0])) : values.map(headOfValueOrNull).join('')
   }
   const is = boundOf('is')
   const bounds = is === null ? { low: boundOf('from'), high: boundOf('to') } : { low: is, high: above(is) }

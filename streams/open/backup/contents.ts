@@ -3,6 +3,7 @@ import { after, type LogIndex } from '../../../src/raft/ids.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { definitionsIn } from '../../../src/store/table/definitions.js'
 import { noRollout } from '../../../src/store/versions/rollout.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { present } from '../../base/rx/present.js'
@@ -27,7 +28,7 @@ import { stopped } from '../../raft/sinks/stopped.js'
 export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
   const { replica$, scheduler } = internalsOfStore(store)
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
-  const snapshot = await firstValueFrom(snapshotOf(trimForBackup(replica), scheduler))
+  const snapshot = await firstValueFrom(snapshotOf(trimForBackup(replica), scheduler, definitionsIn(replica.state)))
   return contentsOf(log, snapshot, snapshot.index)
 }
 

@@ -240,7 +240,7 @@ describe('a list that was scrolled', () => {
   const scrolled = async () => {
     const served = await browser()
     const page = await served.tab(true)
-    const openList = (at = page) => {
+    const openList = (at: ReturnType<typeof served.open> = page) => {
       const list = recorded(infiniteQuery(at, 'board', { team: 'acme' }, { pageSize: 2, rows: ({ open }) => open }))
       const keys = (): string =>
         list
@@ -254,6 +254,17 @@ describe('a list that was scrolled', () => {
     await list.more()
     return { ...served, page, list, openList }
   }
+
+  it('shows its newest rows if it is opened before the storage is read', async () => {
+    const { page, openList, dispatch, run, open } = await scrolled()
+    await dispatch(work.deleted('a'))
+    await page.leave()
+    const next = open('ann', { offline: offlineStorage({ name: 'work', user: 'ann' }) })
+    next.wire.isDown = true
+    const list = openList(next)
+    await run(300)
+    expect([list.now()._tag, list.keys()]).toEqual(['Stored', 'bc'])
+  })
 
   it('opens offline with the edits since, again and again, and also in a new tab', async () => {
     const { page, list, openList, dispatch, run, tab } = await scrolled()
