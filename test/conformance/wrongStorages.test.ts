@@ -155,9 +155,13 @@ it('the suite passes the correct storage, also without transactions', async () =
   expect(await failureWith(inSteps(recordsOf))).toBeNull()
 })
 
+it('the suite passes a storage whose write is a promise', async () => {
+  expect(await failureWith((_, { write }) => ({ writeAll: (writes) => from(Promise.resolve(writes.forEach(write))) }))).toBeNull()
+})
+
 describe('the suite fails a storage that', () => {
   it.each(Object.entries(mistakes))('%s', async (_, mistake) => {
-    expect(await failureWith(mistake)).toMatch(/must be|is wrong from byte|an interrupted write left|bytes are left|was abandoned/)
+    expect(await failureWith(mistake)).toMatch(/must be|is wrong from byte|an interrupted write left|bytes are left/)
   })
 })
 

@@ -181,3 +181,13 @@ it.each<[string, Partial<Parameters<typeof searchMarbles>[1]>]>([
 ])('a search that has checked nothing says: %s', (why, options) => {
   expect(() => searchMarbles('cluster  3', { never: () => NEVER, runs: 5, ...options })).toThrow(why)
 })
+
+it.each([
+  ['n1 role  f----(cL)', 'add the row `where  * = cL`'],
+  ['n1 role  f----c-(L|)', 'add the row `where  * = L|`'],
+  ['n2 runs  --(^!)', 'a group in parentheses'],
+  ['n1 role  f----c-L 0.5s -', '0.5s in the row `n1 role` is not read as in RxJS'],
+  ['n1 role  f----c-L 1m -', 'a whole number with ms or s'],
+])('the habit of RxJS in `%s` gets a sentence', (row, sentence) => {
+  expect(() => marbles(cluster(row))).toThrow(sentence)
+})

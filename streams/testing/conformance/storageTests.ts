@@ -28,12 +28,15 @@ const snapshotOf = (history: ReadonlyArray<WriteStep>, ref: number, size: number
   size,
 })
 
-/** Waits for some promises, or for some tasks of the host. */
-const crashDelays = [(): Promise<void> => Promise.resolve(), turn].flatMap((step) =>
-  [1, 2, 4, 8].map((count) => async (): Promise<void> => {
-    for (let i = 0; i < count; i++) await step()
-  }),
-)
+const waitFor = (step: () => Promise<unknown>, count: number) => async (): Promise<void> => {
+  for (let i = 0; i < count; i++) await step()
+}
+
+/** Waits for some promises, or for some tasks of the host. Awaiting the wait itself takes one more promise. */
+const crashDelays = [
+  ...[0, 1, 2, 4, 8].map((count) => waitFor(() => Promise.resolve(), count)),
+  ...[1, 2, 4, 8].map((count) => waitFor(turn, count)),
+]
 
 const writes: StorageTests = {
   'a new storage holds a configuration and nothing else, however often it is opened': async (use) => {
@@ -63,23 +66,22 @@ const writes: StorageTests = {
     await use.close()
     await use.find(history.at(-1)!.after, 'at the end')
   },
-  'a write that a crash interrupts is there, or a part of it that is a legal state; its end is not told': async (use) => {
+  'a write that a crash interrupts is there, or a part of it that is a legal state': async (use) => {
     const history = await writeHistoryOf(use)
     let before = (await use.open()).recovered
     await use.close()
     for (const { batch, after } of history.slice(0, 3)) {
       const open = await use.open()
-      let isAbandoned = false
-      let emittedLate = false
-      from(open.write(batch)).subscribe({ complete: () => (emittedLate = isAbandoned) })
+      // A server that crashes stops listening. So a promise, which nothing can cancel, may still settle.
+      from(open.write(batch))
+        .subscribe({ error: () => undefined })
+        .unsubscribe()
       use.abandon()
-      isAbandoned = true
       const { recovered } = await use.open()
       holds(
         partsOf(before, batch).some((part) => isState(recovered, part)),
         `an interrupted write left a state that no part of it gives: ${JSON.stringify(plain(recovered)).slice(0, 400)}`,
       )
-      holds(!emittedLate, 'the end of a write was told after the storage was abandoned')
       await use.close()
       // The next batch needs all of this one.
       if (!isState(recovered, after)) return

@@ -6,7 +6,7 @@ import type { Lists } from './lists.js'
 import type { MarbleCluster } from './options.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
-import { lengthOf, type Ruler, rulerIn, valueRow } from './row.js'
+import { habitsIn, lengthOf, type Ruler, rulerIn, valueRow } from './row.js'
 import { playAtOnce, type Runs, withoutPauses } from './runs.js'
 import { isGiven, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
@@ -107,7 +107,7 @@ function* streamOutcome({ rows }: Scenario, streams: MarbleStreams, ruler: Ruler
 /** Plays a scenario, and compares its rows. What throws makes it broken. */
 export function* playScenario(scenario: Scenario, testedOf: () => Tested): Runs<Played> {
   const { title, line, rows } = scenario
-  const head = `${title} (line ${line})`
+  const head = [`${title} (line ${line})`, ...habitsIn(rows)].join('\n  ')
   try {
     const tested = testedOf()
     const ruler = rulerIn(rows)

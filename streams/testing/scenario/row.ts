@@ -106,6 +106,29 @@ export const momentsOf = (text: string, columnMs: number): Moments =>
     ),
   )
 
+const habits = [
+  {
+    form: /\([^\s()-]+\)/,
+    advice: (group: string): string =>
+      `a group in parentheses would shift the columns. Write * in its place, and add the row \`where  * = ${group.slice(1, -1)}\`.`,
+  },
+  { form: /(?<=^| )(\d+\.\d+(ms|s|m)|\d+m)(?= |$)/, advice: (): string => 'write a time as a whole number with ms or s.' },
+]
+
+/**
+ * Explains the forms of RxJS's marbles that these rows have, and that mean something else here. Any character may be a
+ * value, so only a scenario that fails gets these sentences.
+ */
+export const habitsIn = (rows: Rows): ReadonlyArray<string> =>
+  rows
+    .filter(({ name }) => name !== 'operator' && name !== 'time' && !valueRow.test(name))
+    .flatMap(({ name, text }) =>
+      habits.flatMap(({ form, advice }) => {
+        const found = form.exec(text)?.[0]
+        return found === undefined ? [] : [`${found} in the row \`${name}\` is not read as in RxJS: ${advice(found)}`]
+      }),
+    )
+
 /** A time in which something holds, from `^` to `!`. Without `!` it holds to the end. */
 export interface Span {
   readonly fromMs: number

@@ -320,3 +320,11 @@ it('wrong faults are refused, and the former ones stay', () => {
   expect(() => network.setFaults({ loss: 2 })).toThrow('loss: must be a number from 0 to 1, not 2')
   expect(pairs()).toBe(former)
 })
+
+it('`slow` adds a plain number to the delay, and refuses other values', () => {
+  const { network, scheduler, heard, send } = cluster({ delayMs: { min: 5, max: 5 } })
+  network.slow('n1', 'n2', 210)
+  send('n1', 'n2')
+  expect([214, 215].map((ms) => (scheduler.runUntil(ms), heard.length))).toEqual([0, 1])
+  for (const wrong of ['210', NaN, -1, { max: 5 }, undefined]) expect(() => network.slow('n1', 'n2', wrong as never)).toThrow('moreMs')
+})

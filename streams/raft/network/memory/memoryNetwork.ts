@@ -3,7 +3,7 @@ import type { HostNetwork } from '../hostNetwork.js'
 import { carryingAsk, type Network, type NetworkError, type NetworkEvent, unknownUser } from '../network.js'
 import type { Faults } from './faults.js'
 import { HangUps } from './hangUps.js'
-import { type MemoryNetworkOptions, tunedMemoryNetwork } from './options.js'
+import { addedDelayOf, type MemoryNetworkOptions, tunedMemoryNetwork } from './options.js'
 import { Ports } from './ports.js'
 import { type MemoryNetworkStats, noStats } from './stats.js'
 import { Transit } from './transit.js'
@@ -47,7 +47,7 @@ export interface MemoryNetwork {
   /** Ends every cut, every isolation and every `slow`. */
   heal(): void
   /** Adds this delay to all messages from `from` to `to`; `null` ends it. The other direction does not change. */
-  slow(from: string, to: string, moreMs: Faults['delayMs'] | null): void
+  slow(from: string, to: string, moreMs: number | Faults['delayMs'] | null): void
   /** Loses the messages in flight between `a` and `b`, and sends both servers `Unreachable`. Later messages pass. */
   reset(a: string, b: string): void
   /** Holds the messages that arrive for `id`, as the sockets of a stopped process do. */
@@ -107,7 +107,7 @@ export const memoryNetwork = (options: MemoryNetworkOptions = {}): MemoryNetwork
     },
     heal: () => ports.heal(),
     slow: (from, to, moreMs) => {
-      ports.link(from, to).slowMs = moreMs
+      ports.link(from, to).slowMs = moreMs === null ? null : addedDelayOf(moreMs)
     },
     reset: (a, b) => {
       for (const link of bothWays(a, b)) transit.reset(link)

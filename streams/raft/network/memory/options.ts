@@ -1,6 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
 import { check, flag, fn, probability, scheduler, span, whole } from '../../../../src/options/checks.js'
 import { withDefaults } from '../../../../src/options/given.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { defaultClock, withClock } from '../../../base/time/defaultClock.js'
 import { type Faults, noFaults } from './faults.js'
 
@@ -44,4 +45,11 @@ export const changedFaults = (faults: Faults, changed: Partial<Faults>): Faults 
   const next = withDefaults(faults, changed)
   check<Faults>(next, faultChecks)
   return next
+}
+
+/** The delay of `slow`. Throws `InvalidOption`, because a delay of NaN would cancel every other delay of the link. */
+export const addedDelayOf = (moreMs: number | Faults['delayMs'] | undefined): Faults['delayMs'] => {
+  const delayMs = typeof moreMs === 'number' ? { min: moreMs, max: moreMs } : moreMs
+  if (delayMs !== undefined && delayMs.min >= 0 && delayMs.max >= 0) return delayMs
+  throw new InvalidOption('moreMs', 'must be milliseconds from 0 on, as a number or as { min, max }. Give null to end the delay')
 }
