@@ -12,7 +12,7 @@ import { promisify } from 'node:util'
 import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
 import { chromium, inChromium } from './inChromium.js'
-import { brokenLinks, lostSources } from './packedFiles.js'
+import { brokenLinks, lostSources, missingExamples } from './packedFiles.js'
 import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
 import { checkStarter } from './starter.js'
@@ -201,6 +201,7 @@ const using = {
   'its examples/tracker takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>
     checkStarter('tracker', tarball, freeBase, Running),
   'so does a copy of examples/tickets': (tarball) => checkStarter('tickets', tarball, freeBase, Running),
+  'it has each example that its manual names': () => refuseAny(missingExamples(packed)),
   'its links lead to files in it': () => refuseAny(brokenLinks(packed)),
   'its source maps name files in it': () => refuseAny(lostSources(packed)),
   'its bundles for pages stay small': () => refuseAny(tooLarge(consumer)),

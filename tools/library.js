@@ -69,9 +69,26 @@ const oneImportOfRxjs = {
 
 const namespace = { in: './src/kv/index.ts', out: 'kvNamespace' }
 
+/**
+ * sorted-btree is CommonJS, and Angular's build warns of each such module that an import reaches, even an unused one.
+ * So it becomes an ES module beside the chunks, which a bundle without the key/value store leaves out.
+ */
+const treeFile = 'sortedBtree.js'
+
+const bundleTree = (folder) =>
+  build({
+    ...shared,
+    stdin: { contents: exportOf(['EmptyBTree'], 'sorted-btree'), resolveDir: '.' },
+    outfile: `${folder}/esm/streams/chunks/${treeFile}`,
+    bundle: true,
+    format: 'esm',
+    metafile: true,
+  })
+
 const sources = {
   name: 'sources',
   setup: ({ onLoad, onResolve }) => {
+    onResolve({ filter: /^sorted-btree$/ }, () => ({ path: `./${treeFile}`, external: true, sideEffects: false }))
     onResolve({ filter: /^[^./]/ }, ({ path }) => (path.startsWith('fp-ts/') ? null : { external: true, sideEffects: false }))
     // Only entries import it. In a chunk it would be an object, which keeps all its members in a page's bundle.
     onResolve({ filter: /\/src\/kv\/index\.js$/ }, () => ({ path: `./${namespace.out}.js`, external: true, sideEffects: false }))
@@ -102,7 +119,8 @@ export const bundleLibrary = async (folder) => {
     metafile: true,
     plugins: [oneImportOfRxjs, sources],
   })
-  writeLicences(`${folder}/esm`, metafile)
+  const { metafile: tree } = await bundleTree(folder)
+  writeLicences(`${folder}/esm`, { inputs: { ...metafile.inputs, ...tree.inputs } })
   const files = Object.keys(metafile.outputs).filter((path) => path.endsWith('.js'))
   for (const file of files) writeFileSync(file, withoutBareImports(readFileSync(file, 'utf8')))
   for (const file of files) embedLibraries(`${file}.map`)
@@ -110,7 +128,7 @@ export const bundleLibrary = async (folder) => {
   for (const rare of rareNames) writeFileSync(pathOf(rare), exportOf(rare.names, 'rxjs'))
   await build({
     ...shared,
-    entryPoints: [...files, ...rareNames.map(pathOf)],
+    entryPoints: [...files, ...rareNames.map(pathOf), ...Object.keys(tree.outputs)],
     outdir: `${folder}/cjs/streams`,
     format: 'cjs',
     define: { 'import.meta.dirname': '__dirname' },

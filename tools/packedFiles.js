@@ -1,4 +1,4 @@
-/** Checks the files of an installed package: the links of its pages, and the sources of its source maps. */
+/** Checks the files of an installed package: the links and examples of its pages, and the sources of its source maps. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 
@@ -30,6 +30,14 @@ export const brokenLinks = (folder) =>
         return anchor !== undefined && to.endsWith('.md') && !anchorsIn(readFileSync(to, 'utf8')).includes(anchor)
       })
       .map((target) => `${relative(folder, path)} → ${target}`),
+  )
+
+/** `page → path` for each example that a page names, and that is missing. The changelog may name former ones. */
+export const missingExamples = (folder) =>
+  [join(folder, 'README.md'), ...filesIn(join(folder, 'docs'), '.md')].flatMap((path) =>
+    (readFileSync(path, 'utf8').match(/\bexamples\/[\w./-]*\w/g) ?? [])
+      .filter((example) => !existsSync(join(folder, example)))
+      .map((example) => `${relative(folder, path)} → ${example}`),
   )
 
 /** `file → source` for each source of a map that is neither in it nor in the package, and each file that names a missing map. */
