@@ -11,7 +11,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
-import { chromium, inChromium } from './inChromium.js'
+import { chromium, inBrowser } from './browsers.js'
 import { brokenLinks, lostSources, missingExamples } from './packedFiles.js'
 import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
@@ -228,7 +228,7 @@ const alone = {
   'Chromium runs the page of Vite, and its simulation of a seed is the history that Node’s is': async () => {
     const browser = chromium()
     if (browser === undefined && process.env.CI === undefined) return { leftOut: 'there is none here; on Debian: apt-get install chromium' }
-    expectNames(await inChromium(browser ?? 'chromium', join(consumer, 'dist/page.js')), onlyInNode)
+    expectNames(await inBrowser(browser ?? 'chromium', join(consumer, 'dist/page.js')), onlyInNode)
   },
 }
 

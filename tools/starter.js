@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { chromium } from './inChromium.js'
+import { chromium } from './browsers.js'
 import { checkTrackerPages } from './trackerPages.js'
 
 /** A limit that only ends a hang. */

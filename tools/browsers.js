@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,16 +28,33 @@ const quiet = [
   '--disable-background-networking',
   '--disable-component-update',
   '--disable-sync',
+  '--disable-popup-blocking',
 ]
+
+/** A script may open tabs, and Firefox looks up no host of its own services. */
+const preferences = {
+  'dom.disable_open_during_load': false,
+  'network.dns.disabled': true,
+  'network.captive-portal-service.enabled': false,
+  'network.connectivity-service.enabled': false,
+}
+
+/** Prepares the profile, and returns the flags that use it. */
+const prepare = (browser, profile) => {
+  if (!browser.includes('firefox')) return [...quiet, `--user-data-dir=${profile}`]
+  const lines = Object.entries(preferences).map(([name, value]) => `user_pref("${name}", ${value});\n`)
+  writeFileSync(join(profile, 'user.js'), lines.join(''))
+  return ['--headless', '--no-remote', '--profile', profile]
+}
 
 const limitMs = 180_000
 
 /**
- * Shows a page with `script` in headless Chromium. Resolves with the text that the page posts to `/told`, or rejects
- * with the text that it posts to `/failed`.
+ * Shows a page with `script` in headless Chromium or Firefox. Resolves with the text that the page posts to `/told`, or
+ * rejects with the text that it posts to `/failed`. `answer` returns true for a request that it answers itself.
  */
-export const inChromium = async (browser, script) => {
-  const profile = mkdtempSync(join(tmpdir(), 'rxraft-chromium-'))
+export const inBrowser = async (browser, script, { port = 0, answer = () => false } = {}) => {
+  const profile = mkdtempSync(join(tmpdir(), 'rxraft-browser-'))
   const page = '<!doctype html><meta charset="utf-8"><title>rxraft</title><script src="/script.js"></script>'
   let server
   let child
@@ -45,6 +62,7 @@ export const inChromium = async (browser, script) => {
   try {
     return await new Promise((resolve, reject) => {
       server = createServer((request, response) => {
+        if (answer(request, response)) return
         let body = ''
         request.on('data', (chunk) => (body += chunk))
         request.on('end', () => {
@@ -55,8 +73,8 @@ export const inChromium = async (browser, script) => {
           response.end(isScript ? readFileSync(script) : page)
         })
       })
-      server.listen(0, '127.0.0.1', () => {
-        child = spawn(browser, [...quiet, `--user-data-dir=${profile}`, `http://127.0.0.1:${server.address().port}/`], {
+      server.listen(port, '127.0.0.1', () => {
+        child = spawn(browser, [...prepare(browser, profile), `http://127.0.0.1:${server.address().port}/`], {
           stdio: 'ignore',
           detached: true,
         })
