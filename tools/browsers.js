@@ -28,12 +28,11 @@ const quiet = [
   '--disable-background-networking',
   '--disable-component-update',
   '--disable-sync',
-  '--disable-popup-blocking',
 ]
 
-/** A script may open tabs, and Firefox looks up no host of its own services. */
+/** With these, Firefox looks up no host of its own services. */
 const preferences = {
-  'dom.disable_open_during_load': false,
+  'datareporting.policy.dataSubmissionEnabled': false,
   'network.dns.disabled': true,
   'network.captive-portal-service.enabled': false,
   'network.connectivity-service.enabled': false,
