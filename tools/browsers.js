@@ -30,18 +30,23 @@ const quiet = [
   '--disable-sync',
 ]
 
-/** With these, Firefox looks up no host of its own services. */
-const preferences = {
-  'datareporting.policy.dataSubmissionEnabled': false,
-  'network.dns.disabled': true,
+/** Firefox has no flag that stops its own requests. So they go to the page's server as a proxy, which forwards none. */
+const preferencesFor = (port) => ({
+  'network.proxy.type': 1,
+  'network.proxy.http': '127.0.0.1',
+  'network.proxy.http_port': port,
+  'network.proxy.ssl': '127.0.0.1',
+  'network.proxy.ssl_port': port,
+  'network.proxy.failover_direct': false,
+  'network.proxy.allow_bypass': false,
   'network.captive-portal-service.enabled': false,
   'network.connectivity-service.enabled': false,
-}
+})
 
 /** Prepares the profile, and returns the flags that use it. */
-const prepare = (browser, profile) => {
+const prepare = (browser, profile, port) => {
   if (!browser.includes('firefox')) return [...quiet, `--user-data-dir=${profile}`]
-  const lines = Object.entries(preferences).map(([name, value]) => `user_pref("${name}", ${value});\n`)
+  const lines = Object.entries(preferencesFor(port)).map(([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});\n`)
   writeFileSync(join(profile, 'user.js'), lines.join(''))
   return ['--headless', '--no-remote', '--profile', profile]
 }
@@ -73,7 +78,7 @@ export const inBrowser = async (browser, script, { port = 0, answer = () => fals
         })
       })
       server.listen(port, '127.0.0.1', () => {
-        child = spawn(browser, [...prepare(browser, profile), `http://127.0.0.1:${server.address().port}/`], {
+        child = spawn(browser, [...prepare(browser, profile, server.address().port), `http://127.0.0.1:${server.address().port}/`], {
           stdio: 'ignore',
           detached: true,
         })
