@@ -11,8 +11,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
-import { chromium, inChromium } from './inChromium.js'
-import { brokenLinks, lostSources } from './packedFiles.js'
+import { chromium, inBrowser } from './browsers.js'
+import { brokenLinks, lostSources, missingExamples } from './packedFiles.js'
 import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
 import { unexportable, unhelpfulErrors } from './userTypes.js'
@@ -202,6 +202,7 @@ const using = {
   'its examples/tracker takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>
     checkStarter('tracker', tarball, freeBase, Running),
   'so does a copy of examples/tickets': (tarball) => checkStarter('tickets', tarball, freeBase, Running),
+  'it has each example that its manual names': () => refuseAny(missingExamples(packed)),
   'its links lead to files in it': () => refuseAny(brokenLinks(packed)),
   'its source maps name files in it': () => refuseAny(lostSources(packed)),
   'its bundles for pages stay small': () => refuseAny(tooLarge(consumer)),
@@ -231,7 +232,7 @@ const alone = {
   'Chromium runs the page of Vite, and its simulation of a seed is the history that Node’s is': async () => {
     const browser = chromium()
     if (browser === undefined && process.env.CI === undefined) return { leftOut: 'there is none here; on Debian: apt-get install chromium' }
-    expectNames(await inChromium(browser ?? 'chromium', join(consumer, 'dist/page.js')), onlyInNode)
+    expectNames(await inBrowser(browser ?? 'chromium', join(consumer, 'dist/page.js')), onlyInNode)
   },
 }
 
