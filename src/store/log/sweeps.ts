@@ -56,10 +56,17 @@ const keptIntervals = 3
  * The time since the log before this sweep was due to go, which is negative until then. A sweep far in the future shows
  * a wrong clock, which must not postpone an erasure.
  */
-export const overdueMs = ({ wallMs }: Sweep, nowMs: number, forgetAfterMs: number): number => {
+const overdueMs = ({ wallMs }: Sweep, nowMs: number, forgetAfterMs: number): number => {
   const intervalMs = sweepIntervalOf(forgetAfterMs)
   return wallMs - nowMs > intervalMs / 2 ? wallMs - nowMs : nowMs - wallMs - keptIntervals * intervalMs
 }
+
+/**
+ * The same for the last sweep. If the store then rests, the log has no command for a reader, and goes at once.
+ * Otherwise a follower that returns meanwhile would append to its old log file, which no later sweep would remove.
+ */
+export const lastOverdueMs = ({ last, unexpired }: Sweeps, nowMs: number, forgetAfterMs: number): number =>
+  unexpired.length === 0 ? Math.abs(nowMs - last.wallMs) : overdueMs(last, nowMs, forgetAfterMs)
 
 /**
  * True if a snapshot is a whole interval late, as after an outage. The next sweep must then wait: a snapshot ends the

@@ -30,7 +30,7 @@ import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { emptyReplica, type MachineConfig, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 import { applyEntriesSliced } from '../../../src/store/log/apply.js'
-import { overdueMs, sweepIntervalOf, type Sweeps } from '../../../src/store/log/sweeps.js'
+import { lastOverdueMs, sweepIntervalOf, type Sweeps } from '../../../src/store/log/sweeps.js'
 import { budgetOf } from '../../../src/store/changes/footprint.js'
 import { supports } from '../../../src/store/format/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
@@ -170,7 +170,7 @@ export const compactAfterSweeps = (
       map(() => currentServer(raft.state$)),
       takeWhile((server) => server !== null),
       takeWhile(({ log }) => log.base.index < swept.sweeps.last.index),
-      filter((server) => mayCompact(server, swept.sweeps.last, overdueMs(swept.sweeps.last, wallNow(), forgetAfterMs))),
+      filter((server) => mayCompact(server, swept.sweeps.last, lastOverdueMs(swept.sweeps, wallNow(), forgetAfterMs))),
       exhaustMap(() => shrinking(raft, () => write(swept, scheduler))),
     )
   return store$.pipe(

@@ -53,6 +53,15 @@ it('an idle store drops its log three days after the sweep', () => {
   expect(bases()).not.toContain(0)
 })
 
+it('the last sweep before a rest drops the log at once, so a follower that returns gets a snapshot', () => {
+  const { goToHour, bases, lastSweep } = changedCluster()
+  for (const day of [1, 4]) goToHour(24 * day)
+  const first = lastSweep()
+  goToHour(24 * 22)
+  expect(lastSweep()).toBeGreaterThan(first)
+  expect(bases()).toEqual(ids.map(lastSweep))
+})
+
 it('a clock that was set back postpones no snapshot', () => {
   const { goToHour, bases } = sweptCluster()
   goToHour(1)
