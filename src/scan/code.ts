@@ -14,6 +14,11 @@ export interface Reduced<S, R = unknown> {
   readonly isAnswer?: true
 }
 
+/** `reduce` throws this if the reducer has returned a state that the codec does not give back. */
+export class InvalidState extends TypeError {
+  override readonly name = 'InvalidState'
+}
+
 /** `reduce` throws this if the reducer returns `decline(reason)`. */
 export class Declination extends Error {
   override readonly name = 'Declination'

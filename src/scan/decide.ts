@@ -5,7 +5,7 @@ import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
 import { isRecord } from '../store/values/state.js'
 import { type Annotation, writeJson } from './annotation.js'
-import type { Code } from './code.js'
+import { type Code, InvalidState } from './code.js'
 import type { CodecFit } from './codecFit.js'
 import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
 import type { Followed } from './follow.js'
@@ -31,7 +31,8 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, comm
   if (fit._tag === 'Erases' && fit.unstripped !== undefined) {
     // This run succeeds only if the command itself converts or deletes all that `encode` would strip.
     const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, command, re)
-    if (!('thrown' in converted)) return converted
+    // The reducer's own refusal stands, because it may depend on those fields.
+    if (!(converted.thrown instanceof InvalidState)) return converted
   }
   try {
     if (!('state' in fit)) throw new Error(fit.why)
