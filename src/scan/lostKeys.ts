@@ -18,11 +18,19 @@ interface Rules {
 
 const maxPaths = 8
 
-/** The keys of `before` that `after` lacks at the same place. */
+/** The seed does not show the dictionaries inside a row. So a key such as an address is hidden by its form. */
+const fieldName = /^[\p{L}_$][\p{L}\d_$-]{0,31}$/u
+
+/** The keys of `before` that `after` lacks at the same place. The items that an array loses count too. */
 export const lostKeys = (before: unknown, after: unknown, { seed, exempt, allowsRenames }: Rules): LostKeys => {
   const paths = new Set<string>()
   let count = 0
+  const lose = (path: string, keys = 1): void => {
+    count += keys
+    if (paths.size < maxPaths) paths.add(path)
+  }
   const visit = (from: unknown, to: unknown, inSeed: unknown, path: string): void => {
+    if (Array.isArray(from) && Array.isArray(to) && from.length > to.length) lose(`${path}*`, from.length - to.length)
     if (Array.isArray(from) && Array.isArray(to) && from.length === to.length)
       for (const [i, item] of from.entries()) visit(item, to[i], partAt(inSeed, 0), `${path}*.`)
     if (!isPlainRecord(from) || !isPlainRecord(to)) return
@@ -32,10 +40,7 @@ export const lostKeys = (before: unknown, after: unknown, { seed, exempt, allows
     for (const [key, part] of Object.entries(from)) {
       const partOfSeed = partAt(inSeed, key)
       if (!lacks(to, key)) visit(part, to[key], partOfSeed, `${path}${partOfSeed === undefined ? '*' : key}.`)
-      else if (part !== undefined && !isRenamed && counts(key)) {
-        count++
-        if (paths.size < maxPaths) paths.add(path + (isDictionary ? '*' : key))
-      }
+      else if (part !== undefined && !isRenamed && counts(key)) lose(path + (isDictionary || !fieldName.test(key) ? '*' : key))
     }
   }
   visit(before, after, seed, '')
