@@ -22,10 +22,12 @@ import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
 import type { RunningScan } from './runningScan.js'
 
-interface CodecWatchOptions {
+export interface CodecWatchOptions {
   readonly scan: RunningScan
   readonly scheduler: SchedulerLike
   readonly heartbeatMs: number
+  /** Lets a leader without `leaderNoop` append a no-op, as a read does. */
+  readonly openTerm: () => void
 }
 
 interface CodecWatchPorts {
@@ -108,9 +110,12 @@ export class CodecWatch {
     if (server === null) return
     const isAtRest = server.commitIndex === server.log.lastIndex && scan.index >= endOfPast(server)
     if (leads(server) ? isAtRest : count % heartbeatsPerLook === 0) this.look(scan.replica)
+    const voters = reachableVoters(this.contextOf(server))
+    // Voters judge the state that they have applied, so the entries of former terms must commit first.
+    if (voters.length > 0 && !server.settings.leaderNoop && server.commitIndex < server.log.firstIndexOf(server.currentTerm) - 1)
+      return server.log.lastTerm < server.currentTerm ? this.options.openTerm() : undefined
     this.dispatch({ _tag: 'Asked' }, server)
-    for (const to of reachableVoters(this.contextOf(server)))
-      this.ports.send(noticeTo(server, to, { _tag: 'LossWanted', index: endOfFormerTerms(server) }))
+    for (const to of voters) this.ports.send(noticeTo(server, to, { _tag: 'LossWanted', index: endOfFormerTerms(server) }))
   }
 
   private publish(): void {

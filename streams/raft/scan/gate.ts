@@ -10,7 +10,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
-import { CodecWatch } from './codecWatch.js'
+import { CodecWatch, type CodecWatchOptions } from './codecWatch.js'
 import { Leading, type LeadingOptions } from './leading.js'
 import { SlowNotices } from './slowNotices.js'
 
@@ -38,7 +38,7 @@ export class Gate implements Beside {
   private turn: Subscription | undefined
   private timer: Subscription | undefined
 
-  constructor(private readonly options: LeadingOptions) {
+  constructor(private readonly options: LeadingOptions & CodecWatchOptions) {
     const { submit, wake, giveBack } = this
     const server = (): Server | null => this.server
     const send = (message: Message): void => this.message$.next(message)

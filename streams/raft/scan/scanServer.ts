@@ -57,7 +57,9 @@ export const createScanServer = <C, S, R>(
   const scan = new RunningScan(code, now, () => isJudged || isAwaited())
   const hasWorked = (term: number): boolean => term === termOfWork
   conditions?.follow(unreadableCondition(scan))
-  const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep: leaderNoop && !keepsIndexes })
+  const openTerm = (): void => void server.readIndex().subscribe()
+  const hasUpkeep = leaderNoop && !keepsIndexes
+  const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep, openTerm })
   conditions?.follow(gate.codecWatch.condition$)
   const { handOver = handOverFor(gate.codecWatch.condition$) } = wiring
   const ofScan: ScanWiring = {
