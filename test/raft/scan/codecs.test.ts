@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { BehaviorSubject, filter } from 'rxjs'
 import { type Codec, json, scanMachine } from 'rxraft'
+import { decline } from 'rxraft/store'
 import { z } from 'zod'
 import { noticeIn } from '../../../src/raft/notices.js'
 import { carryingAsk } from '../../../streams/raft/network/network.js'
@@ -94,6 +95,22 @@ describe('a codec that would erase stored fields', () => {
     expect(values()[1]).toEqual({ users: { ann: { plan: 'gold', tel: '555' } } })
   })
 
+  it('hands over if it would shorten a tuple', () => {
+    const { deploy, send, run, values } = clusterWithAnn()
+    send(0, [{ ann: { place: [1, 2, 3] } }])
+    deploy((i) => (i === 2 ? wide : withIoTs(t.partial({ place: t.tuple([t.number, t.number]) }))))
+    run(3_000)
+    send(0, [{ bob }])
+    expect(values()[2]).toEqual({ users: { ann: { place: [1, 2, 3] }, bob } })
+  })
+
+  it('does not name an address that is a key inside a row', () => {
+    const { deploy, send, warnings } = clusterWithAnn()
+    send(0, [{ ann: { contacts: { 'eve@example.com': 1 } } }])
+    deploy(withIoTs(t.type({ contacts: t.strict({}) })))
+    expect(warnings).toEqual(Array(3).fill(expect.stringContaining('(users.*.*.*)')))
+  })
+
   it('is not suspected if `decode` renames a field', () => {
     const { deploy, send, warnings } = clusterWithAnn()
     const decode = (data: Uint8Array): unknown => JSON.parse(new TextDecoder().decode(data).replace('phone', 'tel'))
@@ -147,4 +164,34 @@ it.each([2, 1_000])('a deleted field does not stop a shorter binary codec, with 
   send(0, [1, 2])
   deploy(padded(1, {}))
   expect([send(0, [3]), warnings]).toMatchObject([[{ _tag: 'Applied' }], [expect.stringContaining('fewer bytes')]])
+})
+
+describe('without leaderNoop, with fields that only an uncommitted entry has', () => {
+  it.each([
+    ['no voter', narrow, { plan: 'gold' }],
+    ['one voter', wide, ann],
+  ])('writes go on if %s keeps the fields', (_, third, expected) => {
+    const { deploy, send, values } = scanCluster({ delayMs: { min: 5, max: 5 } })
+    deploy(wide)
+    expect(send(0, [{ ann }], 9)).toMatchObject([{ _tag: 'Appended' }])
+    deploy((i) => ({ ...(i === 2 ? third : narrow), leaderNoop: false }))
+    for (let attempt = 0; attempt < 3; attempt++) send(0, [{ bob }], 2_000)
+    expect(values()[2]).toEqual({ users: { ann: expected, bob } })
+  })
+})
+
+it.each([
+  ['Declined', () => decline('has a phone')],
+  [
+    'Threw',
+    (): never => {
+      throw new Error('has a phone')
+    },
+  ],
+])('a command that ends as %s is not tried again without the fields that `encode` strips', (_tag, refuse) => {
+  const { deploy, send, values } = clusterWithAnn()
+  const codec = json(z.object({ users: z.record(z.string(), z.object({ plan: z.string() })) })) as unknown as Codec<{ users: Users }>
+  const reducer = ({ users }: { users: Users }) => ('phone' in users['ann']! ? refuse() : undefined)
+  deploy({ stateMachine: scanMachine(reducer, { users: {} }, { codec }) })
+  expect([send(0, [null]), values()[1]]).toMatchObject([[{ _tag }], { users: { ann } }])
 })
