@@ -23,3 +23,12 @@ it('short messages give signs of life only as a burst of requests without a hear
   expect(signsWithin(120, whole('Answer'))).toEqual([])
   expect(signsWithin(120, (backlog) => whole('Propose')(backlog) || whole('AppendEntriesReply')(backlog))).toEqual([])
 })
+
+it('long answers that fill the link give signs of life, and refused reads do not renew their minute', () => {
+  const signs = signsWithin(70_000, (backlog) => whole('Answer')(backlog) || whole('ReadIndexReply')(backlog) || backlog.partArrived(1e4))
+  expect([...signs.slice(0, 3), signs.at(-1)]).toEqual([0, 50, 100, 60_000])
+})
+
+it('questions about reads do not hide a burst of requests, because a leader does not count them for its quorum', () => {
+  expect(signsWithin(120, (backlog) => whole('ReadIndex')(backlog) || whole('Propose')(backlog))).toEqual([40, 90])
+})
