@@ -90,9 +90,11 @@ export const probesOf = (
       return false
     }
     const answer = async (): Promise<void> => {
-      if (path === '/metrics') return send(200, prometheusType, (await metrics()) + processText())
-      const now = health()
-      send((path === '/livez' ? now.isLive : now.isReady) ? 200 : 503, 'application/json', `${JSON.stringify(now)}\n`)
+      if (path === '/metrics') send(200, prometheusType, (await metrics()) + processText())
+      else {
+        const now = health()
+        send((path === '/livez' ? now.isLive : now.isReady) ? 200 : 503, 'application/json', `${JSON.stringify(now)}\n`)
+      }
     }
     const fail = (error: unknown): void => {
       reportBug(error)

@@ -156,7 +156,7 @@ it('the suite passes the correct storage, also without transactions', async () =
 })
 
 it('the suite passes a storage whose write is a promise', async () => {
-  expect(await failureWith((_, { write }) => ({ writeAll: (writes) => from(Promise.resolve(writes.forEach(write))) }))).toBeNull()
+  expect(await failureWith((_, { write }) => ({ writeAll: (writes) => from(Promise.resolve(writes.map(write))) }))).toBeNull()
 })
 
 describe('the suite fails a storage that', () => {
