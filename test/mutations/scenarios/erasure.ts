@@ -3,6 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { EMPTY, of, type Subscription } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { present } from '../../../streams/base/rx/present.js'
 import { archiving } from '../../../streams/open/archive/archiving.js'
 import { bootstrap } from '../../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../../streams/raft/storage/disk/diskStorage.js'
@@ -97,12 +98,20 @@ export const erasure: Scenario = {
           reader.after = position
         })
     }
+    /** The last index at the end of each half day. */
+    const lastIndexes: number[] = []
+    const checkAgeOfLogs = (): void => {
+      const logs = ids.map((id) => present(cluster.store(id).raft.state$)!.log)
+      if (logs.some(({ base }) => base.index < (lastIndexes.at(-12) ?? 0))) say('erased in time', 'a log has an entry that is six days old')
+      lastIndexes.push(logs[0]!.lastIndex)
+    }
     const live = (days: number): void => {
       for (let half = 0; half < 2 * days; half++) {
         if (isBusy) cluster.store('n3').dispatch(customers.signedUp(`${cluster.scheduler.now()}@example.org`))
         const reading = isBusy && half % 2 === 0 ? readChanges() : null
         cluster.run(dayMs / 2)
         reading?.unsubscribe()
+        if (isBusy) checkAgeOfLogs()
         if (!restarts) continue
         ids.forEach(cluster.crash)
         startAll()
