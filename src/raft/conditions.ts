@@ -84,7 +84,9 @@ export const inTableOrder = (conditions: ReadonlyArray<Condition>): ReadonlyArra
 export const reasonAmong = (conditions: ReadonlyArray<Condition>): string | null =>
   conditions.find(({ _tag }) => !meanings[_tag].isReady)?.message ?? null
 
-/** No event reports a stall, so it is read from the server. A disk that is known to be full is not called stalled too. */
+/**
+ * No event reports a stall, so it is read from the server. A disk that is known to be full is not called stalled too.
+ */
 export const withStalledDisk = (conditions: ReadonlyArray<Condition>, server: Server, now: number): ReadonlyArray<Condition> => {
   if (!isDiskStalled(server, now) || !meaningOf(conditions).stores) return conditions
   const remedy = conditions.find(({ _tag }) => _tag === 'BusyThreadPool')?.message ?? 'Check that disk, or replace the replica.'

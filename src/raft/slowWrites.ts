@@ -60,7 +60,9 @@ const afterCalmSample = (before: SlowWrites, { acknowledged }: Sample): SlowWrit
   return score <= 0 || before.calmSamples >= maxCalmSamples ? noSlowWrites : { ...before, score, calmSamples: before.calmSamples + 1 }
 }
 
-/** A pool that stays busy is named at once, because no further write may end. A named cause changes only by a margin. */
+/**
+ * A pool that stays busy is named at once, because no further write may end. A named cause changes only by a margin.
+ */
 const causeOf = ({ cause, score, poolScore }: SlowWrites): SlowCause | null => {
   if (poolScore === poolMargin) return 'BusyThreadPool'
   if (cause !== null) return poolScore === -poolMargin ? 'SlowDisk' : cause

@@ -11,7 +11,9 @@ const pollEveryMs = 1_000
 /** An unfit replica may lead for only a few milliseconds. So this many new leaders get commands at once. */
 const greetedLeaders = 10
 
-/** Each small file costs further syncs. So a slow replica has the default sizes, unless its disk must also fail soon. */
+/**
+ * Each small file costs further syncs. So a slow replica has the default sizes, unless its disk must also fail soon.
+ */
 const isOnlySlow = ({ slowness, faults }: Scene, position: Position): boolean => {
   const own = faults.filter(({ at }) => at === position)
   return (

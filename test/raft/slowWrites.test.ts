@@ -2,7 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import { writeSeq } from '../../src/raft/ids.js'
 import { noSlowWrites, stepSlowWrites } from '../../src/raft/slowWrites.js'
 
-/** Each letter is a sample. `f` is a fast write, `-` waits for a write, `p` does so with a busy pool, and `.` is idle. */
+/**
+ * Each letter is a sample. `f` is a fast write, `-` waits for a write, `p` does so with a busy pool, and `.` is idle.
+ */
 const causesOf = (samples: string) => {
   const causes = [noSlowWrites.cause]
   let [state, written, acknowledged] = [noSlowWrites, 0, 0]

@@ -87,7 +87,9 @@ export const giveUpForwarded = (server: ServerDraft, message: Message, at: numbe
   return [{ _tag: 'Unanswered', request: forwarded.request }]
 }
 
-/** The answer may be queued behind entries, so their time on the link does not count. One window of them can be ahead. */
+/**
+ * The answer may be queued behind entries, so their time on the link does not count. One window of them can be ahead.
+ */
 const behindEntries = (forwarded: Forwarded, { entries }: AppendEntries, settings: Settings, at: number): Forwarded => {
   const { sentAt, bytesAhead = 0 } = forwarded
   if (settings.tolerateSlowness !== true || entries.length === 0 || at <= sentAt || bytesAhead >= settings.maxInflightBytes)

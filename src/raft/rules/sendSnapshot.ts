@@ -115,7 +115,9 @@ export const answeredOtherwise = (leader: LeaderDraft, from: NodeId, re: Message
   return []
 }
 
-/** A follower that was away would get an outdated snapshot and then the newest, which doubles the time on a thin link. */
+/**
+ * A follower that was away would get an outdated snapshot and then the newest, which doubles the time on a thin link.
+ */
 const newestIfUnbegun = ({ settings, log, snapshots: { current } }: LeaderDraft, sending: Sending): Sending => {
   const isUnbegun = sending.offset === 0 && sending.chunk === 'Lost'
   const isOutdated = current !== null && sending.base.index < log.base.index

@@ -20,7 +20,7 @@ const unnumbered = messageSeq(0)
 export const signOfLife = (server: ServerDraft, sender: LastRun, at: number): Decisions => {
   if (server.settings.tolerateSlowness !== true || !isBelieved(server, sender)) return []
   if (leads(server)) return followerLives(server, sender.id, at)
-  // A server that has timed out learns its leader only at the end of the message, and that leader may need its receipts.
+  // A server that has timed out learns its leader only at the end of the message, but that leader needs receipts.
   if (server.role._tag === 'PreCandidate') return [receipt(server, sender.id)]
   if (leaderOf(server) !== sender.id || server.counters.leaderEndedAt !== null) return []
   return [hearLeader(server, unnumbered, at), receipt(server, sender.id)]

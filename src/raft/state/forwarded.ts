@@ -7,7 +7,9 @@ export interface Forwarded {
   readonly seq: MessageSeq
   /** The number of commands. */
   readonly count: number
-  /** The time of sending on this server's clock. With `tolerateSlowness`, it moves by the time that a thin link needs. */
+  /**
+   * The time of sending on this server's clock. With `tolerateSlowness`, it moves by the time that a thin link needs.
+   */
   readonly sentAt: number
   /** The bytes of entries that have arrived since, and for which `sentAt` has moved. */
   readonly bytesAhead?: number

@@ -13,7 +13,9 @@ const lateElectionsToWarn = 10
 
 const advice = `No leader is elected, because the votes of ${lateElectionsToWarn} elections came after their timeouts. The disks or the links are slow, or Node's thread pool is busy. Set \`tolerateSlowness: true\` and keep \`preVote\` on at every server, or raise \`electionTimeoutMs\`.`
 
-/** Runs `stepSlowVotes`. A server whose settings do not let it wait warns instead, once for each time without a leader. */
+/**
+ * Runs `stepSlowVotes`. A server whose settings do not let it wait warns instead, once for each time without a leader.
+ */
 export const awaitingVotes = ({ state$, tuning, scheduler, warn }: ServerContext): AwaitingVotes => {
   const mayWait = tuning.tolerateSlowness === true && tuning.preVote
   let votes = noSlowVotes

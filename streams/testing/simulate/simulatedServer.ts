@@ -137,7 +137,9 @@ export class SimulatedServer {
     })
   }
 
-  /** With `tolerateSlowness`, all links are thin during the fault `slowLink`. A message with content then takes 0.7 s. */
+  /**
+   * With `tolerateSlowness`, all links are thin during the fault `slowLink`. A message with content then takes 0.7 s.
+   */
   private joinNetwork(): Network {
     const { network, conditions, isClaimed } = this.context
     if (conditions.tuning.tolerateSlowness !== true) return network.join(this.id)

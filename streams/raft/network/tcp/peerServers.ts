@@ -62,7 +62,9 @@ export class PeerServers {
     return null
   }
 
-  /** Takes the message that a chunk has left unfinished, if there is one. It is a sign of life only for its own group. */
+  /**
+   * Takes the message that a chunk has left unfinished, if there is one. It is a sign of life only for its own group.
+   */
   arriving(payload: Uint8Array | null): void {
     if (payload === null) return
     const group = groupIn(payload)
