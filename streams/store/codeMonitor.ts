@@ -11,7 +11,7 @@ export interface CodeMonitor {
   /** `isFailure` is for a job whose runs emit their failure as a value. */
   readonly watchJob: (name: string, isFailure?: (value: unknown) => boolean) => WatchRun
   /** Notes a refused command of a page. `type` is null if no reducer has it, because a page can send any text. */
-  readonly countRefusal: (type: string | null, reason: RefusalReason) => void
+  readonly countRefusal?: (type: string | null, reason: RefusalReason) => void
 }
 
 export type RefusalReason = 'unknownReducer' | 'invalidPayload' | 'otherVersion' | 'internal' | 'denied' | 'tooLarge'

@@ -4,7 +4,7 @@ import type { MeterContext } from './meters.js'
 import { Repeats } from './repeats.js'
 
 interface Refusals {
-  readonly count: CodeMonitor['countRefusal']
+  readonly count: Required<CodeMonitor>['countRefusal']
   readonly family: () => MetricFamily
 }
 

@@ -57,7 +57,7 @@ export const answerProposal = (
     const { reason, ...refused } = proposal
     const { type } = entry.commands[refused.at]!
     // A command that only overfills its batch comes again in the next one.
-    if (refused.isFull !== true) store.codeMonitor?.countRefusal(store.rootReducer.reducerOf(type) ? type : null, reason)
+    if (refused.isFull !== true) store.codeMonitor?.countRefusal?.(store.rootReducer.reducerOf(type) ? type : null, reason)
     return of(answer(refused, false))
   }
   return execute(
