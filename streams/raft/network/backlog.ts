@@ -35,7 +35,7 @@ export class Backlog {
     return this.#busyMs >= signEveryMs && this.#takeSign()
   }
 
-  /** A follower's burst of short requests fills a link too. A leader's do not count, because it may have stepped down. */
+  /** A follower's short requests can fill a link too. A leader's do not count, because it may have stepped down. */
   messageArrived({ _tag }: Message, length: number): boolean {
     this.#countBusyTime()
     this.#partAt = null
