@@ -35,6 +35,7 @@ export interface MachineDisk extends Storage {
   onWrite: (() => void) | null
   /** Called after each time that it was closed in good order. */
   onClose: (() => void) | null
+  /** Changes the faults that are named. The others stay. */
   setFaults(changed: Partial<DiskFaults>): void
   /**
    * Flips one bit of its files, while it is not open. False if a server refuses to start from them now. A storage in
