@@ -47,7 +47,8 @@ const run = async (command, ...args) => {
   running.child.stdin.end()
   return (await running).stdout
 }
-const tool = (name, ...args) => run(join(root, 'node_modules', '.bin', name), ...args)
+/** attw computes for a minute, and for over two on a busy machine. */
+const tool = (name, ...args) => promisify(execFile)(join(root, 'node_modules', '.bin', name), args, { cwd: consumer, timeout: 300_000 })
 const write = (file, text) => writeFileSync(join(consumer, file), text)
 
 const surface = (entry) =>
