@@ -25,7 +25,7 @@ const DistanceRow = z.object({ roundTripMs: z.number(), title: z.string(), limit
 /** What the charts need of the results. */
 export const Results = z.object({
   store: z.object({ rows: z.number(), figures: z.object(Object.fromEntries(keysOf(titles).map((contest) => [contest, Contest]))) }),
-  distance: z.array(DistanceRow).default([]),
+  distance: z.array(DistanceRow),
 })
 export type Results = z.infer<typeof Results>
 
