@@ -49,6 +49,20 @@ describe('a lease of a sharded store', () => {
     await expect(wait(client.put('/b/1', '1', { lease: id }))).rejects.toMatchObject({ reason: { refusal: { _tag: 'LeaseNotFound' } } })
   })
 
+  it.each(['/a', '/b/1'])('is shown with all its keys at each moment while %s moves into a new shard', async (prefix) => {
+    const { server, newClient, run } = await leased(60_000)
+    const client = newClient()
+    const answers: unknown[] = []
+    const dividing = server('n1').divide(prefix).subscribe()
+    while (!dividing.closed) {
+      client.execute({ _tag: 'ShowLease', id, keys: true }).subscribe((event) => event._tag === 'Done' && answers.push(event.answer))
+      run(5)
+    }
+    run(3_000)
+    expect(answers.length).toBeGreaterThan(10)
+    for (const answer of answers) expect(answer).toMatchObject({ keys })
+  })
+
   it('is renewed at the etcd port of a shard too', async () => {
     const { server, leaderOf, run, left } = await leased(3_000)
     for (let i = 0; i < 8; i++) {

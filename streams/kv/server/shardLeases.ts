@@ -60,21 +60,24 @@ const isCopyIn = ({ leases: { leases } }: KvStore, id: LeaseId): boolean => leas
 const askRoot = (others: OtherGroups, id: LeaseId): Observable<KvReply> =>
   others.ask(rootGroup, asUser({}, { _tag: 'ShowLease', id, keys: false }))
 
+/** Adds the keys that a lease has in other groups to the reply of this group. */
+const withKeysIn = (others: OtherGroups, groups: ReadonlyArray<number>, request: KvRequest, own: KvReply): Observable<KvReply> =>
+  all(groups.map((group) => others.ask(group, asUser(request, request.command)))).pipe(
+    map((replies): KvReply => {
+      if (replies.some(isFailure)) return unanswered
+      const shown = [own, ...replies].filter((reply) => reply._tag === 'LeaseShown')
+      const keys = [...new Set(shown.flatMap((reply) => reply.keys))].sort()
+      return replies.find(({ _tag }) => _tag === 'AuthRefused') ?? (shown[0] === undefined ? own : { ...shown[0], keys })
+    }),
+  )
+
 /** Group 0 shows and revokes a lease with its keys in all shards. */
 export const withLeasesOfRoot = (others: OtherGroups, store: () => KvStore): WithLeases => {
-  const inShards = (request: KvRequest, shards = others.shards()): Observable<ReadonlyArray<KvReply>> =>
+  const inShards = (request: KvRequest, shards: ReadonlyArray<number>): Observable<ReadonlyArray<KvReply>> =>
     all(shards.map((one) => others.ask(one, request)))
 
-  const withKeys = (request: KvRequest, shown: KvReply): Observable<KvReply> => {
-    if (shown._tag !== 'LeaseShown') return of(shown)
-    return inShards(asUser(request, request.command)).pipe(
-      map((replies): KvReply => {
-        if (replies.some(isFailure)) return unanswered
-        const keys = [shown, ...replies].flatMap((reply) => (reply._tag === 'LeaseShown' ? reply.keys : []))
-        return replies.find(({ _tag }) => _tag === 'AuthRefused') ?? { ...shown, keys: [...new Set(keys)].sort() }
-      }),
-    )
-  }
+  const withKeys = (request: KvRequest, shown: KvReply): Observable<KvReply> =>
+    shown._tag === 'LeaseShown' ? withKeysIn(others, others.shards(), request, shown) : of(shown)
   /** A shard that does not answer ends its copy by itself. The reply to a retry may be about a former lease. */
   const withCopies = (id: LeaseId, silent: ReadonlyArray<number>, revoked: KvReply): Observable<KvReply> => {
     if (revoked._tag !== 'LeaseRevoked' || store().leases.leases.get(id) !== undefined) return of(revoked)
@@ -129,8 +132,16 @@ export const withLeasesOfShard = (others: OtherGroups, store: () => KvStore): Wi
     return copied$
   }
 
+  /** Group 0 learns only later, from the map, that this shard has given keys to a new one. */
+  const withGivenKeys = (request: KvRequest, own: KvReply): Observable<KvReply> => {
+    const given = store().shard.given.map(({ group }) => group)
+    return own._tag === 'LeaseShown' || own._tag === 'LeaseNotFound' ? withKeysIn(others, given, request, own) : of(own)
+  }
+
   return (request, submit) => {
     const { command } = request
+    if (command._tag === 'ShowLease' && command.keys && request.anyKey !== true)
+      return atOnce(submit(request).pipe(mergeMap((own) => withGivenKeys(request, own))))
     // A client of etcd has followed its keys to the port of their shard, with its lease.
     if (command._tag === 'RenewLease' && request.anyKey === true && isCopyIn(store(), command.id))
       return atOnce(others.ask(rootGroup, asUser(request, command)))
