@@ -53,7 +53,7 @@ export const createScanServer = <C, S, R>(
   let isAwaited = (): boolean => false
   let termOfWork = 0
 
-  const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, codec, warn)
+  const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, options.codec, warn)
   const scan = new RunningScan(code, now, () => isJudged || isAwaited())
   const hasWorked = (term: number): boolean => term === termOfWork
   conditions?.follow(unreadableCondition(scan))

@@ -4,20 +4,26 @@ import { printable } from '../../base/text/printable.js'
 import { describeThrown, placeOf } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
-import type { Codec } from '../wire/codec.js'
+import { type Codec, json } from '../wire/codec.js'
 import type { ScanInternals } from './internals.js'
 import { areEquivalent, checkValues } from './roundTrip.js'
+import { strippedCommand, strippedFields } from './strippedCommands.js'
 
 /** The user's code at one server, with what only the streams need of it. */
 export type UserCode<S = unknown> = Code<S> & Pick<ScanInternals<unknown, S, unknown>, 'result'>
 
-export const userCodeOf = <S>(
+export const userCodeOf = <C, S>(
   machine: ScanMachine<never, S, unknown, unknown>,
-  commands: Pick<Codec<unknown>, 'decode'>,
+  commandCodec: Codec<C> | undefined,
   warn: Warn,
 ): UserCode<S> => {
   const { isJson, reduce, result } = machine as unknown as ScanInternals<unknown, S, unknown>
+  const commands = commandCodec ?? json<C>()
   const logged = new Set<string>()
+  const warnOnce: Code['warnOnce'] = (message, key = message) => {
+    if (!logged.has(key)) warn(printable(message))
+    logged.add(key)
+  }
   return {
     ...machine.codec,
     seed: machine.seed(),
@@ -31,14 +37,16 @@ export const userCodeOf = <S>(
       // A follower has only the command as it was proposed, so it would compute another result from a changed one.
       return !areEquivalent(command, commands.decode(proposed)) && (value === undefined || isShortJson(value, Infinity))
     },
-    decodeCommand: (command) => commands.decode(command),
+    decodeCommand: (proposed) => {
+      const command = commands.decode(proposed)
+      const stripped = commandCodec === undefined ? [] : strippedFields(commandCodec, proposed, command)
+      if (stripped.length > 0) warnOnce(strippedCommand(stripped), 'stripped')
+      return command
+    },
     describe: (thrown) => {
       const place = placeOf(thrown)
       return { text: describeThrown(thrown), place: place && describeThrown(place) }
     },
-    warnOnce: (message, key = message) => {
-      if (!logged.has(key)) warn(printable(message))
-      logged.add(key)
-    },
+    warnOnce,
   }
 }

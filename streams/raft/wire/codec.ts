@@ -89,6 +89,6 @@ export const commandBytes = <C>(codec: Codec<C>, command: C): Uint8Array => {
   throw new TypeError(
     Object.is(codec, bytes)
       ? `A command must be a Uint8Array, not ${kindOf(encoded)}: for other commands set the option codec, such as utf8 or json().`
-      : `The codec's encode must return a Uint8Array, not ${kindOf(encoded)}.`,
+      : `The codec's encode must return a Uint8Array, not ${kindOf(encoded)}. For a schema of io-ts or zod, use json(schema).`,
   )
 }

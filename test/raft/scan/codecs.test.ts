@@ -195,3 +195,26 @@ it.each([
   deploy({ stateMachine: scanMachine(reducer, { users: {} }, { codec }) })
   expect([send(0, [null]), values()[1]]).toMatchObject([[{ _tag }], { users: { ann } }])
 })
+
+describe('the codec for commands at the leader', () => {
+  const warningsWith = (older: unknown, newer: unknown) => {
+    const { deploy, send, warnings } = scanCluster()
+    deploy((i) => ({ ...wide, codec: i === 0 ? older : newer }))
+    expect(send(1, [{ ann }, { ann }])).toMatchObject([{ _tag: 'Applied' }, { _tag: 'Applied' }])
+    return warnings
+  }
+
+  it('warns once if it strips a field of a newer release', () => {
+    const strict = json(t.record(t.string, t.strict({ plan: t.string })))
+    expect(warningsWith(strict, json())).toEqual([expect.stringMatching(/^n1: .* from a command \(\*\.phone\)/)])
+  })
+
+  it('does not warn of a field of its own encoding', () => {
+    const { encode, decode } = json<Record<string, unknown>>()
+    const numbered = {
+      encode: (users: Users) => encode({ ...users, format: 1 }),
+      decode: (bytes: Uint8Array) => ({ ann: decode(bytes)['ann'] }),
+    }
+    expect(warningsWith(numbered, numbered)).toEqual([])
+  })
+})
