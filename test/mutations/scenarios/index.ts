@@ -26,6 +26,7 @@ import { commitNotices } from './commitNotices.js'
 import { secondService } from './secondService.js'
 import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
+import { formerLeader } from './formerLeader.js'
 import { lateBytes, lostVotes } from './lateOrLost.js'
 import { leases } from './leases.js'
 import { lostDisks } from './lostDisks.js'
@@ -133,6 +134,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   dividing,
   simulator,
   slowClusters,
+  formerLeader,
   lateBytes,
   lostVotes,
   service,

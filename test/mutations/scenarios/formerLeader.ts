@@ -1,17 +1,20 @@
-import { expect, it } from '@jest/globals'
 import { of, type SchedulerLike, Subscription } from 'rxjs'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { messageByteLength } from '../../../streams/raft/wire/message.js'
 import { withThinLinks } from '../../../streams/testing/simulate/thinLinks.js'
-import { cluster, leading, now, type Server } from './cluster.js'
+import { cluster, leading, now, type Server } from '../../raft/server/cluster.js'
+import type { Scenario } from './scenario.js'
 
 const ids = ['n1', 'n2', 'n3']
 const long = new Uint8Array(200_000)
 const leads = ({ role$ }: Server): boolean => now(role$) === 'Leader'
 
 /** A leader steps down because its disk hangs, and goes on talking with a follower over links of 1 Gbit/s. */
-const failoverMs = (talk: (former: Server, follower: Server) => unknown): number => {
-  const { create, network, run, scheduler } = cluster({ server: { tolerateSlowness: true, diskStallMs: 1_000, answer: () => of(long) } })
+const failoverMs = (seed: number, talk: (former: Server, follower: Server) => unknown): number => {
+  const { create, network, run, scheduler } = cluster({
+    seed,
+    server: { tolerateSlowness: true, diskStallMs: 1_000, answer: () => of(long) },
+  })
   const hanging = new Set<string>()
   const diskOf = (id: string): SchedulerLike => ({
     now: () => scheduler.now(),
@@ -42,10 +45,14 @@ const failoverMs = (talk: (former: Server, follower: Server) => unknown): number
   return talkWhile(() => !servers.some(leads))
 }
 
-it('the long answers of a former leader do not put off the election', () => {
-  expect(failoverMs((former, follower) => follower.ask(former.id, Uint8Array.of(1))!.subscribe())).toBeLessThan(1_000)
-})
-
-it('the long questions of a former leader do not put off the election', () => {
-  expect(failoverMs((former, follower) => former.ask(follower.id, long)!.subscribe())).toBeLessThan(1_000)
-})
+/** Even seeds try its long answers, and odd seeds its long questions. */
+export const formerLeader: Scenario = {
+  name: 'former leader',
+  checks: ['late election'],
+  run: (seed) => {
+    const ms = failoverMs(seed, (former, follower) =>
+      (seed % 2 === 0 ? follower.ask(former.id, Uint8Array.of(1)) : former.ask(follower.id, long))!.subscribe(),
+    )
+    return ms < 1_000 ? [] : [{ check: 'late election', why: `the bytes of a former leader have put off the election for ${ms} ms` }]
+  },
+}
