@@ -39,7 +39,7 @@ const listed = (name) =>
     .filter((path) => path !== '')
     .map((path) => `<rootDir>/${path}`)
 
-/** The files of `npm test`. They have a fixed budget (CONTRIBUTING.md). */
+/** The files of `npm test`. They have a fixed budget (docs/inside/checks.md). */
 const quick = listed('quick')
 /** The files that use no socket and no real clock. Their environment sees to that. */
 const computing = listed('computing')

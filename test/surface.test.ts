@@ -52,7 +52,7 @@ describe('the public names', () => {
 })
 
 const advice =
-  'Programs and scripts of that release use them. Keep each as a thin alias in streams/former/, beside the new name: CONTRIBUTING.md says how, under "Compatibility".'
+  'Programs and scripts of that release use them. Keep each as a thin alias in streams/former/, beside the new name: docs/inside/compatibility.md says how.'
 const withAdvice = (gone: ReadonlyArray<string>): ReadonlyArray<string> => (gone.length === 0 ? gone : [...gone, advice])
 
 /** The lists of releases are never changed. */

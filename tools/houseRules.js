@@ -1,5 +1,5 @@
 /*
- * The rules of the house that ESLint can check in one file (CONTRIBUTING.md). Those that need the whole tree, such as
+ * The house rules that ESLint can check in one file (docs/inside/layout.md). Those that need the whole tree, such as
  * the order of the rooms, are in test/tidy.test.ts.
  *
  * A later block replaces the list of an earlier one for the same rule, so each block names all that holds there.

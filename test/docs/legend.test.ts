@@ -15,6 +15,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const page = read('docs/inside/legend.md')
 const vocabulary = read('marbles/vocabulary.md')
+const ownLetters = read('docs/inside/marbles.md')
 const section = (heading: string, on = page): string => new RegExp(`^#+ ${heading}\\n([\\s\\S]*?)(?=^#|(?![\\s\\S]))`, 'm').exec(on)![1]!
 /** The texts in backticks in the first cells of a section's table. */
 const firstCells = (heading: string): ReadonlyArray<string> =>
@@ -151,7 +152,7 @@ const rowsOf = (source: string): ReadonlyArray<string> =>
     .map(([, row = '']) => row)
     .filter((row) => /--|\^|^ *-|[|#)]\)?$/.test(row) && !/[a-z]{5,}/.test(row))
 
-describe('marbles/vocabulary.md', () => {
+describe('marbles/vocabulary.md and docs/inside/marbles.md', () => {
   const tests = readdirSync(join(root, 'marbles')).filter((name) => name.endsWith('.test.ts'))
   const rows = tests.map((name) => ({ name: name.replace('.test.ts', ''), rows: rowsOf(read(`marbles/${name}`)) }))
 
@@ -167,7 +168,7 @@ describe('marbles/vocabulary.md', () => {
   it.each(rows)('every letter of $name.test.ts has its meaning, and no other letter has one', ({ name, rows }) => {
     const used = new Set(rows.flatMap((row) => [...row.replaceAll(/ \d+m?s /g, '').matchAll(/\w/g)].map(([letter]) => letter)))
     const [, meanings = ''] =
-      new RegExp(`^- \\*\\*\`${name}\`\\*\\*:([\\s\\S]*?)(?=^- |(?![\\s\\S]))`, 'm').exec(section('Letters', vocabulary)) ?? []
+      new RegExp(`^- \\*\\*\`${name}\`\\*\\*:([\\s\\S]*?)(?=^- |(?![\\s\\S]))`, 'm').exec(section('Letters', ownLetters)) ?? []
     const named = new Set([...meanings.matchAll(/`(\w)`/g)].map(([, letter]) => letter!))
     const digits = /\bdigits\b/.test(meanings)
     const letters = [...used].filter((letter) => !digits || !/\d/.test(letter))
@@ -175,7 +176,7 @@ describe('marbles/vocabulary.md', () => {
   })
 
   it.each(Object.entries(operators))('every letter of the operator %s has its meaning', (name, { values = {} }) => {
-    const [, meanings = ''] = new RegExp(`^\\| \`${name}\` \\| (.*)`, 'm').exec(section('Scenarios of an operator', vocabulary)) ?? []
+    const [, meanings = ''] = new RegExp(`^\\| \`${name}\` \\| (.*)`, 'm').exec(section('Scenarios of an operator', ownLetters)) ?? []
     expect([...meanings.matchAll(/`(\w)`/g)].map(([, letter]) => letter).sort()).toEqual(Object.keys(values).sort())
   })
 })
