@@ -1,4 +1,5 @@
 import { Argument, Option } from 'commander'
+import { lastRelease } from '../test/releases/differences.js'
 import { type PartOptions, parts } from './parts.js'
 import { systemNames } from './store/store.js'
 import { workloadNames } from './store/workloads.js'
@@ -56,7 +57,7 @@ const program = tool('bench', 'Benchmarks.')
   .option('--warm-up <N>', 'the seconds for which each system of the parts store and release warms up', amount, 15)
   .option('--large', 'the part release also compares a steady load, the peak memory and a restart')
   .addOption(new Option('--scan', 'the part release compares a scanMachine in place of a store').conflicts(['large', 'workloads']))
-  .option('--against <COMMIT>', 'the former release or commit of the parts release and restarts', '0.5.0')
+  .option('--against <COMMIT>', 'the former release or commit of the parts release and restarts', lastRelease)
   .option('--largest-only', 'the part size leaves the smaller stores out')
   .addOption(
     new Option('--stores <NAME...>', 'what failover, silence, steady, kills and size measure').choices(storeNames).default(storeNames),

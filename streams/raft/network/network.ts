@@ -69,8 +69,8 @@ export const unknownUser: NetworkUser = { incarnation: null, configuration$: NEV
 export interface Network {
   (message$: Observable<Message>, user?: NetworkUser): ObservableInput<NetworkEvent>
   /**
-   * True if it carries the messages `Ask` and `Answer`. Left out: key/value servers prefer HTTP for their questions to
-   * each other, where they know the address.
+   * True if it carries the messages `Ask` and `Answer`. Without it, a removed server is not told of its removal, a
+   * leader whose state machine hangs does not hand over, and key/value servers prefer HTTP between them.
    */
   readonly carriesAsk?: boolean
 }
