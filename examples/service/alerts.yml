@@ -1,4 +1,4 @@
-# Alerts for Prometheus, one group for each cluster's `job`. docs/monitoring.md and docs/production.md say what to do.
+# Alerts for Prometheus, one group for each cluster's `job`. docs/monitoring.md says what to do.
 groups:
   - name: rxraft
     rules:

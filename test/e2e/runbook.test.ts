@@ -6,14 +6,14 @@ import { Machine } from './runbook/machine.js'
 import { createSite } from './runbook/site.js'
 
 /*
- * The life of one cluster, by the blocks of docs/service.md, docs/membership.md and docs/operations.md. The test itself
+ * The life of one cluster, by the blocks of docs/service.md and of the guides for its operators. The test itself
  * causes the faults, and does what the pages say in prose: it copies files between machines, and fills in names.
  * Each test continues the one before, so read the first failure.
  */
 
 jest.setTimeout(120_000)
 
-const { block, unusedBlocks } = runbookOf('service', 'membership', 'operations')
+const { block, unusedBlocks } = runbookOf('service', 'timeouts', 'membership', 'kv-operations', 'operations')
 const site = await createSite()
 const machine = (id: string): Machine => new Machine(site, id, 'rxraft')
 const [desk, n1, n2, n3, n4] = [machine('desk'), machine('n1'), machine('n2'), machine('n3'), machine('n4')]
@@ -33,7 +33,7 @@ const install = async (one: Machine): Promise<void> => {
   const named = (text: string): string => text.replace(/\bn1(?!=)/g, one.id)
   for (const file of ['ca.pem', `${one.id}.pem`, `${one.id}.key`]) copyFileSync(desk.path(`/root/certs/${file}`), one.path(`/root/${file}`))
   await one.run(setUp(1) + named(setUp(3)))
-  for (const settings of [named(setUp(4)), block('Timeouts'), block('A disk is full')]) one.configure(settings)
+  for (const settings of [named(setUp(4)), block('Raise the timeouts'), block('Set a disk quota')]) one.configure(settings)
 }
 
 const loseDisk = async (one: Machine): Promise<void> => {

@@ -140,7 +140,7 @@ it('brings its row back, and keeps the later one', async () => {
 
 it('explains the first election while the replicas run', async () => {
   for (const one of [n2, n3]) cpSync(one.path('/var/lib/app/data/steps'), n1.path(`/root/${one.id}-steps`), { recursive: true })
-  expect(await n1.run(block('Alerts'))).toMatch(/leads in term/)
+  expect(await n1.run(block('Monitor it'))).toMatch(/leads in term/)
 })
 
 it('answers 503 without a majority, also while it shuts down beside a connection that stays open', async () => {

@@ -54,7 +54,7 @@ describe('the metrics of /metrics', () => {
   })
 
   it('have a row in the manual for every alert', () => {
-    const page = readFileSync('docs/monitoring.md', 'utf8') + readFileSync('docs/production.md', 'utf8')
+    const page = readFileSync('docs/monitoring.md', 'utf8')
     const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
     expect(alerts.length).toBeGreaterThan(5)
     expect(alerts.filter((name) => !page.includes(`\n| ${name} | `))).toEqual([])
