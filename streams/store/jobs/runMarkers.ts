@@ -1,4 +1,18 @@
-import { concatMap, defer, delay, finalize, identity, interval, NEVER, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
+import {
+  concatMap,
+  defer,
+  delay,
+  finalize,
+  identity,
+  interval,
+  map,
+  NEVER,
+  type Observable,
+  of,
+  type SchedulerLike,
+  take,
+  takeUntil,
+} from 'rxjs'
 import { maxGraceMs } from '../../../src/service/grace.js'
 import { blockingMs, commitNoticeMs, graceAfter } from '../../../src/store/log/attempts.js'
 import { preciseNow } from '../../base/time/defaultClock.js'
@@ -45,14 +59,24 @@ export class RunMarkers {
       lostTerms = 0
       log.write({ row, count: 0, pausedUntil: null }).pipe(takeUntil(this.stopped$)).subscribe()
     }
+    /** Emits when a run may start, with the time for which the event loop has stood still since the marker's commit. */
+    const announce = (count: number, blockMs: number): Observable<number> => {
+      // Concurrent runs may block one after another, with no message in between.
+      const ms = Math.min(graceAfter(count) + this.#stall.afterMs + running * blockMs, maxGraceMs)
+      return log.write({ row, count, pausedUntil: null, grace: { term, ms } }).pipe(
+        concatMap((isNoted) => (isNoted ? of(preciseNow(this.scheduler) + commitNoticeMs) : NEVER)),
+        delay(commitNoticeMs, this.scheduler),
+        map((dueAt) => preciseNow(this.scheduler) - dueAt),
+      )
+    }
     const mark = <T>(run$: Observable<T>, lostLeaders: number): Observable<T> => {
       const count = Math.max(lostLeaders, lostTerms + 1)
+      const { forMs } = this.#stall
       running++
-      // Concurrent runs may block one after another, with no message in between.
-      const ms = Math.min(graceAfter(count) + this.#stall.afterMs + running * this.#stall.forMs, maxGraceMs)
-      return log.write({ row, count, pausedUntil: null, grace: { term, ms } }).pipe(
-        delay(commitNoticeMs, this.scheduler),
-        concatMap((isNoted) => (isNoted ? run$ : NEVER)),
+      return announce(count, forMs).pipe(
+        // A new leader learns only from its first run how long the runs block. The other runs then announce that time.
+        concatMap((lateMs) => (forMs === 0 && lateMs >= probeMs + blockingMs ? announce(count, lateMs) : of(lateMs))),
+        concatMap(() => run$),
         finalize(unmark),
       )
     }

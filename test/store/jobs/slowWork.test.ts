@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { concatMap, map, timer } from 'rxjs'
+import { concatMap, map, of, timer } from 'rxjs'
 import { last } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
@@ -14,7 +14,7 @@ const reporting = ({ waitMs = 10, uploadMs = 300 } = {}) => {
     const scheduler = schedulerAt(server)
     const work = ({ id }: { readonly id: string }) => {
       starts.push(id)
-      return timer(waitMs, scheduler).pipe(
+      return (waitMs === 0 ? of(0) : timer(waitMs, scheduler)).pipe(
         concatMap(() => (freeze(server, parseInt(id)), timer(parseInt(id) + uploadMs, scheduler))),
         map(() => alarms.deleted(id)),
       )
@@ -46,6 +46,11 @@ describe('due work that blocks', () => {
     const burst = Array.from({ length: 16 }, (_, i) => `1500-${i}`)
     expect(report(['1500'], 5_000)).toEqual({ elections: 1, starts: 2, left: 0 })
     expect(report(burst, 30_000)).toEqual({ elections: 0, starts: 16, left: 0 })
+  })
+
+  it('costs one election if its first runs together take longer than the grace period', () => {
+    const { report } = reporting({ waitMs: 0 })
+    expect(report(['3500-a', '3500-b', '3500-c', '3500-d'], 60_000)).toMatchObject({ elections: 1, left: 0 })
   })
 
   it.each([
