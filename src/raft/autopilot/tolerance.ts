@@ -23,9 +23,11 @@ interface Voter extends Pick<Meaning, 'rank' | 'stores'> {
   readonly id: NodeId
   /** True if it has stored nothing for `diskStallMs`, although it lacks an entry. That shows without a report. */
   readonly isStalled: boolean
-  /** True for a follower that has answered this leader for `cutAfterMs`. */
-  readonly isSteady: boolean
+  /** It has answered this leader since this time. Infinity for the leader itself. */
+  readonly since: number
   readonly unreached: ReadonlyArray<NodeId>
+  /** The arrival of the status that names `unreached`. On a full link, no newer status may arrive for long. */
+  readonly reportedAt: number
 }
 
 /** The meaning of this replica's conditions for the others. */
@@ -36,11 +38,20 @@ const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
   const votes = ({ id }: { readonly id: NodeId }): boolean => voterSets(server.log.configuration).flat().includes(id)
   const followers = watch(phase._tag === 'Leading' ? phase.watched : [], server, now).filter(votes)
   const judge = ({ id, since, stored }: Watched): Voter => {
-    const { rank = ranks.wanted, stores = true, unreached = [] } = statusOfMember(state, id) ?? {}
+    const status = statusOfMember(state, id)
+    const { rank = ranks.wanted, stores = true, unreached = [] } = status ?? {}
+    const reportedAt = state.heard.find((heard) => heard.status === status)?.at ?? now
     const isStalled = now - stored.at > server.settings.diskStallMs
-    return { id, rank, stores, isStalled, unreached, isSteady: now - since >= cutAfterMs }
+    return { id, rank, stores, isStalled, unreached, since, reportedAt }
   }
-  const self: Voter = { ...ownMeaning(state), id: server.id, isStalled: isDiskStalled(server, now), unreached: [], isSteady: false }
+  const self: Voter = {
+    ...ownMeaning(state),
+    id: server.id,
+    isStalled: isDiskStalled(server, now),
+    unreached: [],
+    since: Infinity,
+    reportedAt: now,
+  }
   return [self, ...followers.map(judge)].filter(votes)
 }
 
@@ -57,13 +68,11 @@ export const toleranceAt = (state: AutopilotState): number | null => {
   return Math.max(0, Math.min(spareVotes, spareLeaders))
 }
 
-/**
- * A replica that has just restarted may still be unreached in an old status. Until it is steady, both ends must agree.
- */
-const areCut = (a: Voter, b: Voter): boolean => {
-  const ends = Number(a.unreached.includes(b.id)) + Number(b.unreached.includes(a.id))
-  return ends >= (a.isSteady && b.isSteady ? 1 : 2)
-}
+/** A replica that has just restarted is still unreached in an early status, so the other end must confirm that one. */
+const reportsCut = (a: Voter, b: Voter): boolean =>
+  a.unreached.includes(b.id) && (b.unreached.includes(a.id) || a.reportedAt - Math.max(a.since, b.since) >= cutAfterMs)
+
+const areCut = (a: Voter, b: Voter): boolean => reportsCut(a, b) || reportsCut(b, a)
 
 /** Voters that all reach each other. Of the two ends of a cut, the one with more cuts is left out. */
 const connectedAmong = (voters: ReadonlyArray<Voter>): ReadonlyArray<Voter> => {
