@@ -76,6 +76,7 @@ export default {
   maxWorkers: Math.min(availableParallelism() + 1, 8),
   // Node never frees the ES modules of a test file, so a worker is replaced before its collections cause elections.
   workerIdleMemoryLimit: '700MB',
+  testSequencer: '<rootDir>/tools/jestSequencer.js',
   testTimeout: 30_000,
   coverageProvider: 'v8',
 }
