@@ -5,6 +5,15 @@
 import { build } from 'esbuild'
 import { writeLicences } from './licences.js'
 
+/** An `import` of node:http reads all its getters, and from Node 22 on they load the whole of `fetch`. A `require` does not. */
+const requireHttp = {
+  name: 'require-http',
+  setup: (bundler) => {
+    bundler.onResolve({ filter: /^node:http$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'required' }))
+    bundler.onLoad({ filter: /./, namespace: 'required' }, () => ({ contents: "module.exports = require('node:http')" }))
+  },
+}
+
 /**
  * Writes `main.js` and the workers into `folder`. Files beside them hold the shared code and the code of each command.
  * Names stay unchanged, and comments name the source files, so that a stack trace is readable without a map.
@@ -33,6 +42,7 @@ export const bundle = async (folder) => {
     mainFields: ['module', 'main'],
     // To Node, rxjs gives CommonJS for old engines. In a bundle, each use of a name would pass two getters.
     alias: { rxjs: './node_modules/rxjs/dist/esm' },
+    plugins: [requireHttp],
     metafile: true,
     logLevel: 'warning',
   })
