@@ -39,7 +39,7 @@ export const userCodeOf = <C, S>(
     },
     decodeCommand: (proposed) => {
       const command = commands.decode(proposed)
-      const stripped = commandCodec === undefined ? [] : strippedFields(commandCodec, proposed, command)
+      const stripped = commandCodec === undefined || logged.has('stripped') ? [] : strippedFields(commandCodec, proposed, command)
       if (stripped.length > 0) warnOnce(strippedCommand(stripped), 'stripped')
       return command
     },

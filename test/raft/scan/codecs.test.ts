@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { BehaviorSubject, filter } from 'rxjs'
-import { type Codec, json, scanMachine } from 'rxraft'
+import { type Codec, json, scanMachine, utf8 } from 'rxraft'
 import { decline } from 'rxraft/store'
 import { z } from 'zod'
 import { noticeIn } from '../../../src/raft/notices.js'
@@ -207,6 +207,13 @@ describe('the codec for commands at the leader', () => {
   it('warns once if it strips a field of a newer release', () => {
     const strict = json(t.record(t.string, t.strict({ plan: t.string })))
     expect(warningsWith(strict, json())).toEqual([expect.stringMatching(/^n1: .* from a command \(\*\.phone\)/)])
+  })
+
+  it('runs a command that is too deep for that check', () => {
+    const { deploy, send } = scanCluster()
+    const codec = { encode: utf8.encode, decode: (bytes: Uint8Array): unknown => JSON.parse(utf8.decode(bytes)) }
+    deploy({ stateMachine: scanMachine((count: number) => count + 1, 0), codec })
+    expect(send(0, [`${'['.repeat(20_000)} ${']'.repeat(20_000)}`])).toMatchObject([{ _tag: 'Applied', result: 1 }])
   })
 
   it('does not warn of a field of its own encoding', () => {
