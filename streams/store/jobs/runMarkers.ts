@@ -59,23 +59,21 @@ export class RunMarkers {
       lostTerms = 0
       log.write({ row, count: 0, pausedUntil: null }).pipe(takeUntil(this.stopped$)).subscribe()
     }
-    /** Emits when a run may start, with the time for which the event loop has stood still since the marker's commit. */
-    const announce = (count: number, blockMs: number): Observable<number> => {
+    /** Emits when a run may start. `blockMs` is the time for which each run is expected to block. */
+    const announce = (count: number, blockMs: number): Observable<unknown> => {
       // Concurrent runs may block one after another, with no message in between.
       const ms = Math.min(graceAfter(count) + this.#stall.afterMs + running * blockMs, maxGraceMs)
       return log.write({ row, count, pausedUntil: null, grace: { term, ms } }).pipe(
         concatMap((isNoted) => (isNoted ? of(preciseNow(this.scheduler) + commitNoticeMs) : NEVER)),
         delay(commitNoticeMs, this.scheduler),
         map((dueAt) => preciseNow(this.scheduler) - dueAt),
+        // Another run may have blocked meanwhile. A new leader learns only then how long the runs of this job block.
+        concatMap((lateMs) => (lateMs >= running * blockMs + probeMs + blockingMs && ms < maxGraceMs ? announce(count, lateMs) : of(null))),
       )
     }
     const mark = <T>(run$: Observable<T>, lostLeaders: number): Observable<T> => {
-      const count = Math.max(lostLeaders, lostTerms + 1)
-      const { forMs } = this.#stall
       running++
-      return announce(count, forMs).pipe(
-        // A new leader learns only from its first run how long the runs block. The other runs then announce that time.
-        concatMap((lateMs) => (forMs === 0 && lateMs >= probeMs + blockingMs ? announce(count, lateMs) : of(lateMs))),
+      return announce(Math.max(lostLeaders, lostTerms + 1), this.#stall.forMs).pipe(
         concatMap(() => run$),
         finalize(unmark),
       )

@@ -48,9 +48,9 @@ describe('due work that blocks', () => {
     expect(report(burst, 30_000)).toEqual({ elections: 0, starts: 16, left: 0 })
   })
 
-  it('costs one election if its first runs together take longer than the grace period', () => {
+  it.each(['0', '300', '3500'])('costs one election if its first runs outlast the grace period, after one of %s ms', (first) => {
     const { report } = reporting({ waitMs: 0 })
-    expect(report(['3500-a', '3500-b', '3500-c', '3500-d'], 60_000)).toMatchObject({ elections: 1, left: 0 })
+    expect(report([first, '3500-a', '3500-b', '3500-c', '3500-d'], 60_000)).toMatchObject({ elections: 1, left: 0 })
   })
 
   it.each([
