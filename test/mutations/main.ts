@@ -15,11 +15,19 @@ const program = tool('mutations', 'Puts known mistakes back, one by one, and rep
   .argument('[part...]', 'only mistakes whose names have one of these parts')
   .option('--seconds <S>', 'time limit of each scenario', amount, 40)
   .option('--seeds <N>', 'the most histories of each scenario', count, 20_000)
+  .option('--jobs <N>', 'the mistakes that run at a time; each needs a core', count, 1)
   .option('--quick', 'end each mistake at its first find, and run only as many histories without one', false)
   .option('--list', 'only list the mistakes, with their origins and the scenarios in which they show')
   .option('--json', 'the report as one line of JSON, last, on stdout; everything else on stderr')
   .parse()
-const { seconds, seeds, quick, list, json } = program.opts<{ seconds: number; seeds: number; quick: boolean; list?: true; json?: true }>()
+const { seconds, seeds, jobs, quick, list, json } = program.opts<{
+  jobs: number
+  seconds: number
+  seeds: number
+  quick: boolean
+  list?: true
+  json?: true
+}>()
 const positionals = program.args
 const root = process.cwd()
 const chosen = [...mutationsIn(join(root, 'test/mutations'))].filter(
@@ -29,7 +37,7 @@ if (list === true) {
   for (const [file, { name, source, scenarios }] of chosen) console.log(`${file}: ${name} (${source}). Shows in: ${scenarios.join(', ')}`)
 } else {
   const limits = { root, seconds, seeds, quick, timeoutMs: Math.max(150_000, 4_000 * seconds) }
-  const report = await runAll(new Map(chosen), limits, (line) => console.error(line))
+  const report = await runAll(new Map(chosen), limits, (line) => console.error(line), jobs)
   if (json === true) console.log(JSON.stringify(report))
   process.exitCode = isGood(report) ? 0 : 1
 }

@@ -1,3 +1,4 @@
+import { from, lastValueFrom, mergeMap, tap, toArray } from 'rxjs'
 import type { Mutation } from './mutation.js'
 import { type Caught, type Limits, type Outcome, putBack } from './putBack.js'
 import { scenarios } from './scenarios/index.js'
@@ -35,16 +36,22 @@ const messageOf = (error: unknown): string => (error instanceof Error ? error.me
 const shown = (caught: ReadonlyArray<Caught>): string => caught.map(({ check, seeds }) => `${check} ${seeds}`).join(', ')
 
 /**
- * Puts the mutations back one by one, then runs as many histories with no mistake put back. It always returns a report:
- * an error is a part of it.
+ * Puts each mutation back in a process of its own, with `jobs` processes at a time. Then it runs as many histories with
+ * no mistake put back. It always returns a report: an error is a part of it.
  */
-export const runAll = async (mutations: ReadonlyMap<string, Mutation>, limits: Limits, tell: (line: string) => void): Promise<Report> => {
-  const results: MutationResult[] = []
-  for (const [name, mutation] of mutations) {
-    const result = await resultOf(name, mutation, limits)
-    results.push(result)
-    tell(`${result.caught.length > 0 ? '✓' : '✗'} ${name.padEnd(36)} ${result.error ?? shown(result.caught)}`)
-  }
+export const runAll = async (
+  mutations: ReadonlyMap<string, Mutation>,
+  limits: Limits,
+  tell: (line: string) => void,
+  jobs = 1,
+): Promise<Report> => {
+  const results = await lastValueFrom(
+    from(mutations).pipe(
+      mergeMap(([name, mutation]) => resultOf(name, mutation, limits), jobs),
+      tap(({ name, caught, error }) => tell(`${caught.length > 0 ? '✓' : '✗'} ${name.padEnd(36)} ${error ?? shown(caught)}`)),
+      toArray(),
+    ),
+  )
   const control = mutations.size === 0 ? unchosen : await controlOf(mutations, results, limits)
   const none = control.caught.length === 0 ? 'nothing found' : shown(control.caught)
   tell(`nothing put back, histories: ${JSON.stringify(control.histories)}: ${control.error ?? none}`)
