@@ -223,7 +223,7 @@ export const slownessIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ r
     const span = until - from < 1_000 ? time(from) : `${time(from)} to ${time(until).slice(0, 8)}`
     const texts: Readonly<Record<string, string>> = {
       Paused: `${id} stood still${times > 1 ? ` ${times} times` : ''}, for ${ms(longest)} at most${cause}.`,
-      SlowDisk: `The disk of ${id} was slow: ${times} ${times === 1 ? 'write' : 'writes'}, of which the longest took ${ms(longest)}.`,
+      SlowDisk: `The disk of ${id} was slow: ${times} ${times === 1 ? 'write' : 'writes'}, of which the longest took ${ms(longest)}. A busy thread pool looks the same.`,
       SlowAnswer: `${peer} answered ${id} late, ${times > 1 ? `${times} times, ` : ''}after ${ms(longest)}${times > 1 ? ' at most' : ''}.`,
       WritesWaited: `${count.toLocaleString('en')} ${count === 1 ? 'write' : 'writes'} at ${id} waited for a majority, ${ms(longest)} at most.`,
     }
