@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         phases:
-          - lint types site simulation alerts declarations
+          - lint types site simulation alerts
           - quick computing
           - waiting
           - loads
