@@ -44,7 +44,8 @@ describe('.ci/run', () => {
       case "$1" in -p) echo 24; exit ;; tools/testSummary.js) exec "${process.execPath}" "$@" ;; esac
       echo "called $*"
       case "$*" in *"${failing}"*) exit 1 ;; esac`
-    for (const name of ['node', 'npm', 'chromium', 'curl', 'promtool', 'rclone']) writeFileSync(join(bin, name), standIn, { mode: 0o755 })
+    for (const name of ['node', 'npm', 'chromium', 'chrt', 'curl', 'promtool', 'rclone'])
+      writeFileSync(join(bin, name), standIn, { mode: 0o755 })
     const env = { PATH: `${bin}:${process.env['PATH']}` }
     const { status, stdout, stderr } = spawnSync('bash', ['.ci/run', ...phases], { encoding: 'utf8', env })
     const results = [...stdout.matchAll(/^Phase (\w+) +(\w+) in +\d+ s$/gm)].map(([, phase, result]) => [phase!, result] as const)
@@ -60,8 +61,12 @@ describe('.ci/run', () => {
     expect(status).toBe(0)
   })
 
-  it.each(['run lint', 'typecheck', 'Projects waiting', '-- web'])('fails if `%s` does', (failing) => {
+  it.each(['run lint', 'typecheck', 'Projects waiting', 'only declarations', '-- web'])('fails if `%s` does', (failing) => {
     expect(gate(failing)).toMatchObject({ status: 1, stdout: expect.stringMatching(/ 1 failed\n$/) })
+  })
+
+  it('runs the same phases on a system without an idle priority', () => {
+    expect(gate('--idle')).toMatchObject({ status: 0, results: gate('nothing').results })
   })
 
   it('runs only the given phases, and fails one whose first step fails', () => {

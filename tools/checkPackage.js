@@ -2,13 +2,14 @@
  * Packs the package, installs the tarball in an empty directory, and uses it there in every supported way: as ES
  * modules, as CommonJS, from TypeScript, bundled for a browser and in one, and as a command. It needs a build;
  * test/package holds the programs. Its arguments are paths of `node`, `bun` or `deno`, which run the README too.
+ * `--only declarations` runs the checks that need no clock, and `--only programs` runs the others.
  */
 import { execFile } from 'node:child_process'
 import { copyFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { promisify } from 'node:util'
+import { parseArgs, promisify } from 'node:util'
 import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
 import { chromium, inBrowser } from './browsers.js'
@@ -19,9 +20,16 @@ import { unexportable, unhelpfulErrors } from './userTypes.js'
 import { checkStarter } from './starter.js'
 import { typeMatrix } from './typeMatrix.js'
 
+const { values, positionals } = parseArgs({ options: { only: { type: 'string' } }, allowPositionals: true })
+const [hasDeclarations, hasPrograms] = ['declarations', 'programs'].map((part) => part === (values.only ?? part))
+if (!hasDeclarations && !hasPrograms) throw new Error('--only takes `declarations` or `programs`.')
+
+/** The gate checks the declarations in idle time, where a command can wait for minutes. It limits that phase as a whole. */
+const limit = (timeout) => (hasPrograms ? { timeout } : {})
+
 const root = fileURLToPath(new URL('..', import.meta.url))
 const consumer = mkdtempSync(join(tmpdir(), 'rxraft-package-'))
-const runtimes = [process.execPath, ...process.argv.slice(2)]
+const runtimes = [process.execPath, ...positionals]
 buildSync({ entryPoints: [join(root, 'test/e2e/processes.ts')], bundle: true, platform: 'node', outfile: join(consumer, 'processes.cjs') })
 const { freePortBase, Running } = (await import(pathToFileURL(join(consumer, 'processes.cjs')).href)).default
 /** No worker of jest and no other tool takes its ports from this lane. */
@@ -43,12 +51,12 @@ const entries = {
 
 /** Runs a command in that directory, and gives what it prints. */
 const run = async (command, ...args) => {
-  const running = promisify(execFile)(command, args, { cwd: consumer, timeout: 120_000 })
+  const running = promisify(execFile)(command, args, { cwd: consumer, ...limit(120_000) })
   running.child.stdin.end()
   return (await running).stdout
 }
 /** attw computes for a minute, and for over two on a busy machine. */
-const tool = (name, ...args) => promisify(execFile)(join(root, 'node_modules', '.bin', name), args, { cwd: consumer, timeout: 300_000 })
+const tool = (name, ...args) => promisify(execFile)(join(root, 'node_modules', '.bin', name), args, { cwd: consumer, ...limit(300_000) })
 const write = (file, text) => writeFileSync(join(consumer, file), text)
 
 const surface = (entry) =>
@@ -120,8 +128,6 @@ const pack = async () => {
 }
 
 const installing = {
-  'publint finds nothing': (tarball) => tool('publint', '--strict', tarball),
-  'attw resolves the types of every entry': (tarball) => tool('attw', tarball, '--exclude-entrypoints', 'internal/lmdb'),
   'it installs': async (tarball) => {
     const packageAt = (...path) => JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8'))
     const versioned = (name) => `${name}@${packageAt('node_modules', name).version}`
@@ -135,6 +141,8 @@ const installing = {
 }
 
 const compiling = {
+  'publint finds nothing': (tarball) => tool('publint', '--strict', tarball),
+  'attw resolves the types of every entry': (tarball) => tool('attw', tarball, '--exclude-entrypoints', 'internal/lmdb'),
   'TypeScript knows it in Node': async () => {
     for (const extension of ['mts', 'cts']) copyFileSync(join(consumer, 'typed.ts'), join(consumer, `typed.${extension}`))
     const files = Object.keys(entries).flatMap((entry) => [writeTypes(entry, 'mts'), writeTypes(entry, 'cts')])
@@ -225,11 +233,14 @@ const using = {
   },
 }
 
-/** The conformance suites in it have time limits, and a browser that starts needs both cores. */
-const alone = {
-  // These two run the compiler in this process, which would hold up the timers of other checks.
+/** These run the compiler in this process, which would hold up the timers of other checks. */
+const compilingHere = {
   'a program with `declaration` can export every result': () => refuseAny(unexportable(consumer)),
   'the compiler names the wrong field of a scan': () => refuseAny(unhelpfulErrors(consumer)),
+}
+
+/** The conformance suites in it have time limits, and a browser that starts needs both cores. */
+const alone = {
   'Chromium runs the page of Vite, and its simulation of a seed is the history that Node’s is': async () => {
     const browser = chromium()
     if (browser === undefined && process.env.CI === undefined) return { leftOut: 'there is none here; on Debian: apt-get install chromium' }
@@ -250,10 +261,11 @@ try {
   }
   await inTurn(installing)
   // Side by side, because most checks use one core.
-  const rows = await Promise.allSettled([inTurn(compiling), inTurn(using)])
+  const rows = await Promise.allSettled([hasDeclarations && inTurn(compiling), hasPrograms && inTurn(using)])
   const failed = rows.filter(({ status }) => status === 'rejected')
   if (failed.length > 0) throw new Error(failed.map(({ reason }) => textOf(reason)).join('\n'))
-  await inTurn(alone)
+  if (hasDeclarations) await inTurn(compilingHere)
+  if (hasPrograms) await inTurn(alone)
 } catch (error) {
   console.error(textOf(error))
   process.exitCode = 1

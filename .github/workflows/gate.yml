@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         phases:
-          - lint types site simulation alerts
+          - lint types site simulation alerts declarations
           - quick computing
           - waiting
           - loads

@@ -78,14 +78,14 @@ export const killAll = (): Promise<unknown> => {
  */
 export const patient = { RXRAFT_HEARTBEAT_MS: '250', RXRAFT_ELECTION_TIMEOUT_MS: '2000-3000' }
 
+const inherited = { PATH: process.env['PATH'] ?? '', NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] }
+
 /** Starts `rxraft` in `cwd`. Its only configuration is `env`. `program` is the command of another build. */
 export const start = (
   args: ReadonlyArray<string>,
   { cwd, env = {}, program = bin }: { readonly cwd: string; readonly env?: NodeJS.ProcessEnv; readonly program?: string },
 ): Running =>
-  new Running(
-    spawn(process.execPath, [program, ...args], { cwd, env: { PATH: process.env['PATH'] ?? '', ...env }, stdio: ['pipe', 'pipe', 'pipe'] }),
-  )
+  new Running(spawn(process.execPath, [program, ...args], { cwd, env: { ...inherited, ...env }, stdio: ['pipe', 'pipe', 'pipe'] }))
 
 /** Runs `rxraft` to its end. */
 export const run = (args: ReadonlyArray<string>, options: Parameters<typeof start>[1] & { readonly stdin?: string }): Promise<Ran> => {
