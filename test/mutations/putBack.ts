@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { type Mutation, patchedFiles } from './mutation.js'
 
 /** The find of a check. */
@@ -40,11 +40,11 @@ export interface Limits {
 /** Gives the bundler `texts` in place of the files at their paths. */
 const replacing = (texts: ReadonlyMap<string, string>): Plugin => ({
   name: 'mistake',
-  setup: (bundler) =>
-    bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const contents = texts.get(path)
-      return contents === undefined ? null : { contents, loader: 'ts' }
-    }),
+  // A narrow filter spares the bundler a call for each of the other files.
+  setup: (bundler) => {
+    for (const [file, contents] of texts)
+      bundler.onLoad({ filter: new RegExp(`${basename(file)}$`) }, ({ path }) => (path === file ? { contents, loader: 'ts' } : null))
+  },
 })
 
 /**

@@ -52,7 +52,7 @@ export const runAll = async (
       toArray(),
     ),
   )
-  const control = mutations.size === 0 ? unchosen : await controlOf(mutations, results, limits)
+  const control = mutations.size === 0 ? unchosen : await controlOf(mutations, results, limits, jobs)
   const none = control.caught.length === 0 ? 'nothing found' : shown(control.caught)
   tell(`nothing put back, histories: ${JSON.stringify(control.histories)}: ${control.error ?? none}`)
   const caught = results.filter((result) => result.caught.length > 0).length
@@ -88,6 +88,7 @@ const controlOf = async (
   mutations: ReadonlyMap<string, Mutation>,
   results: ReadonlyArray<MutationResult>,
   limits: Limits,
+  jobs: number,
 ): Promise<Control> => {
   const { seconds, timeoutMs } = limits
   const used = scenarios.filter(({ name }) => [...mutations.values()].some((mutation) => mutation.scenarios.includes(name)))
@@ -97,8 +98,11 @@ const controlOf = async (
   try {
     const names = used.map(({ name }) => name)
     const limitsOfControl = { ...limits, seedsOf, seconds: 3 * seconds, timeoutMs: (3 + names.length) * timeoutMs, quick: false }
-    const outcome = await putBack({ patch: [], scenarios: names }, limitsOfControl)
-    return { ...outcome, error: outcome.caught.length > 0 ? null : shortfall(outcome.histories, needed) }
+    const shares = Array.from({ length: jobs }, (_, job) => names.filter((_name, index) => index % jobs === job))
+    const outcomes = await Promise.all(shares.map((share) => putBack({ patch: [], scenarios: share }, limitsOfControl)))
+    const caught = outcomes.flatMap((outcome) => outcome.caught)
+    const histories = Object.fromEntries(outcomes.flatMap((outcome) => Object.entries(outcome.histories)))
+    return { caught, histories, error: caught.length > 0 ? null : shortfall(histories, needed) }
   } catch (error) {
     return { caught: [], histories: {}, error: messageOf(error) }
   }
