@@ -80,10 +80,13 @@ export const handingOver =
       return merge(afterFailover$, whileUnwell$).pipe(distinctUntilChanged())
     })
 
-/** Emits when a follower gives up on its leader. A leader that hands back causes no pre-vote. */
+/**
+ * Emits when a follower gives up on its leader. A leader that hands back causes no pre-vote. If the leader's process
+ * has ended, the follower asks for pre-votes without becoming a pre-candidate.
+ */
 const lostLeaders = (milestone$: Observable<Server>): Observable<unknown> =>
   milestone$.pipe(
-    map((server) => ({ role: server.role._tag, leader: leaderOf(server) })),
+    map((server) => ({ role: server.role._tag, leader: leaderOf(server), hasLeaderEnded: server.counters.leaderEndedAt !== null })),
     pairwise(),
-    filter(([before, now]) => before.role === 'Follower' && before.leader !== null && now.role === 'PreCandidate'),
+    filter(([before, now]) => before.role === 'Follower' && before.leader !== null && (now.role === 'PreCandidate' || now.hasLeaderEnded)),
   )
