@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
+import { produce } from 'immer'
 import { EMPTY, map, shareReplay, Subject, switchMap, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { type Condition, ranks } from '../src/raft/conditions.js'
@@ -12,9 +13,16 @@ const answeredBy = (server: Server, from: NodeId): Server =>
   after(server, received(appendEntriesReply({ from, term: 1, re: progress(server, from).inflight[0]!.seq, success: true })))
 const following = after(follower({ T: 1, settings: { preVote: true } }), received(appendEntries({ term: 1 })))
 
-/** `L`: n1 leads. `l`: only n2 has answered it so far. `f`: it follows. `p`: it has lost its leader. */
+const leading = [n2, n3].reduce(answeredBy, leader())
+
+/**
+ * `L`: n1 leads. `l`: only n2 has answered it so far. `S`: it leads, and n2 is silent.
+ * `f`: it follows. `p`: its leader has timed out. `e`: its leader's process has ended.
+ */
 const states = {
-  L: [n2, n3].reduce(answeredBy, leader()),
+  L: leading,
+  S: produce(leading, (draft) => void Object.assign(progress(draft, n2), { silentHeartbeats: 3 })),
+  e: produce(follower({ T: 1 }), ({ counters }) => void (counters.leaderEndedAt = 0)),
   l: answeredBy(leader(), n2),
   f: following,
   p: after(following, timeout(following.counters.electionTimer)),
@@ -109,10 +117,18 @@ describe('if the lead comes back', () => {
   it('those of any other leader up to thirty', () =>
     expectRows({ has: 'm', state: 'L', transfers: 'j 999ms j 1999ms j 3999ms j 7999ms j 15999ms j 29999ms j' }, {}, '^ 62s !'))
 
-  it('because the successor was lost, there is no pause', () =>
+  it.each(['p', 'e'])('because the leader was lost, there is no pause: %s', (sign) =>
     expectRows({
       has: '      m------------',
-      state: '    L-f-L-f-p-L-f',
+      state: `    L-f-L-f-${sign}-L-f`,
       transfers: 'j---------j--',
+    }),
+  )
+
+  it('the silence of the last successor ends the pause, but not the next one', () =>
+    expectRows({
+      has: '      o------------',
+      state: '    L-f-L-S-f-S--',
+      transfers: 'j-----j------',
     }))
 })

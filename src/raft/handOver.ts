@@ -1,7 +1,7 @@
 import { type Condition, meaningOf, meanings, ranks } from './conditions.js'
 import type { NodeId } from './ids.js'
 import { leads, type Server } from './state/server.js'
-import { awaitsAnswers, type Fitness, type Successor, successorsOf } from './successors.js'
+import { awaitsAnswers, type Fitness, isGone, type Successor, successorsOf } from './successors.js'
 
 /*
  * Not in the thesis: a leader that is unwell hands over (§3.10) to a voter of a strictly better rank, so the lead comes
@@ -73,7 +73,10 @@ export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now
   if (best === undefined) return { _tag: 'Stay' }
 
   const isPauseOver = now >= attempts.endedAt + pauseMs(tried.length, isUnable)
-  const isDue = isPauseOver || (isUrgent && !tried.includes(best.id))
+  // A failover must not wait for a pause.
+  const last = tried.at(-1)
+  const isFailover = last !== undefined && isGone(server, last)
+  const isDue = isPauseOver || isFailover || (isUrgent && !tried.includes(best.id))
   return isDue ? { _tag: 'HandOver', to: best.id, drainsJobs: !isUrgent } : { _tag: 'Wait' }
 }
 

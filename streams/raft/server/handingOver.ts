@@ -72,7 +72,7 @@ export const handingOver =
         distinctUntilChanged(),
         switchMap((shouldYield) => (shouldYield ? yieldLead(scheduler.now()) : of(false))),
       )
-      // A failover must not wait for a pause.
+      // `decideHandOver` sees a failover only by the last successor's silence. A follower can see it sooner.
       const afterFailover$ = lostLeaders(milestone$).pipe(
         tap(() => (attempts = noAttempts)),
         ignoreElements(),

@@ -31,12 +31,3 @@ describe('replicas that look after themselves', () => {
     expect(reportedAt).toEqual([5_000])
   })
 })
-
-describe('a leader that lacks a slice', () => {
-  it.each([
-    { sign: 'a timeout', seed: 47 },
-    { sign: 'a closed connection', seed: 48 },
-  ])('hands over at once if $sign shows that its successor has crashed', async ({ seed }) => {
-    expect(await playByHand(seed, rules['a leader that lacks a slice hands over at once if its successor has crashed']!)).toBeNull()
-  })
-})

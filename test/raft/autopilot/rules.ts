@@ -712,6 +712,20 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     kill(cluster.leader()!)
     await cluster.wait(750)
     match([...leaders.values()].join(' '), /b1 n\d b1 n\d$/)
+
+    // The next successor wins, and crashes before any replica has heard of that.
+    const { passes } = cluster
+    const last = cluster.leader()!
+    const term = last.server!.currentTerm
+    leaders.clear()
+    cluster.passes = (from, to, message) =>
+      passes(from, to, message) && (message?._tag !== 'AppendEntries' || from.id === 'b1' || message.term <= term)
+    storeOf(last).raft.transferLeadership('b1')
+    ok(await cluster.until(() => leaders.has(term + 2)))
+    kill(cluster.machines.find(({ id }) => id === leaders.get(term + 2))!)
+    cluster.passes = passes
+    await cluster.wait(1_500)
+    match([...leaders.values()].join(' '), /b1 n\d b1 n\d$/)
   },
 
   'a follower catches up after one snapshot, though the next ones are due': async (cluster) => {
