@@ -7,22 +7,37 @@ import type { NodeId } from '../src/raft/ids.js'
 import type { Server } from '../src/raft/state/server.js'
 import { fit, type Fitness } from '../src/raft/successors.js'
 import { handingOver } from '../streams/raft/server/handingOver.js'
-import { after, appendEntries, appendEntriesReply, follower, leader, n2, n3, progress, received, timeout } from '../test/raft/servers.js'
+import {
+  after,
+  appendEntries,
+  appendEntriesReply,
+  follower,
+  leader,
+  n2,
+  n3,
+  progress,
+  received,
+  timeout,
+  timeoutNow,
+} from '../test/raft/servers.js'
 
 const answeredBy = (server: Server, from: NodeId): Server =>
   after(server, received(appendEntriesReply({ from, term: 1, re: progress(server, from).inflight[0]!.seq, success: true })))
 const following = after(follower({ T: 1, settings: { preVote: true } }), received(appendEntries({ term: 1 })))
-
+const standing = after(following, received(timeoutNow({ term: 1 })))
 const leading = [n2, n3].reduce(answeredBy, leader())
 
 /**
  * `L`: n1 leads. `l`: only n2 has answered it so far. `S`: it leads, and n2 is silent.
- * `f`: it follows. `p`: its leader has timed out. `e`: its leader's process has ended.
+ * `f`: it follows. `p`: its leader has timed out. `t`: it is in another candidate's term.
+ * `c`: it is a candidate. `e`: it is a candidate, and its leader's process has ended.
  */
 const states = {
   L: leading,
   S: produce(leading, (draft) => void Object.assign(progress(draft, n2), { silentHeartbeats: 3 })),
-  e: produce(follower({ T: 1 }), ({ counters }) => void (counters.leaderEndedAt = 0)),
+  t: follower({ T: 2 }),
+  c: standing,
+  e: produce(standing, ({ counters }) => void (counters.leaderEndedAt = 0)),
   l: answeredBy(leader(), n2),
   f: following,
   p: after(following, timeout(following.counters.electionTimer)),
@@ -117,18 +132,21 @@ describe('if the lead comes back', () => {
   it('those of any other leader up to thirty', () =>
     expectRows({ has: 'm', state: 'L', transfers: 'j 999ms j 1999ms j 3999ms j 7999ms j 15999ms j 29999ms j' }, {}, '^ 62s !'))
 
-  it.each(['p', 'e'])('because the leader was lost, there is no pause: %s', (sign) =>
+  it.each([
+    ['a pre-vote', '-p', '--'],
+    ['the end of its process', '-e', '--'],
+    ['another candidate', 'tp', '--'],
+    ['a timeout without pre-vote', '300ms c', '301ms'],
+  ])('because the leader was lost, there is no pause: %s', (_, sign, time) =>
     expectRows({
-      has: '      m------------',
-      state: `    L-f-L-f-${sign}-L-f`,
-      transfers: 'j---------j--',
+      has: '      m',
+      state: `    L-f-L-f ${sign} -L-f`,
+      transfers: `j------ ${time} -j--`,
     }),
   )
 
-  it('the silence of the last successor ends the pause, but not the next one', () =>
-    expectRows({
-      has: '      o------------',
-      state: '    L-f-L-S-f-S--',
-      transfers: 'j-----j------',
-    }))
+  it('from a leader that is still heard, the pause stays', () => expectRows({ has: 'm', state: 'L-f-c-L', transfers: 'j' }))
+
+  it('the pause ends once, when the last successor has been silent for the longest election timeout', () =>
+    expectRows({ has: 'o', state: 'L-t-S', transfers: 'j--- 600ms j' }))
 })

@@ -1,7 +1,8 @@
 import { type Condition, meaningOf, meanings, ranks } from './conditions.js'
 import type { NodeId } from './ids.js'
+import { isSilent } from './rules/checkQuorum.js'
 import { leads, type Server } from './state/server.js'
-import { awaitsAnswers, type Fitness, isGone, type Successor, successorsOf } from './successors.js'
+import { awaitsAnswers, type Fitness, type Successor, successorsOf } from './successors.js'
 
 /*
  * Not in the thesis: a leader that is unwell hands over (§3.10) to a voter of a strictly better rank, so the lead comes
@@ -73,9 +74,9 @@ export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now
   if (best === undefined) return { _tag: 'Stay' }
 
   const isPauseOver = now >= attempts.endedAt + pauseMs(tried.length, isUnable)
-  // A failover must not wait for a pause.
-  const last = tried.at(-1)
-  const isFailover = last !== undefined && isGone(server, last)
+  // A failover must not wait for a pause. A shorter silence may come from a slow link.
+  const last = server.role.followers.find(({ id }) => id === tried.at(-1))
+  const isFailover = last !== undefined && isSilent(last) && now - last.heardAt > server.settings.electionTimeoutMs.max
   const isDue = isPauseOver || isFailover || (isUrgent && !tried.includes(best.id))
   return isDue ? { _tag: 'HandOver', to: best.id, drainsJobs: !isUrgent } : { _tag: 'Wait' }
 }

@@ -32,9 +32,6 @@ const answeringVoters = (server: Server): ReadonlyArray<Progress> => {
   return answering(server).filter(({ id }) => voters.includes(id))
 }
 
-/** True if the leader counts `id` as down, or `id` is not a voter any more. */
-export const isGone = (server: Server, id: NodeId): boolean => !answeringVoters(server).some((voter) => voter.id === id)
-
 /** A follower reports before it answers. So until its first answer in this term, it only seems to be fit. */
 const hasAnswered = ({ answered }: Progress): boolean => answered.seq > 0
 

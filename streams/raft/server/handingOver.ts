@@ -21,6 +21,7 @@ import {
 import type { Condition } from '../../../src/raft/conditions.js'
 import { causesAmong, decideHandOver, type HandOverDecision, noAttempts, withAttempt } from '../../../src/raft/handOver.js'
 import type { NodeId } from '../../../src/raft/ids.js'
+import { hearsLeader } from '../../../src/raft/rules/checkQuorum.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import type { Fitness } from '../../../src/raft/successors.js'
 
@@ -72,8 +73,8 @@ export const handingOver =
         distinctUntilChanged(),
         switchMap((shouldYield) => (shouldYield ? yieldLead(scheduler.now()) : of(false))),
       )
-      // `decideHandOver` sees a failover only by the last successor's silence. A follower can see it sooner.
-      const afterFailover$ = lostLeaders(milestone$).pipe(
+      // A failover must not wait for a pause. `decideHandOver` covers a successor that was never heard as the leader.
+      const afterFailover$ = lostLeaders(milestone$, scheduler).pipe(
         tap(() => (attempts = noAttempts)),
         ignoreElements(),
       )
@@ -81,12 +82,13 @@ export const handingOver =
     })
 
 /**
- * Emits when a follower gives up on its leader. A leader that hands back causes no pre-vote. If the leader's process
- * has ended, the follower asks for pre-votes without becoming a pre-candidate.
+ * Emits when a server that has followed a leader first seeks votes, unless it still hears that leader, which then has
+ * handed back. The terms of other candidates may pass in between.
  */
-const lostLeaders = (milestone$: Observable<Server>): Observable<unknown> =>
+const lostLeaders = (milestone$: Observable<Server>, scheduler: SchedulerLike): Observable<unknown> =>
   milestone$.pipe(
-    map((server) => ({ role: server.role._tag, leader: leaderOf(server), hasLeaderEnded: server.counters.leaderEndedAt !== null })),
+    filter((server) => server.role._tag !== 'Follower' || leaderOf(server) !== null),
+    map((server) => ({ role: server.role._tag, hears: hearsLeader(server, scheduler.now()) })),
     pairwise(),
-    filter(([before, now]) => before.role === 'Follower' && before.leader !== null && (now.role === 'PreCandidate' || now.hasLeaderEnded)),
+    filter(([before, now]) => before.role === 'Follower' && (now.role === 'PreCandidate' || (now.role === 'Candidate' && !now.hears))),
   )

@@ -31,3 +31,9 @@ describe('replicas that look after themselves', () => {
     expect(reportedAt).toEqual([5_000])
   })
 })
+
+describe('a leader that lacks a slice', () => {
+  it.each([47, 48])('hands over at once if its successor has crashed, with seed %i', async (seed) => {
+    expect(await playByHand(seed, rules['a leader that lacks a slice hands over at once if its successor has crashed']!)).toBeNull()
+  })
+})
