@@ -709,7 +709,9 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     cluster.passes = (from, _, message) => message?._tag !== 'PreVote' || from?.id === 'b1'
     storeOf(cluster.leader()!).raft.transferLeadership('b1')
     await cluster.wait(150)
-    kill(cluster.leader()!)
+    const successor = cluster.leader()!
+    kill(successor)
+    start(successor) // So its silence cannot end the pause.
     await cluster.wait(750)
     match([...leaders.values()].join(' '), /b1 n\d b1 n\d$/)
 
