@@ -133,20 +133,24 @@ describe('if the lead comes back', () => {
     expectRows({ has: 'm', state: 'L', transfers: 'j 999ms j 1999ms j 3999ms j 7999ms j 15999ms j 29999ms j' }, {}, '^ 62s !'))
 
   it.each([
-    ['a pre-vote', '-p', '--'],
-    ['the end of its process', '-e', '--'],
-    ['another candidate', 'tp', '--'],
-    ['a timeout without pre-vote', '300ms c', '301ms'],
-  ])('because the leader was lost, there is no pause: %s', (_, sign, time) =>
-    expectRows({
-      has: '      m',
-      state: `    L-f-L-f ${sign} -L-f`,
-      transfers: `j------ ${time} -j--`,
-    }),
-  )
+    ['a pre-vote', 'L-f-L-f--p-L-f'],
+    ['the end of its process', 'L-f-L-f--e-L-f'],
+    ['another candidate', 'L-f-L-ft-p-L--'],
+  ])('because the leader was lost, there is no pause: %s', (_, state) => expectRows({ has: 'm--', state, transfers: 'j----------j' }))
 
-  it('from a leader that is still heard, the pause stays', () => expectRows({ has: 'm', state: 'L-f-c-L', transfers: 'j' }))
+  it('after a timeout without pre-vote, there is no pause', () =>
+    expectRows({
+      has: '      m----',
+      state: '    L--f- 300ms c-L',
+      transfers: 'j---- 300ms --j',
+    }))
+
+  it('from a leader that is still heard, the pause stays', () => expectRows({ has: 'm', state: 'L--f-c-L', transfers: 'j' }))
 
   it('the pause ends once, when the last successor has been silent for the longest election timeout', () =>
-    expectRows({ has: 'o', state: 'L-t-S', transfers: 'j--- 600ms j' }))
+    expectRows({
+      has: '      o----',
+      state: '    Lt--S',
+      transfers: 'j--- 600ms j',
+    }))
 })
