@@ -65,6 +65,15 @@ describe('the report of a run', () => {
     aControl,
   )
 
+  it(
+    'has the histories without a mistake, also if their time limit is longer than a timer can wait',
+    async () => {
+      const report = await runAll(new Map([['nothing', nothing]]), { ...quick, timeoutMs: 2 ** 30 }, () => undefined)
+      expect(report.control).toEqual({ store: 2 })
+    },
+    aControl,
+  )
+
   it('has an error if fewer histories ran without a mistake than with one', () => {
     expect(shortfall({ store: 7, disk: 3 }, { store: 7, disk: 3 })).toBeNull()
     expect(shortfall({ store: 6 }, { store: 7, disk: 3 })).toBe(

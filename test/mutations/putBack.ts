@@ -86,8 +86,11 @@ export const putBack = async (
 /** Node's exit code when nothing is left to do and a promise is still awaited. It prints nothing. */
 const unsettled = 13
 
+/** About 25 days. `setTimeout` fires at once if its delay is longer. */
+const maxTimeoutMs = 2 ** 31 - 1
+
 const found = async (child: ReturnType<typeof spawn>, timeoutMs: number): Promise<Outcome> => {
-  const deadline = setTimeout(() => child.kill('SIGKILL'), timeoutMs)
+  const deadline = setTimeout(() => child.kill('SIGKILL'), Math.min(timeoutMs, maxTimeoutMs))
   let out = ''
   let err = ''
   child.stdout!.on('data', (bytes: Buffer) => (out += bytes.toString()))
