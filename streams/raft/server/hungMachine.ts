@@ -20,7 +20,7 @@ import type { Condition } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
-import { versionOf } from '../../../src/raft/state/configuration.js'
+import { versionOf, voterSets } from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
@@ -30,13 +30,13 @@ import type { Warn } from './warnings.js'
 
 /*
  * Not in the paper: a leader whose state machine hangs still sends heartbeats, so no election replaces it. It must not
- * simply step down, because the same entry may hang every server. So it sends its lastApplied to a follower, which
+ * simply step down, because the same entry may hang every server. So it sends its lastApplied to a voter, which
  * returns that notice only if it has applied more.
  *
  *   checks    -c-c-c-c-c-c-c---     lastApplied has not moved
  *   condition -----h-----------
  *   warning   -----------w-----
- *   notices   -----------2-3---     to one follower after the other, since some cannot take over
+ *   notices   -----------2-3---     to one voter after the other, since some cannot take over
  *   transfer  --------------3--     n3 has returned its notice
  */
 
@@ -72,8 +72,9 @@ export const watchHungMachine = (
     const server = latest$.value!
     if (check === checksBefore.condition) hung$.next(server.lastApplied)
     if (check === checksBefore.warning) warn(warningOf(server.lastApplied))
-    if (check < checksBefore.warning || !leads(server) || server.role.followers.length === 0) return
-    send(server, server.role.followers[check % server.role.followers.length]!.id, server.lastApplied)
+    if (check < checksBefore.warning || !leads(server)) return
+    const voters = server.role.followers.filter(({ id }) => voterSets(server.log.configuration).flat().includes(id))
+    if (voters.length > 0) send(server, voters[check % voters.length]!.id, server.lastApplied)
   }
   const whileHungAfter = (index: number): Observable<Condition | null> =>
     successor$.pipe(

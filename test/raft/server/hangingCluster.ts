@@ -20,7 +20,7 @@ export const hangingCluster = (
     const parts = { id, network: network.join(id), storage: memoryStorage(ids), scheduler, codec: utf8, stateMachine }
     const warn = (message: string) => warnings.push(`${id}: ${message}`)
     const server = createWiredRaft<string, null>(
-      { ...parts, random: () => 0, electionPriority: 100 - 50 * i, ...optionsOf(parts) },
+      { ...parts, random: () => 0, electionPriority: Math.max(0, 100 - 50 * i), ...optionsOf(parts) },
       { warn },
     )
     server.role$.subscribe((role) => role === 'Leader' && leaders.push(id))

@@ -54,6 +54,18 @@ describe('a state machine that has stopped answering', () => {
     expect(leaders).toEqual(['n1', successor])
   })
 
+  it('loses no time with learners, which cannot take over', () => {
+    const learners = ['n3', 'n4', 'n5', 'n6', 'n7', 'n8']
+    const { propose, pass, leaders, servers } = hangingCluster(hangsAt('n1'), undefined, ['n1', 'n2', 'n9', ...learners])
+    for (const learner of learners) {
+      servers[0]!.changeMembership({ demote: [learner] })
+      pass(1_000)
+    }
+    propose('hang')
+    pass(31_000)
+    expect(leaders).toEqual(['n1', expect.stringMatching(/n2|n9/)])
+  })
+
   it('sends no notice over a network that does not carry it', () => {
     const { propose, pass, leaders, warnings } = hangingCluster(hangsAt('n1'), ({ network }) => ({
       network: (...args) => network(...args),
