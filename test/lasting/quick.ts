@@ -22,4 +22,5 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'store largeCommands',
   'scan thinSnapshot',
   'scan longRoundTrip',
+  'scan refusingCodec@lower refusingCodec@higher',
 ].map(sceneNamed)

@@ -64,7 +64,7 @@ export const toleranceAt = (state: AutopilotState): number | null => {
   if (!isInOffice(state)) return null
   const counted = connectedAmong(votersAt(state).filter(({ stores, isStalled }) => stores && !isStalled))
   const spareVotes = failureTolerance(voterSets(state.server.log.configuration), (id) => counted.some((voter) => voter.id === id))
-  const spareLeaders = counted.filter(({ rank }) => rank < ranks.unable).length - 1
+  const spareLeaders = counted.filter(({ rank }) => rank < ranks.yielding).length - 1
   return Math.max(0, Math.min(spareVotes, spareLeaders))
 }
 

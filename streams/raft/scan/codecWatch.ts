@@ -2,8 +2,11 @@ import {
   BehaviorSubject,
   distinctUntilChanged,
   EMPTY,
+  filter,
+  interval,
   map,
   type Observable,
+  pairwise,
   type SchedulerLike,
   type Subscription,
   switchMap,
@@ -12,7 +15,8 @@ import {
 import type { Condition } from '../../../src/raft/conditions.js'
 import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import type { Message } from '../../../src/raft/messages.js'
-import { leads, type Server } from '../../../src/raft/state/server.js'
+import { voterSets } from '../../../src/raft/state/configuration.js'
+import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { type CodecFit, codecFitOf, lossOf } from '../../../src/scan/codecFit.js'
 import { endOfFormerTerms, endOfPast } from '../../../src/scan/newLeader.js'
 import { noPoll, type PollContext, type PollEvent, type PollResult, reachableVoters, resultOf, stepPoll } from '../../../src/scan/poll.js'
@@ -20,12 +24,15 @@ import type { Replica } from '../../../src/scan/replica.js'
 import { printable } from '../../base/text/printable.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
+import type { Conditions } from '../server/conditions.js'
 import type { RunningScan } from './runningScan.js'
 
 export interface CodecWatchOptions {
   readonly scan: RunningScan
   readonly scheduler: SchedulerLike
   readonly heartbeatMs: number
+  /** Only a replica has them. A server of `createRaft` reports no conditions. */
+  readonly conditions: Conditions | undefined
   /** Lets a leader without `leaderNoop` append a no-op, as a read does. */
   readonly openTerm: () => void
 }
@@ -37,7 +44,7 @@ interface CodecWatchPorts {
   readonly wake: () => void
 }
 
-/** A follower keeps its condition, so that leaders avoid it. It looks rarely, because that encodes the whole state. */
+/** A follower reports its condition, so that leaders avoid it. It looks rarely, because that encodes the state. */
 const heartbeatsPerLook = 40
 
 /** Knows how this server's codec fits the state. While it does not fit, it runs `stepPoll` and has a condition. */
@@ -54,15 +61,17 @@ export class CodecWatch {
     private readonly ports: CodecWatchPorts,
   ) {}
 
-  /** A timer runs only while the server has the condition. */
+  /** A server of `createRaft` has a timer only while it has the condition. */
   run(): Subscription {
-    const { heartbeatMs, scheduler } = this.options
+    const { heartbeatMs, scheduler, scan, conditions } = this.options
     const tick$ = this.present$.pipe(
       map((condition) => condition !== null),
       distinctUntilChanged(),
       switchMap((isUnfit) => (isUnfit ? timer(0, heartbeatMs, scheduler) : EMPTY)),
     )
-    return tick$.subscribe((count) => this.tick(count))
+    const running = tick$.subscribe((count) => this.tick(count))
+    if (conditions !== undefined && !scan.code.isJson) running.add(this.looksOfFollower().subscribe(() => this.look(scan.replica)))
+    return running
   }
 
   /** Each state passes the codec only once, because a default of a schema may be random. */
@@ -104,6 +113,19 @@ export class CodecWatch {
     return true
   }
 
+  /**
+   * Emits when a follower should look unasked. Otherwise it would only decode, and count as a spare leader whatever its
+   * codec writes. A replay may pass states of a former shape, so it first applies what was committed an interval ago.
+   */
+  private looksOfFollower(): Observable<unknown> {
+    const { scan, heartbeatMs, scheduler } = this.options
+    return interval(heartbeatsPerLook * heartbeatMs, scheduler).pipe(
+      map(() => committedAtVoter(this.ports.server())),
+      pairwise(),
+      filter(([before, now]) => before !== null && now !== null && scan.index >= before),
+    )
+  }
+
   private tick(count: number): void {
     const { scan } = this.options
     const server = this.ports.server()
@@ -132,6 +154,12 @@ export class CodecWatch {
   private contextOf(server: Server): PollContext {
     return { server, now: this.options.scheduler.now(), heartbeatMs: this.options.heartbeatMs }
   }
+}
+
+/** The last committed command of a voter that follows a leader, or else null. A learner never writes the state. */
+const committedAtVoter = (server: Server | null): number | null => {
+  if (server === null || leads(server) || leaderOf(server) === null) return null
+  return voterSets(server.log.configuration).flat().includes(server.id) ? endOfPast(server, server.commitIndex) : null
 }
 
 /** A server that cannot even decode the state has the condition `Unreadable` instead. */

@@ -141,6 +141,80 @@ describe.each([
   })
 })
 
+describe('a follower that no leader asks about its codec', () => {
+  const refusing = withZod(z.looseObject({ plan: z.literal('free') }))
+  /** The leader n1 keeps its wide codec, and n3 restarts with `options`. */
+  const withFollower = (options: object, create?: Create) => {
+    const cluster = clusterWithAnn()
+    const conditions = new Conditions()
+    cluster.start(2, options, create ?? asReplica(conditions))
+    return { ...cluster, tags: () => conditions.all.map(({ _tag }) => _tag) }
+  }
+
+  it.each([
+    ['RefusingCodec', refusing],
+    ['ErasingCodec', narrow],
+  ])('notices %s by itself, until the state fits', (tag, options) => {
+    const { run, send, tags, leader } = withFollower(options)
+    run(8_100)
+    expect([leader()?.id, tags()]).toEqual(['n1', [tag]])
+    send(0, [{ ann: bob }], 4_100)
+    expect(tags()).toEqual([])
+  })
+
+  it('notices a later state that does not fit, while commands go on', () => {
+    const { run, send, tags } = withFollower(withZod(z.looseObject({ plan: z.enum(['free', 'gold']) })))
+    run(20_000)
+    expect(tags()).toEqual([])
+    send(0, [{ eve: { plan: 'silver' } }])
+    for (let n = 0; n < 250; n++) send(0, [{ bob: { ...bob, n } }], 20)
+    expect(tags()).toEqual(['RefusingCodec'])
+  })
+
+  it('encodes a state that does not change only once', () => {
+    const plain = json()
+    let encodings = 0
+    const { run } = withFollower(release({ ...plain, encode: (state: unknown) => (encodings++, plain.encode(state)) }))
+    run(3_000)
+    encodings = 0
+    run(60_000)
+    expect(encodings).toBe(1)
+  })
+
+  it('does not judge an outdated state while it hears no leader', () => {
+    const { run, network, tags } = withFollower(narrow)
+    run(1_000)
+    for (const other of ['n1', 'n2']) network.cut('n3', other)
+    run(30_000)
+    expect(tags()).toEqual([])
+  })
+
+  it('does not judge the states that a slow replay passes', () => {
+    const { start, send, run, block, warnings, values } = clusterWithAnn()
+    for (let n = 0; n < 300; n++) send(0, [{ bob: { plan: String(n) } }], 20)
+    send(0, [{ ann: bob, bob }])
+    const plain = json(z.object({ users: z.record(z.string(), z.object({ plan: z.string() })) }))
+    start(2, release({ ...plain, decode: (data: Uint8Array) => (block(2, 50), plain.decode(data)) }), asReplica())
+    run(10_000)
+    expect(values()[2]).toMatchObject({ users: { ann } })
+    run(30_000)
+    expect([values()[2], warnings]).toEqual([{ users: { ann: bob, bob } }, []])
+  })
+
+  it('may have a narrower codec as a learner', () => {
+    const { run, leader, tags } = withFollower(narrow)
+    const change = leader()!.changeMembership({ demote: ['n3'] })
+    run(30_000)
+    expect([now(change)?._tag, tags()]).toEqual(['Committed', []])
+  })
+
+  it('does not check with `createRaft`, which reports no conditions', () => {
+    const { run, warnings } = withFollower(narrow, thisRelease)
+    run(30_000)
+    expect(warnings).toEqual([])
+  })
+})
+
 it('the next command stores one run of the defaults of a schema', () => {
   const { deploy, send, values } = clusterWithAnn()
   let serial = 0
