@@ -50,7 +50,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
     ],
     examples: ['rxraft transfer --to n2', 'rxraft transfer --json', 'rxraft transfer --replicas 10.0.0.1:7501   # openStore or openRaft'],
     settings: [...ofGroup, ...ofReplicas],
-    options: [['--to <ID>', 'the new leader (default: the server with the longest log)']],
+    options: [['--to <ID>', 'the new leader (default: the fittest voter that has the log)']],
     endsWithout: ['stdout'],
     load: async () => (await import('../commands/transfer.js')).transfer,
     loadForReplicas: async () => (await import('../replicas/transfer.js')).transfer,

@@ -21,7 +21,8 @@ type AnyStore = Pick<Store<unknown>, 'id' | 'activate' | 'getVersion' | 'size' |
 
 /** The requests that a replica of `openStore` answers. */
 export const storeAnswers = (replica: Administered, store: AnyStore): Answers => {
-  const { replica$, isStopped$, rootReducer } = internalsOfStore(store)
+  const internals = internalsOfStore(store)
+  const { replica$, isStopped$ } = internals
   const outvoted = (): Ending | null =>
     isStopped$.value ? elsewhere('Unavailable', `The state of ${store.id} differs from that of the majority: see \`rxraft status\`.`) : null
   const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? outvoted()
@@ -29,12 +30,12 @@ export const storeAnswers = (replica: Administered, store: AnyStore): Answers =>
     ...raftAnswers(replica, () => ({ ...store.size(), hashAlarm: present(store.hashAlarm$)?.message ?? null })),
     State: async (request, { write }) => (request.isStale ? outvoted() : await unfit()) ?? showState(replica$.value, request, write),
     Follow: async (request, caller) =>
-      unknownType(rootReducer, request.prefix, (type) => type.startsWith(request.prefix)) ??
+      unknownType(internals, request.prefix, (type) => type.startsWith(request.prefix)) ??
       (await unfit()) ??
       follow({ replica$, unfit, scheduler: replica.scheduler }, request, caller),
     Activate: async (request, caller) => (await unfit()) ?? activate(store, request, caller),
     Dispatch: async (request, caller) =>
-      unknownType(rootReducer, request.type, (type) => type === request.type) ?? (await unfit()) ?? dispatch(store, request, caller),
+      unknownType(internals, request.type, (type) => type === request.type) ?? (await unfit()) ?? dispatch(store, request, caller),
   }
 }
 

@@ -9,6 +9,8 @@ import { box, peersAt, Site, start, until } from './site.js'
 const site = new Site()
 afterAll(() => site.close())
 
+const bell = slice({ name: 'bell', initial: 0, reducers: (reducer) => ({ rung: reducer((count) => count + 1) }) })
+
 /** A replica with one booking and the default log, whose migration has failed. */
 const failedAt = async (migrate: Migration) => {
   const { id, data } = site.optionsOf('n1')
@@ -42,11 +44,29 @@ it('the text of an error forges no line of a log, and steers no terminal', async
 
 it('the command line says what is wrong with a mistyped command', async () => {
   const peers = peersAt(await freePorts(1))
-  const bell = slice({ name: 'bell', initial: 0, reducers: (reducer) => ({ rung: reducer((count) => count + 1) }) })
   site.opened.push(await openStore({ ...site.optionsOf('n1'), peers, slices: { bell } }))
   const rxraft = (line: string) => start({ RXRAFT_REPLICAS: peers }, line).ended
   for (const line of ['follow rung', 'dispatch bell/run'])
     expect(await rxraft(line)).toMatchObject({ code: 1, message: expect.stringContaining('It has bell/rung.') })
   expect(await rxraft('dispatch bell/rung 1')).toMatchObject({ code: 1, message: 'bell/rung: it takes no payload' })
   expect(await rxraft('dispatch bell/rung')).toMatchObject({ code: 0 })
+}, 60_000)
+
+it('the command line passes over a replica whose code lacks the slice of a command', async () => {
+  const ports = await freePorts(3)
+  const peers = peersAt(ports)
+  const withBell = (id: string) => openStore({ ...site.optionsOf(id), peers, slices: { box, bell } })
+  const [n1, n2, n3] = await Promise.all([site.open('n1', { peers, electionPriority: 0 }), withBell('n2'), withBell('n3')])
+  site.opened.push(n2, n3)
+  await until(() => /n2|n3/.test(n2.health().leader ?? ''))
+  await n2.dispatch(bell.rung()).result()
+  await until(() => Object.hasOwn(n1.getState(), 'bell'))
+
+  expect(await start({ RXRAFT_REPLICAS: peers }, 'dispatch bell/rung').ended).toMatchObject({ code: 0 })
+  for (const line of ['follow bell', 'dispatch bell/rung'])
+    expect(await start({ RXRAFT_REPLICAS: peersAt(ports.slice(0, 1)) }, line).ended).toMatchObject({
+      code: 1,
+      reason: 'InvalidCommand',
+      message: expect.stringContaining('The code of this replica lacks the slice bell.'),
+    })
 }, 60_000)
