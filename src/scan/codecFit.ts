@@ -31,7 +31,9 @@ export const codecFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> =
   try {
     return rewrite(code, replica, value.right)
   } catch (thrown) {
-    return { _tag: 'Refuses', state: withoutLaterFields(code, replica, value.right), why: code.describe(thrown).text }
+    // An `encode` that throws for every state throws for the seed too.
+    const state = either.tryCatch(() => withoutLaterFields(code, replica, value.right), String)
+    return { _tag: 'Refuses', state: either.isRight(state) ? state.right : value.right, why: code.describe(thrown).text }
   }
 }
 

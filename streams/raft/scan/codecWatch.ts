@@ -20,7 +20,7 @@ import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { type CodecFit, codecFitOf, lossOf } from '../../../src/scan/codecFit.js'
 import { endOfFormerTerms, endOfPast } from '../../../src/scan/newLeader.js'
 import { noPoll, type PollContext, type PollEvent, type PollResult, reachableVoters, resultOf, stepPoll } from '../../../src/scan/poll.js'
-import type { Replica } from '../../../src/scan/replica.js'
+import { dataOf, type Replica } from '../../../src/scan/replica.js'
 import { printable } from '../../base/text/printable.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
@@ -46,6 +46,8 @@ interface CodecWatchPorts {
 
 /** A follower reports its condition, so that leaders avoid it. It looks rarely, because that encodes the state. */
 const heartbeatsPerLook = 40
+/** A follower cannot announce slow work. If it blocked for long, a leader that needs its answers would step down. */
+const maxUnaskedBytes = 1024 * 1024
 
 /** Knows how this server's codec fits the state. While it does not fit, it runs `stepPoll` and has a condition. */
 export class CodecWatch {
@@ -55,6 +57,8 @@ export class CodecWatch {
   )
   private seen: { readonly value: Replica['value']; readonly fit: CodecFit } | null = null
   private poll = noPoll
+  /** A follower that catches up has a lower `commitIndex` of its own. */
+  private leaderCommit = Infinity
 
   constructor(
     private readonly options: CodecWatchOptions,
@@ -70,18 +74,15 @@ export class CodecWatch {
       switchMap((isUnfit) => (isUnfit ? timer(0, heartbeatMs, scheduler) : EMPTY)),
     )
     const running = tick$.subscribe((count) => this.tick(count))
-    if (conditions !== undefined && !scan.code.isJson) running.add(this.looksOfFollower().subscribe(() => this.look(scan.replica)))
+    if (conditions !== undefined && !scan.code.isJson) running.add(this.whileUpToDate().subscribe(() => this.lookUnasked(scan.replica)))
     return running
   }
 
   /** Each state passes the codec only once, because a default of a schema may be random. */
   look(replica: Replica): CodecFit {
     if (this.seen?.value === replica.value) return this.seen.fit
-    const fit = codecFitOf(this.options.scan.code, replica)
-    this.seen = { value: replica.value, fit }
     this.poll = noPoll
-    this.publish()
-    return fit
+    return this.judge(replica)
   }
 
   /** True while the leader must not write on the last state that it has looked at. */
@@ -97,6 +98,7 @@ export class CodecWatch {
 
   /** True for the notices of a poll. */
   takes({ message, incarnation = null }: Extract<NetworkEvent, { readonly _tag: 'Received' }>): boolean {
+    if (message._tag === 'AppendEntries') this.leaderCommit = message.leaderCommit
     const notice = noticeIn(message)
     if (notice?._tag !== 'LossWanted' && notice?._tag !== 'Loss') return false
     const { scan } = this.options
@@ -114,16 +116,34 @@ export class CodecWatch {
   }
 
   /**
-   * Emits when a follower should look unasked. Otherwise it would only decode, and count as a spare leader whatever its
-   * codec writes. A replay may pass states of a former shape, so it first applies what was committed an interval ago.
+   * Emits at intervals while this voter follows, and has applied what its leader had committed an interval ago. A
+   * follower that replays or catches up may pass states of a former shape.
    */
-  private looksOfFollower(): Observable<unknown> {
-    const { scan, heartbeatMs, scheduler } = this.options
+  private whileUpToDate(): Observable<unknown> {
+    const { heartbeatMs, scheduler } = this.options
     return interval(heartbeatsPerLook * heartbeatMs, scheduler).pipe(
-      map(() => committedAtVoter(this.ports.server())),
+      map(() => this.leaderCommit),
       pairwise(),
-      filter(([before, now]) => before !== null && now !== null && scan.index >= before),
+      filter(([committed]) => {
+        const server = this.ports.server()
+        return server !== null && followsAsVoter(server) && server.lastApplied >= committed
+      }),
     )
+  }
+
+  /** A follower only decodes. Without this look, it would count as a spare leader whatever its codec writes. */
+  private lookUnasked(replica: Replica): void {
+    if (replica.stored === undefined || dataOf(this.options.scan.code, replica).length > maxUnaskedBytes) return
+    // `encode` may have thrown only for a moment. A stale refusal would keep an erasing leader from handing over.
+    if (this.seen?.value === replica.value && this.seen.fit._tag === 'Refuses') this.judge(replica)
+    else this.look(replica)
+  }
+
+  private judge(replica: Replica): CodecFit {
+    const fit = codecFitOf(this.options.scan.code, replica)
+    this.seen = { value: replica.value, fit }
+    this.publish()
+    return fit
   }
 
   private tick(count: number): void {
@@ -156,11 +176,9 @@ export class CodecWatch {
   }
 }
 
-/** The last committed command of a voter that follows a leader, or else null. A learner never writes the state. */
-const committedAtVoter = (server: Server | null): number | null => {
-  if (server === null || leads(server) || leaderOf(server) === null) return null
-  return voterSets(server.log.configuration).flat().includes(server.id) ? endOfPast(server, server.commitIndex) : null
-}
+/** A learner never writes the state, so it may have a narrower codec on purpose. */
+const followsAsVoter = (server: Server): boolean =>
+  !leads(server) && leaderOf(server) !== null && voterSets(server.log.configuration).flat().includes(server.id)
 
 /** A server that cannot even decode the state has the condition `Unreadable` instead. */
 const conditionOf = (fit: CodecFit): Condition | null => {

@@ -201,6 +201,53 @@ describe('a follower that no leader asks about its codec', () => {
     expect([values()[2], warnings]).toEqual([{ users: { ann: bob, bob } }, []])
   })
 
+  it('does not judge the states that it passes while it catches up', () => {
+    const { deploy, start, send, run, network, servers, warnings, values } = scanCluster()
+    deploy({ ...wide, maxEntriesPerMessage: 1, maxInflightMessages: 2 })
+    send(0, [{ ann }])
+    servers[2]!.kill()
+    for (let n = 0; n < 400; n++) send(0, [{ bob: { plan: String(n) } }], 20)
+    send(0, [{ ann: bob, bob }])
+    network.slow('n1', 'n3', 80)
+    start(2, narrow, asReplica())
+    run(9_000)
+    expect(values()[2]).not.toMatchObject({ users: { bob } })
+    run(60_000)
+    expect([values()[2], warnings]).toEqual([{ users: { ann: bob, bob } }, []])
+  })
+
+  it.each([{}, { isNew: true }])('recovers if its `encode` throws only for a while, beside a seed with %j', (newFields) => {
+    const plain = json()
+    let hasKey = true
+    const encode = (state: unknown) => {
+      if (!hasKey) throw new Error('The key is not available.')
+      return plain.encode(state)
+    }
+    const { deploy, start, send, run } = scanCluster()
+    const conditions = new Conditions()
+    deploy(release(plain, newFields))
+    start(2, release({ ...plain, encode }), asReplica(conditions))
+    send(0, [{ ann }], 1_000)
+    hasKey = false
+    run(8_000)
+    expect(conditions.has('RefusingCodec')).toBe(true)
+    hasKey = true
+    run(4_000)
+    expect(conditions.all).toEqual([])
+  })
+
+  it('does not encode a state of over a MiB, which could block it for too long', () => {
+    const { deploy, start, send, run } = scanCluster()
+    const conditions = new Conditions()
+    deploy(wide)
+    for (const name of ['ann', 'bob', 'eve']) send(0, [{ [name]: { plan: 'x'.repeat(400_000) } }])
+    start(2, refusing, asReplica(conditions))
+    run(20_000)
+    expect(conditions.all).toEqual([])
+    send(0, [{ eve: bob }], 8_000)
+    expect(conditions.has('RefusingCodec')).toBe(true)
+  })
+
   it('may have a narrower codec as a learner', () => {
     const { run, leader, tags } = withFollower(narrow)
     const change = leader()!.changeMembership({ demote: ['n3'] })
