@@ -56,17 +56,21 @@ it('the command line passes over a replica whose code lacks the slice of a comma
   const ports = await freePorts(3)
   const peers = peersAt(ports)
   const withBell = (id: string) => openStore({ ...site.optionsOf(id), peers, slices: { box, bell } })
-  const [n1, n2, n3] = await Promise.all([site.open('n1', { peers, electionPriority: 0 }), withBell('n2'), withBell('n3')])
-  site.opened.push(n2, n3)
+  const withoutBell = openStore({ ...site.optionsOf('n1'), peers, slices: { box }, electionPriority: 0 })
+  const [n1, n2, n3] = await Promise.all([withoutBell, withBell('n2'), withBell('n3')])
+  site.opened.push(n1, n2, n3)
   await until(() => /n2|n3/.test(n2.health().leader ?? ''))
   await n2.dispatch(bell.rung()).result()
   await until(() => Object.hasOwn(n1.getState(), 'bell'))
 
   expect(await start({ RXRAFT_REPLICAS: peers }, 'dispatch bell/rung').ended).toMatchObject({ code: 0 })
-  for (const line of ['follow bell', 'dispatch bell/rung'])
+  expect(await start({ RXRAFT_REPLICAS: peers }, 'dispatch bel/rung').ended).toMatchObject({
+    message: expect.stringContaining('bell/rung'),
+  })
+  for (const line of ['follow bel', 'dispatch bell/rung'])
     expect(await start({ RXRAFT_REPLICAS: peersAt(ports.slice(0, 1)) }, line).ended).toMatchObject({
       code: 1,
       reason: 'InvalidCommand',
-      message: expect.stringContaining('The code of this replica lacks the slice bell.'),
+      message: expect.stringContaining('lacks slices of the state (bell)'),
     })
 }, 60_000)
