@@ -46,8 +46,11 @@ interface CodecWatchPorts {
 
 /** A follower reports its condition, so that leaders avoid it. It looks rarely, because that encodes the state. */
 const heartbeatsPerLook = 40
-/** A follower cannot announce slow work. If it blocked for long, a leader that needs its answers would step down. */
-const maxUnaskedBytes = 1024 * 1024
+/**
+ * A follower cannot announce slow work. If it blocked for long, a leader that needs its answers would step down. So the
+ * check of this many bytes must take far less than an election timeout (docs/scan-reference.md).
+ */
+const maxUnaskedBytes = 128 * 1024
 
 /** Knows how this server's codec fits the state. While it does not fit, it runs `stepPoll` and has a condition. */
 export class CodecWatch {
@@ -78,7 +81,7 @@ export class CodecWatch {
     return running
   }
 
-  /** Each state passes the codec only once, because a default of a schema may be random. */
+  /** Keeps the verdict on a state that it has seen, because a default of a schema may be random. */
   look(replica: Replica): CodecFit {
     if (this.seen?.value === replica.value) return this.seen.fit
     this.poll = noPoll

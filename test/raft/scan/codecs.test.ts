@@ -236,11 +236,11 @@ describe('a follower that no leader asks about its codec', () => {
     expect(conditions.all).toEqual([])
   })
 
-  it('does not encode a state of over a MiB, which could block it for too long', () => {
+  it('does not encode a state of over 128 KiB, which could block it for too long', () => {
     const { deploy, start, send, run } = scanCluster()
     const conditions = new Conditions()
     deploy(wide)
-    for (const name of ['ann', 'bob', 'eve']) send(0, [{ [name]: { plan: 'x'.repeat(400_000) } }])
+    for (const name of ['ann', 'bob', 'eve']) send(0, [{ [name]: { plan: 'x'.repeat(50_000) } }])
     start(2, refusing, asReplica(conditions))
     run(20_000)
     expect(conditions.all).toEqual([])
