@@ -136,10 +136,16 @@ export class CodecWatch {
 
   /** A follower only decodes. Without this look, it would count as a spare leader whatever its codec writes. */
   private lookUnasked(replica: Replica): void {
-    if (replica.stored === undefined || dataOf(this.options.scan.code, replica).length > maxUnaskedBytes) return
+    if (replica.stored !== undefined && dataOf(this.options.scan.code, replica).length <= maxUnaskedBytes) this.look(replica)
+  }
+
+  /** A server with a condition looks at a state of any size, because the condition could not end otherwise. */
+  private lookAgain(server: Server, isDue: boolean): void {
+    const { scan } = this.options
+    const isAtRest = server.commitIndex === server.log.lastIndex && scan.index >= endOfPast(server)
     // `encode` may have thrown only for a moment. A stale refusal would keep an erasing leader from handing over.
-    if (this.seen?.value === replica.value && this.seen.fit._tag === 'Refuses') this.judge(replica)
-    else this.look(replica)
+    if (isDue && this.seen?.value === scan.replica.value && this.seen.fit._tag === 'Refuses') this.judge(scan.replica)
+    else if (leads(server) ? isAtRest : isDue) this.look(scan.replica)
   }
 
   private judge(replica: Replica): CodecFit {
@@ -150,11 +156,9 @@ export class CodecWatch {
   }
 
   private tick(count: number): void {
-    const { scan } = this.options
     const server = this.ports.server()
     if (server === null) return
-    const isAtRest = server.commitIndex === server.log.lastIndex && scan.index >= endOfPast(server)
-    if (leads(server) ? isAtRest : count % heartbeatsPerLook === 0) this.look(scan.replica)
+    this.lookAgain(server, count > 0 && count % heartbeatsPerLook === 0)
     const voters = reachableVoters(this.contextOf(server))
     // Voters judge the state that they have applied, so the entries of former terms must commit first.
     if (voters.length > 0 && !server.settings.leaderNoop && server.commitIndex < server.log.firstIndexOf(server.currentTerm) - 1)

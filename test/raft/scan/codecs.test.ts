@@ -141,6 +141,48 @@ describe.each([
   })
 })
 
+describe.each([10, 150_000])('an `encode` that throws only for a while, with a state of %d bytes', (bytes) => {
+  const withLostKey = () => {
+    const cluster = scanCluster()
+    const plain = json()
+    const key = { isLost: false }
+    const encode = (state: unknown) => {
+      if (key.isLost) throw new Error('The key is not available.')
+      return plain.encode(state)
+    }
+    cluster.deploy(wide)
+    cluster.send(0, [{ ann, eve: { plan: 'x'.repeat(bytes) } }])
+    return { ...cluster, key, keyed: release({ ...plain, encode }) }
+  }
+
+  it.each(['openRaft', 'createRaft'])('keeps an erasing leader from writing once it works again, with %s', (kind) => {
+    const { start, run, send, values, key, keyed } = withLostKey()
+    const create = () => (kind === 'openRaft' ? asReplica() : thisRelease)
+    start(2, keyed, create())
+    key.isLost = true
+    for (const i of [1, 0]) {
+      start(i, narrow, create())
+      run(3_000)
+    }
+    key.isLost = false
+    run(5_000)
+    expect(send(0, [{ bob }], 2_000)).toMatchObject([{ _tag: 'Applied' }])
+    expect(values()[2]).toMatchObject({ users: { ann, bob } })
+  })
+
+  it('leaves no condition at the leader or a follower, without a command', () => {
+    const { start, run, key, keyed } = withLostKey()
+    const all = [new Conditions(), new Conditions(), new Conditions()]
+    all.forEach((conditions, i) => start(i, keyed, asReplica(conditions)))
+    key.isLost = true
+    run(10_000)
+    expect(all.map((conditions) => conditions.has('RefusingCodec'))).toEqual([true, true, true])
+    key.isLost = false
+    run(5_000)
+    expect(all.flatMap((conditions) => conditions.all)).toEqual([])
+  })
+})
+
 describe('a follower that no leader asks about its codec', () => {
   const refusing = withZod(z.looseObject({ plan: z.literal('free') }))
   /** The leader n1 keeps its wide codec, and n3 restarts with `options`. */
