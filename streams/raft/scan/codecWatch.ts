@@ -30,6 +30,8 @@ import type { RunningScan } from './runningScan.js'
 export interface CodecWatchOptions {
   readonly scan: RunningScan
   readonly scheduler: SchedulerLike
+  /** A clock that also moves within a turn. */
+  readonly now: () => number
   readonly heartbeatMs: number
   /** Only a replica has them. A server of `createRaft` reports no conditions. */
   readonly conditions: Conditions | undefined
@@ -58,7 +60,7 @@ export class CodecWatch {
   readonly condition$: Observable<Condition | null> = this.present$.pipe(
     distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
   )
-  private seen: { readonly value: Replica['value']; readonly fit: CodecFit } | null = null
+  private seen: { readonly value: Replica['value']; readonly fit: CodecFit; readonly tookMs: number } | null = null
   private poll = noPoll
   /** A follower that catches up has a lower `commitIndex` of its own. */
   private leaderCommit = Infinity
@@ -136,21 +138,35 @@ export class CodecWatch {
 
   /** A follower only decodes. Without this look, it would count as a spare leader whatever its codec writes. */
   private lookUnasked(replica: Replica): void {
-    if (replica.stored !== undefined && dataOf(this.options.scan.code, replica).length <= maxUnaskedBytes) this.look(replica)
+    if (this.isSmall(replica)) this.look(replica)
   }
 
-  /** A server with a condition looks at a state of any size, because the condition could not end otherwise. */
+  /** A server with a condition looks at a new state of any size, because the condition could not end otherwise. */
   private lookAgain(server: Server, isDue: boolean): void {
     const { scan } = this.options
     const isAtRest = server.commitIndex === server.log.lastIndex && scan.index >= endOfPast(server)
-    // `encode` may have thrown only for a moment. A stale refusal would keep an erasing leader from handing over.
-    if (isDue && this.seen?.value === scan.replica.value && this.seen.fit._tag === 'Refuses') this.judge(scan.replica)
+    if (isDue && this.doubtsRefusal(scan.replica)) this.judge(scan.replica)
     else if (leads(server) ? isAtRest : isDue) this.look(scan.replica)
   }
 
+  /**
+   * `encode` may have thrown only for a while, and a stale refusal would keep an erasing leader from handing over. But
+   * a slow refusal of a large state stands, because each repetition could cost an election.
+   */
+  private doubtsRefusal(replica: Replica): boolean {
+    if (this.seen?.value !== replica.value || this.seen.fit._tag !== 'Refuses') return false
+    return this.seen.tookMs < this.options.heartbeatMs || this.isSmall(replica)
+  }
+
+  private isSmall(replica: Replica): boolean {
+    return replica.stored !== undefined && dataOf(this.options.scan.code, replica).length <= maxUnaskedBytes
+  }
+
   private judge(replica: Replica): CodecFit {
-    const fit = codecFitOf(this.options.scan.code, replica)
-    this.seen = { value: replica.value, fit }
+    const { scan, now } = this.options
+    const begunAt = now()
+    const fit = codecFitOf(scan.code, replica)
+    this.seen = { value: replica.value, fit, tookMs: now() - begunAt }
     this.publish()
     return fit
   }

@@ -183,6 +183,27 @@ describe.each([10, 150_000])('an `encode` that throws only for a while, with a s
   })
 })
 
+it('a slow refusal of a large state is not repeated while that state stays', () => {
+  const { start, send, run, block, term } = clusterWithAnn()
+  const plain = json()
+  let refusals = 0
+  send(0, [{ eve: { plan: 'x'.repeat(150_000) } }])
+  for (const i of [0, 1, 2]) {
+    const encode = (state: { users: Users }) => {
+      if (state.users['eve'] === undefined) return plain.encode(state)
+      refusals++
+      block(i, 700)
+      throw new Error('The plan is too long.')
+    }
+    start(i, release({ ...plain, encode }), asReplica())
+  }
+  run(20_000)
+  const before = { refusals, term: term() }
+  run(60_000)
+  expect(refusals).toBeGreaterThanOrEqual(3)
+  expect({ refusals, term: term() }).toEqual(before)
+})
+
 describe('a follower that no leader asks about its codec', () => {
   const refusing = withZod(z.looseObject({ plan: z.literal('free') }))
   /** The leader n1 keeps its wide codec, and n3 restarts with `options`. */
