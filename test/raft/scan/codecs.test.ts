@@ -204,6 +204,25 @@ it('a slow refusal of a large state is not repeated while that state stays', () 
   expect({ refusals, term: term() }).toEqual(before)
 })
 
+it('a slow refusal of a small state ends without a command, once `encode` works again', () => {
+  const { start, run, block } = clusterWithAnn()
+  const plain = json()
+  const conditions = new Conditions()
+  let isKeyLost = false
+  const encode = (state: unknown) => {
+    if (!isKeyLost) return plain.encode(state)
+    block(2, 200)
+    throw new Error('The key is not available.')
+  }
+  start(2, release({ ...plain, encode }), asReplica(conditions))
+  isKeyLost = true
+  run(10_000)
+  expect(conditions.has('RefusingCodec')).toBe(true)
+  isKeyLost = false
+  run(5_000)
+  expect(conditions.all).toEqual([])
+})
+
 describe('a follower that no leader asks about its codec', () => {
   const refusing = withZod(z.looseObject({ plan: z.literal('free') }))
   /** The leader n1 keeps its wide codec, and n3 restarts with `options`. */
