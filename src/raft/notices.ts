@@ -27,8 +27,11 @@ export type Notice =
   | { readonly _tag: 'Fitness'; readonly missingSlices: number; readonly unapplied: number; readonly electionPriority: number }
   /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
   | { readonly _tag: 'Conditions'; readonly rank: number; readonly stores: boolean }
-  /** The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. */
-  | { readonly _tag: 'LossWanted'; readonly index: number }
+  /**
+   * The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. `erases` is true if
+   * the leader's own codec would erase fields.
+   */
+  | { readonly _tag: 'LossWanted'; readonly index: number; readonly erases: boolean }
   /** The voter's answer. Null: it has not applied that index yet. */
   | { readonly _tag: 'Loss'; readonly loss: number | null }
 
@@ -106,8 +109,8 @@ export const decodeNotice = (data: Uint8Array): Notice | null => {
 
 const decodeTagged = (data: Uint8Array): Notice | null => {
   try {
-    const { _tag, rank, stores, index, loss } = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
-    if (_tag === 'LossWanted' && typeof index === 'number') return { _tag, index }
+    const { _tag, rank, stores, index, erases, loss } = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
+    if (_tag === 'LossWanted' && typeof index === 'number') return { _tag, index, erases: erases === true }
     if (_tag === 'Loss' && (typeof loss === 'number' || loss === null)) return { _tag, loss }
     return _tag === 'Conditions' && typeof rank === 'number' && typeof stores === 'boolean' ? { _tag, rank, stores } : null
   } catch {

@@ -18,9 +18,11 @@ export type CodecFit<S = unknown> =
   | { readonly _tag: 'Drops'; readonly why: string }
   | { readonly _tag: 'Unreadable'; readonly why: string }
 
+export const lossOfRefusal = 1e12
+
 /** A server with a lower loss is the better leader. Servers send each other these numbers, so they are a format. */
 export const lossOf = (fit: CodecFit): number =>
-  fit._tag === 'Erases' ? fit.lost.count : { Keeps: 0, Refuses: 1e12, Drops: 2e12, Unreadable: 3e12 }[fit._tag]
+  fit._tag === 'Erases' ? fit.lost.count : { Keeps: 0, Refuses: lossOfRefusal, Drops: 2e12, Unreadable: 3e12 }[fit._tag]
 
 /** Passes the stored state through this server's codec, unless this server has written it. */
 export const codecFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> => {

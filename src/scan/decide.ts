@@ -109,6 +109,10 @@ const warnOfLoss = <S>({ warnOnce }: Code<S>, fit: CodecFit<S>): void => {
     warnOnce(
       `The leader erases stored fields that its codec does not know (${fit.lost.paths.join(', ')}), because no voter that keeps them can take over. To keep unknown fields, use t.type or z.looseObject.`,
     )
+  if (fit._tag === 'Refuses')
+    warnOnce(
+      "A command has succeeded on a state that the leader's codec had refused. If that codec leaves out fields that it does not know, they are erased now.",
+    )
   if (fit._tag === 'Keeps' && fit.isShorter === true)
     warnOnce(
       "The leader's codec writes the stored state in fewer bytes. If it has left out fields that it does not know, they are erased now.",

@@ -3,6 +3,7 @@ import type { NodeId } from '../raft/ids.js'
 import { isSilent } from '../raft/rules/checkQuorum.js'
 import { voterSets } from '../raft/state/configuration.js'
 import { leads, type Server } from '../raft/state/server.js'
+import { lossOfRefusal } from './codecFit.js'
 
 /*
  * A leader whose codec does not fit the stored state asks the voters how much theirs would lose, and holds its commands
@@ -90,7 +91,9 @@ export const resultOf = (poll: Poll, ownLoss: number, context: PollContext): Pol
     const { loss, at } = answerOf(poll, id, context)
     if (now - at >= patienceMs(server)) return poll.offered.has(id) ? 'NoBetter' : 'Untried'
     if (loss === null || now - at > answerHeartbeats * heartbeatMs) return 'Awaited'
-    return loss < ownLoss ? 'Better' : 'NoBetter'
+    if (loss < ownLoss) return 'Better'
+    // An `encode` that throws may recover, and then keep the fields that this leader would erase.
+    return loss === lossOfRefusal && ownLoss < lossOfRefusal ? 'Awaited' : 'NoBetter'
   }
   const hopeful = reachableVoters(context).filter((id) => standingOf(id) !== 'NoBetter')
   const better = hopeful.filter((id) => standingOf(id) === 'Better')

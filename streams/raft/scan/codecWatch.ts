@@ -62,6 +62,8 @@ export class CodecWatch {
   )
   private seen: { readonly value: Replica['value']; readonly fit: CodecFit; readonly tookMs: number } | null = null
   private poll = noPoll
+  /** True if a leader that would erase fields has asked since the last verdict. */
+  private isAwaited = false
   /** A follower that catches up has a lower `commitIndex` of its own. */
   private leaderCommit = Infinity
 
@@ -85,14 +87,20 @@ export class CodecWatch {
 
   /** Keeps the verdict on a state that it has seen, because a default of a schema may be random. */
   look(replica: Replica): CodecFit {
-    if (this.seen?.value === replica.value) return this.seen.fit
-    this.poll = noPoll
-    return this.judge(replica)
+    return this.seen?.value === replica.value ? this.seen.fit : this.judge(replica)
   }
 
   /** True while the leader must not write on the last state that it has looked at. */
   holdsCommands(server: Server): boolean {
     return this.present$.value !== null && this.result(server).holdsCommands
+  }
+
+  /**
+   * The leader calls this before it writes. An `encode` that has recovered would let the write succeed, although no
+   * check has seen which fields it erases.
+   */
+  repeatRefusedCheck(replica: Replica): void {
+    if (this.look(replica)._tag === 'Refuses') this.judge(replica)
   }
 
   dispatch(event: PollEvent, server: Server): void {
@@ -111,6 +119,7 @@ export class CodecWatch {
     const server = this.ports.server()
     if (server?.currentTerm !== term || !isMember(server, from, incarnation)) return true
     if (notice._tag === 'LossWanted') {
+      this.isAwaited = notice.erases
       const loss = scan.index < notice.index ? null : lossOf(this.look(scan.replica))
       this.ports.send(noticeTo(server, from, { _tag: 'Loss', loss }))
     } else {
@@ -150,12 +159,12 @@ export class CodecWatch {
   }
 
   /**
-   * `encode` may have thrown only for a while, and a stale refusal would keep an erasing leader from handing over. But
-   * a slow refusal of a large state stands, because each repetition could cost an election.
+   * `encode` may have thrown only for a while. Each repetition of a slow refusal of a large state could cost an
+   * election, so that refusal stands unless it keeps an erasing leader from handing over.
    */
   private doubtsRefusal(replica: Replica): boolean {
     if (this.seen?.value !== replica.value || this.seen.fit._tag !== 'Refuses') return false
-    return this.seen.tookMs < this.options.heartbeatMs || this.isSmall(replica)
+    return this.isAwaited || this.seen.tookMs < this.options.heartbeatMs || this.isSmall(replica)
   }
 
   private isSmall(replica: Replica): boolean {
@@ -166,6 +175,8 @@ export class CodecWatch {
     const { scan, now } = this.options
     const begunAt = now()
     const fit = codecFitOf(scan.code, replica)
+    if (this.seen?.value !== replica.value || lossOf(this.seen.fit) !== lossOf(fit)) this.poll = noPoll
+    this.isAwaited = false
     this.seen = { value: replica.value, fit, tookMs: now() - begunAt }
     this.publish()
     return fit
@@ -180,7 +191,8 @@ export class CodecWatch {
     if (voters.length > 0 && !server.settings.leaderNoop && server.commitIndex < server.log.firstIndexOf(server.currentTerm) - 1)
       return server.log.lastTerm < server.currentTerm ? this.options.openTerm() : undefined
     this.dispatch({ _tag: 'Asked' }, server)
-    for (const to of voters) this.ports.send(noticeTo(server, to, { _tag: 'LossWanted', index: endOfFormerTerms(server) }))
+    const erases = this.seen?.fit._tag === 'Erases'
+    for (const to of voters) this.ports.send(noticeTo(server, to, { _tag: 'LossWanted', index: endOfFormerTerms(server), erases }))
   }
 
   private publish(): void {

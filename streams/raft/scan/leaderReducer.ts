@@ -53,6 +53,7 @@ export class LeaderReducer {
     if (this.look(replica) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
     // Another voter gets the lead soon. If there is none, each command fails with a sentence.
     if (this.finding === 'Unreadable' && nextVoter(server) !== null && conditions?.has('NoSuccessor') !== true) return 'Waiting'
+    if (!this.codecWatch.holdsCommands(server)) this.codecWatch.repeatRefusedCheck(replica)
     if (this.codecWatch.holdsCommands(server)) return 'Waiting'
     const entries = batch === upkeep ? this.reduceUpkeep(replica) : this.reduceCommands(replica, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }

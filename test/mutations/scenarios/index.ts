@@ -37,7 +37,7 @@ import { realDisk } from './realDisk.js'
 import { reducers } from './reducers.js'
 import { removals } from './removals.js'
 import { plannedChanges } from './plannedChanges.js'
-import { deployedScan, replicatedScan, scanCodecs, scanReducers } from './replicatedScan.js'
+import { deployedScan, replicatedScan, scanCodecs, scanKeys, scanReducers } from './replicatedScan.js'
 import { retention } from './retention.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, service } from './service.js'
@@ -104,6 +104,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   plannedChanges,
   deployedScan,
   scanCodecs,
+  scanKeys,
   scanReducers,
   differingReplica,
   killedLeaders,

@@ -11,12 +11,14 @@ import {
 import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { codecChecks, runCodecOracle } from '../../raft/scan/codecOracle.js'
+import { keyOutageChecks, runKeyOutage } from '../../raft/scan/keyOutage.js'
 import { checks, runModel } from '../../raft/scan/model.js'
 import { reducerChecks, runReducerOracle } from '../../raft/scan/reducerOracle.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 export const deployedScan: Scenario = { name: 'deployed scan', checks, run: (seed) => runModel(seed) }
 export const scanCodecs: Scenario = { name: 'scan codecs', checks: codecChecks, run: (seed) => runCodecOracle(seed) }
+export const scanKeys: Scenario = { name: 'scan keys', checks: keyOutageChecks, run: (seed) => runKeyOutage(seed) }
 export const scanReducers: Scenario = { name: 'scan reducers', checks: reducerChecks, run: (seed) => runReducerOracle(seed) }
 
 const ids = ['n1', 'n2', 'n3']

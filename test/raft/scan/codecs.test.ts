@@ -88,6 +88,24 @@ describe('a codec that would erase stored fields', () => {
     expect(now(proposal)).toMatchObject({ _tag: 'Applied' })
   })
 
+  it.each([0, 700])('holds commands only for a limited time beside voters that refuse the state in %d ms', (ms) => {
+    const { start, send, run, block, warnings } = clusterWithAnn()
+    send(0, [{ eve: { plan: 'x'.repeat(150_000) } }])
+    for (const i of [1, 2]) {
+      const encode = (state: { users: Users }) => {
+        if (state.users['ann'] === undefined) return json().encode(state)
+        block(i, ms)
+        throw new Error('The key is not available.')
+      }
+      start(i, release({ ...json(), encode }), asReplica())
+    }
+    start(0, narrow, asReplica())
+    run(20_000)
+    const second = Array.from({ length: 40 }).findIndex(() => send(0, [{ bob }], 1_000)[0]?._tag === 'Applied')
+    expect(second).toBeGreaterThanOrEqual(15)
+    expect(warnings).toContainEqual(expect.stringContaining('The leader erases'))
+  })
+
   it('lets a command convert a field that only `encode` strips', () => {
     const { deploy, send, values } = clusterWithAnn()
     deploy(withZod(z.object({ plan: z.string(), tel: z.string().optional() })))
@@ -134,10 +152,11 @@ describe.each([
   })
 
   it('runs a command that mends the state if no voter is better', () => {
-    const { deploy, send, values } = clusterWithAnn()
+    const { deploy, send, values, warnings } = clusterWithAnn()
     deploy(refusing)
     expect(values()[1]).toMatchObject({ users: { ann } })
     expect(send(1, [{ bob }, { ann: bob }, { bob }]).map((end) => end?._tag)).toEqual(['Threw', 'Applied', 'Applied'])
+    expect(warnings.filter((line) => line.includes('erased now'))).toEqual([expect.stringMatching(/^n1: .* had refused/)])
   })
 })
 

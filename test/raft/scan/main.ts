@@ -1,5 +1,5 @@
 /**
- * `npm run harness -- scan [--oracle model|codecs|reducers] [--minutes 1] [--first-seed N] [--from 0.5.0] [--control]`
+ * `npm run harness -- scan [--oracle model|codecs|keys|reducers] [--minutes 1] [--first-seed N] [--from 0.5.0]`
  * runs an oracle with fresh seeds. With `--from`, the upgrades of the model begin on that build of 0.5.0. `--control`
  * runs the build of `--from` alone, which must fail.
  */
@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util'
 import { buildOf } from '../../upgrade/builds.js'
 import type { Library } from './cluster.js'
 import { runCodecOracle } from './codecOracle.js'
+import { runKeyOutage } from './keyOutage.js'
 import { runModel } from './model.js'
 import { runReducerOracle } from './reducerOracle.js'
 
@@ -33,8 +34,8 @@ const load = async (commit: string) => {
 
 const former = values.from === undefined ? undefined : await load(values.from)
 const model = (seed: number, build?: Library) => runModel(seed, former, build)
-const runOracle = { model, codecs: runCodecOracle, reducers: runReducerOracle }[values.oracle]
-if (runOracle === undefined) throw new Error('--oracle must be model, codecs or reducers.')
+const runOracle = { model, codecs: runCodecOracle, keys: runKeyOutage, reducers: runReducerOracle }[values.oracle]
+if (runOracle === undefined) throw new Error('--oracle must be model, codecs, keys or reducers.')
 const first = Number(values['first-seed'])
 const until = Date.now() + Number(values.minutes) * 60_000
 let seed = first
