@@ -4,6 +4,7 @@ import { BehaviorSubject, filter } from 'rxjs'
 import { type Codec, json, scanMachine, utf8 } from 'rxraft'
 import { decline } from 'rxraft/store'
 import { z } from 'zod'
+import type { Condition } from '../../../src/raft/conditions.js'
 import { noticeIn } from '../../../src/raft/notices.js'
 import { carryingAsk } from '../../../streams/raft/network/network.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
@@ -221,6 +222,69 @@ it('a slow refusal of a large state is not repeated while that state stays', () 
   run(60_000)
   expect(refusals).toBeGreaterThanOrEqual(3)
   expect({ refusals, term: term() }).toEqual(before)
+})
+
+describe('a slow refusal of a large state, beside an erasing codec', () => {
+  const withSlowKey = () => {
+    const cluster = clusterWithAnn()
+    const key = { isLost: true, refusals: 0 }
+    const needingKey = (i: number, codec: Codec<{ users: Users }>) => {
+      const encode = (state: { users: Users }) => {
+        if (!key.isLost || state.users['ann'] === undefined) return codec.encode(state)
+        key.refusals++
+        cluster.block(i, 150)
+        throw new Error('The key is not available.')
+      }
+      return release({ ...codec, encode })
+    }
+    cluster.send(0, [{ eve: { plan: 'x'.repeat(150_000) } }])
+    return { ...cluster, key, needingKey }
+  }
+
+  /** n1 and n2 are strict and refuse the state. n3 keeps all fields, but its disk is full. */
+  const withFullKeeper = () => {
+    const cluster = withSlowKey()
+    const strict = json(t.type({ users: t.record(t.string, t.strict({ plan: t.string })) })) as unknown as Codec<{ users: Users }>
+    const disk$ = new BehaviorSubject<Condition | null>({ _tag: 'DiskFull', message: '' })
+    const conditions = new Conditions()
+    conditions.follow(disk$)
+    for (const i of [0, 1]) cluster.start(i, cluster.needingKey(i, strict), asReplica())
+    cluster.start(2, wide, asReplica(conditions))
+    cluster.run(10_000)
+    return { ...cluster, disk$ }
+  }
+
+  it('is not repeated while the leader holds commands', () => {
+    const { leader, run, key } = withFullKeeper()
+    key.refusals = 0
+    const proposal = leader()!.propose({ bob })
+    run(10_000)
+    expect([now(proposal), key.refusals]).toEqual([undefined, 0])
+  })
+
+  it('does not use up the time for which an erasing leader waits', () => {
+    const { leader, run, send, values, key, disk$ } = withFullKeeper()
+    key.isLost = false
+    leader()!.propose({ bob })
+    run(20_000)
+    disk$.next(null)
+    run(10_000)
+    expect(send(2, [{ bob }], 1_000)).toMatchObject([{ _tag: 'Applied' }])
+    expect(values()[2]).toMatchObject({ users: { ann, bob } })
+  })
+
+  it('is repeated only while an erasing leader asks', () => {
+    const { start, run, key, needingKey } = withSlowKey()
+    start(2, needingKey(2, json()), asReplica())
+    for (const i of [0, 1]) start(i, narrow, asReplica())
+    run(20_000)
+    expect(key.refusals).toBeGreaterThanOrEqual(3)
+    for (const i of [0, 1]) start(i, wide, asReplica())
+    run(10_000)
+    key.refusals = 0
+    run(30_000)
+    expect(key.refusals).toBe(0)
+  })
 })
 
 it('a slow refusal of a small state ends without a command, once `encode` works again', () => {
