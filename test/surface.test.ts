@@ -56,7 +56,7 @@ const advice =
 const withAdvice = (gone: ReadonlyArray<string>): ReadonlyArray<string> => (gone.length === 0 ? gone : [...gone, advice])
 
 /** The lists of releases are never changed. */
-describe.each(['f6864a5', 'bc0cd008', '131b461f', '8c9c6284', 'd0dd6440', 'dd28607e', '1ff1c22b', '3303dfab'])(
+describe.each(['f6864a5', 'bc0cd008', '131b461f', '8c9c6284', 'd0dd6440', 'dd28607e', '1ff1c22b', '3303dfab', '1cffdff3'])(
   'what the release %s offered is there',
   (release) => {
     const offered = linesOf(`./releases/${release}.txt`)

@@ -6,6 +6,7 @@ const commits = new Map([
   ['0.4.0', 'dd28607e'],
   ['0.5.0', '1ff1c22b'],
   ['0.6.0', '3303dfab'],
+  ['0.7.0', '1cffdff3'],
 ])
 
 /** Returns the commit for the number of a release. A hash or a tag is returned as it is. */

@@ -1,7 +1,7 @@
 import { commitOf } from './commits.js'
 
 /** The release whose programs `npm run harness -- former-programs` runs, unless `--from` names another. */
-export const lastRelease = '0.6.0'
+export const lastRelease = '0.7.0'
 
 /** The checks of a release which fail now, each by its name, with the wrong result that the change corrects. */
 type Differences = Readonly<Record<string, string>>
@@ -12,6 +12,7 @@ const differences: Readonly<Record<string, Differences>> = {
       'Such a reducer gave the servers different states. Only the leader reduces now, so the states are equal.',
   },
   '0.6.0': {},
+  '0.7.0': {},
 }
 
 /** Takes the number of a release, or its commit. */

@@ -12,6 +12,7 @@ import { writeFiles } from '../raft/storage/directoryText.js'
  * have a snapshot with the sum 4, and then the commands 500, which threw, and 10.
  *
  * 3303dfab-scan.txt has the same with outcomes, and also the command -1, which its reducer declined.
+ * 1cffdff3-scan.txt has that in cluster version 7.
  */
 
 let root: string
@@ -59,8 +60,13 @@ it.each(['n1', 'restored'])('the scan of 0.5.0 in %s takes a mended reducer, and
   await firstValueFrom(extended.close())
 })
 
-it.each(['n1', 'restored'])('the scan of 0.6.0 in %s keeps its outcomes under a mended reducer', async (name) => {
-  await unpack('3303dfab')
+it.each([
+  ['3303dfab', 'n1'],
+  ['3303dfab', 'restored'],
+  ['1cffdff3', 'n1'],
+  ['1cffdff3', 'restored'],
+])('the scan of %s in %s keeps its outcomes under a mended reducer', async (release, name) => {
+  await unpack(release)
   const mended = await open(name, { sum: 0 })
   expect(await mended.readValue().result()).toEqual({ sum: 14 })
   expect(await mended.propose(500).result()).toEqual({ sum: 514 })
