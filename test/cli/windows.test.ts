@@ -71,9 +71,9 @@ it.each([
   expect(ends).toEqual([end])
 })
 
-it('a lock that names only a process id says how to remove it', () => {
+it('a lock that names only a process id says how to remove it', async () => {
   const lock = join(directory, 'lock')
   mkdirSync(lock)
   writeFileSync(join(lock, 'holder'), JSON.stringify({ pid: process.pid, startedAt: null, boot: null, token: '0'.repeat(16) }))
-  expect(takeLock(lock)).toMatchObject({ left: { message: expect.stringContaining(`delete ${lock}.`) } })
+  expect(await takeLock(lock)).toMatchObject({ left: { message: expect.stringContaining(`delete ${lock}.`) } })
 })

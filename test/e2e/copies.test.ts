@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { execFileSync } from 'node:child_process'
 import { cp, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -84,8 +85,7 @@ describe('a server that runs from a copy of its data directory', () => {
   it('while the other one still runs is refused, and the other one serves on', async () => {
     const { n1, n2 } = await cluster()
     await put('a')
-    await cp(place('n3'), place('clone'), { recursive: true })
-    await rm(join(cwd, 'clone', 'lock'), { recursive: true })
+    execFileSync('cp', ['-a', place('n3'), place('clone')])
     await put('b')
     await until(ids.map(urlOf), (all) => agree(all) && new Set(all.map(({ revision }) => revision)).size === 1)
 

@@ -50,7 +50,7 @@ it('one of three servers is left after writes: its cluster goes on under a new n
   await Promise.all([...old.slice(1), load].map((one) => one.kill('SIGKILL')))
 
   // The machines of n2 and n3 are gone; n2 will be found again.
-  await cp(join(cwd, 'old', 'n2'), join(cwd, 'found', 'n2'), { recursive: true })
+  await cp(join(cwd, 'old', 'n2'), join(cwd, 'found', 'n2'), { recursive: true, filter: (path) => !path.endsWith('.sock') })
   for (const id of ['n2', 'n3']) await rm(join(cwd, 'old', id), { recursive: true })
   const held = await storeIn(join(cwd, 'old', 'n1'))
   expect(held.keys.size).toBeGreaterThan(300)

@@ -91,11 +91,10 @@ export const ensureDirectory = (
         vouch(handles, directory, identity),
       )
     }
-    const lock$ = fileSystem.isShared === false ? EMPTY : new DirectoryLock(directory).take(handles)
     const make$ = unlessMade((found) => recordIn(handles, directory).pipe(mergeMap((record) => make(found, record))))
     return concat(
       makeParents(handles, directory),
-      unlessMade(() => concat(lock$, make$)),
+      unlessMade(() => concat(new DirectoryLock(directory).take(handles), make$)),
     )
   })
 

@@ -2,12 +2,9 @@ import { fstat } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { isAbsolute, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { concatMap, filter, type Observable, repeat } from 'rxjs'
+import { concatMap, defer, filter, type Observable } from 'rxjs'
 import { refuse } from '../refuse.js'
 import { hasCode, storageError } from './errors.js'
-
-/** The time between two looks at the files. */
-export const deletionCheckMs = 1_000
 
 /** A file that is being written. */
 export interface OpenFile {
@@ -16,19 +13,17 @@ export interface OpenFile {
 }
 
 /**
- * Fails when one of the open files has lost its name. Writes to such a file still succeed, so the server would go on
- * acknowledging commands that the next start cannot find. `pause$` emits once, after the time between two looks.
+ * Looks once for each subscription, and fails if one of the open files has lost its name. Writes to such a file still
+ * succeed, so the server would go on acknowledging commands that the next start cannot find.
  */
-export const failWhenDeleted = (openFiles: () => ReadonlyArray<OpenFile>, pause$: Observable<unknown>): Observable<never> => {
+export const failIfDeleted = (openFiles: () => ReadonlyArray<OpenFile>): Observable<never> => {
   // The program may change its working directory later. With absolute paths, that directory need not even exist.
   const workingDirectory = openFiles().every(({ path }) => isAbsolute(path)) ? '' : resolve()
-  return pause$.pipe(
-    concatMap(openFiles),
+  return defer(openFiles).pipe(
     concatMap(async ({ path, fd }) => ((await isDeleted({ path: resolve(workingDirectory, path), fd })) ? path : null)),
     // The writer may have finished a segment meanwhile, and removed it itself.
     filter((deleted) => openFiles().some(({ path }) => path === deleted)),
     concatMap((path) => refuse(storageError('StorageFailed', `${String(path)} ${advice}`))),
-    repeat(),
   )
 }
 

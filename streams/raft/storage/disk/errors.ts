@@ -1,3 +1,4 @@
+import { either } from 'fp-ts'
 import { dirname } from 'node:path'
 import { catchError, type MonoTypeOperatorFunction, throwError } from 'rxjs'
 import type { StorageError } from '../storage.js'
@@ -27,6 +28,9 @@ export const messageOf = (error: unknown): string =>
   typeof error === 'object' && error !== null && 'message' in error ? String(error.message) : String(error)
 
 export const hasCode = (error: unknown, ...codes: ReadonlyArray<string>): boolean => codes.includes(codeOf(error) ?? '')
+
+/** The result of a synchronous call, or what it has thrown. */
+export const attempt = <A>(call: () => A): either.Either<unknown, A> => either.tryCatch(call, (error) => error)
 
 /** True if the disk has no space, or the user's quota is used up. */
 export const isFull = (error: unknown): boolean =>

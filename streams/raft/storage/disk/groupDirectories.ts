@@ -138,6 +138,7 @@ export class GroupDirectories {
       mergeMap((identity) => {
         const own = { ...identity, ...(group > 0 && { group }), incarnation: replicaIn(identity.incarnation, replica - 1) }
         return concat(
+          this.lock.take(handles),
           removeAll(handles, `${path}.new`), // A crash left it.
           make(`${path}.new`, own).pipe(ignoreElements()),
           this.rename(handles, `${path}.new`, path),
@@ -159,7 +160,9 @@ export class GroupDirectories {
     if (group === 0 && replica === 1) return concat(clearIn(directory, isOfFirstReplica), clearIn(stateDirectory(directory)))
     const [path, removed] = [replicaDirectory(directory, group, replica), removedReplica(directory, group, replica)]
     return concat(
-      namesIn(handles, path).pipe(mergeMap((names) => (names.length === 0 ? EMPTY : this.rename(handles, path, removed)))),
+      namesIn(handles, path).pipe(
+        mergeMap((names) => (names.length === 0 ? EMPTY : concat(this.lock.take(handles), this.rename(handles, path, removed)))),
+      ),
       clearIn(removed),
     )
   }

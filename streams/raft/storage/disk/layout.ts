@@ -12,6 +12,7 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *   restart.snapshot      only at a store: a later state than the log's snapshot, which shortens the next start
  *   wrong-indexes         only after a store has found one: the log index up to which stored indexes are suspect
  *   lock/                 the process that has it open
+ *   lock.TOKEN.sock       the socket that shows whether that process is alive
  *   vote                  term, vote and durable marker, in two slots
  *   runs                  the last run of each other server
  *   0000000001.log        the segments of the log; the one with the highest number is being written
@@ -30,6 +31,8 @@ export const newIdentityFile = (directory: string): string => `${identityFile(di
 export const identityCopy = (directory: string): string => join(directory, 'identity')
 export const clusterFile = (directory: string): string => join(directory, 'cluster.json')
 export const lockPath = (directory: string): string => join(directory, 'lock')
+export const lockSocketName = (token: string): string => `lock.${token}.sock`
+export const isLockSocket = (name: string): boolean => /^lock\.[0-9a-f]{16}\.sock$/.test(name)
 export const voteFile = (directory: string): string => join(directory, 'vote')
 export const runsFile = (directory: string): string => join(directory, 'runs')
 export const stateDirectory = (directory: string): string => join(directory, 'state')
@@ -41,9 +44,10 @@ export const removedReplica = (directory: string, group: number, replica: number
   `${replicaDirectory(directory, group, replica)}.removed`
 
 /**
- * True for a name in a data directory that is no part of its server: that of a new disk, or files that were set aside.
+ * True for a name in a data directory that is no part of its server: that of a new disk, of files that were set aside,
+ * or of the socket of a lock.
  */
-export const isBesideData = (name: string): boolean => /^(lost\+found|(damaged|unfinished)-[\w-]+)$/.test(name)
+export const isBesideData = (name: string): boolean => /^(lost\+found|(damaged|unfinished)-[\w-]+)$/.test(name) || isLockSocket(name)
 
 /** True for the name of a file that belongs to the first replica of group 0, and not to the whole data directory. */
 export const isOfFirstReplica = (name: string): boolean => /^(\d{10,}\.(log|snapshot)|vote|runs)$/.test(name)

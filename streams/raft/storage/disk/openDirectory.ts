@@ -5,11 +5,13 @@ import {
   defer,
   EMPTY,
   forkJoin,
+  ignoreElements,
   map,
   merge,
   mergeMap,
   Observable,
   of,
+  repeat,
   ReplaySubject,
   type SchedulerLike,
   takeUntil,
@@ -18,7 +20,7 @@ import {
 import type { Recovered } from '../../../../src/raft/state/server.js'
 import { refuse } from '../refuse.js'
 import type { OpenStorage } from '../storage.js'
-import { deletionCheckMs, failWhenDeleted } from './deletion.js'
+import { failIfDeleted } from './deletion.js'
 import { storageError } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { presentFormat } from './formats.js'
@@ -126,20 +128,19 @@ const openWith = (
 ): Observable<OpenDisk> =>
   new Observable((subscriber) => {
     const { fileSystem = nodeFileSystem } = options
-    const { isShared = true } = fileSystem
     const handles = handlesOn(fileSystem, options.notify)
-    const opening = concat(isShared ? lock.enter(handles, group) : EMPTY, identify(handles))
+    const opening = concat(lock.enter(handles, group), identify(handles))
       .pipe(
         mergeMap((identity) =>
           concat(
             checkOwner(directory, identity, group, options),
-            isShared ? lock.take(handles) : EMPTY,
+            lock.take(handles),
             forkJoin([recover(handles, directory, identity, options.notify ?? ignore), readLastRuns(handles, directory, identity)]).pipe(
               mergeMap(([found, lastRuns]) =>
                 heal(handles, directory, identity, options.notify ?? ignore).pipe(map((format) => ({ ...found, lastRuns, format }))),
               ),
               // Within the step before, the open disk would keep `found`, and with it the log that it began with.
-              mergeMap((found) => run(handles, directory, identity, found, options)),
+              mergeMap((found) => run(handles, { directory, lock }, identity, found, options)),
             ),
           ),
         ),
@@ -157,7 +158,7 @@ const ignore = (): void => undefined
 /** Emits the open disk, and completes when that is closed. */
 const run = (
   handles: Handles,
-  directory: string,
+  { directory, lock }: Omit<GroupLocation, 'group'>,
   identity: Identity,
   found: Found & Required<Pick<Recovered, 'lastRuns'>> & { readonly format: number },
   { segmentBytes = 64 << 20, growBytes = 1 << 20, markAfterMs = 100, scheduler, notify = ignore, waits = true }: Opening,
@@ -214,9 +215,18 @@ const run = (
       return closed$
     },
   }
-  const deleted$ = handles.fileSystem === nodeFileSystem ? failWhenDeleted(() => writer.openFiles, quietTimer(deletionCheckMs)) : EMPTY
-  const ended$ = merge(closed$, deleted$.pipe(takeUntil(closing$)))
+  const ended$ = merge(closed$, failWhenLost(handles.fileSystem, writer, lock).pipe(takeUntil(closing$)))
   return concat(slotIsCurrent ? EMPTY : writer.updateCopies({ currentTerm, votedFor }), writer.begin(), writer.forget(), of(disk), ended$)
+}
+
+/** The time between two looks at the files and the lock. */
+const lookAgainMs = 1_000
+
+/** The files come first, because their error says more about a directory that was deleted with its lock. */
+const failWhenLost = (fileSystem: FileSystem, writer: Writer, lock: DirectoryLock): Observable<never> => {
+  if (fileSystem.isShared === false) return EMPTY
+  const failIfDeleted$ = fileSystem === nodeFileSystem ? failIfDeleted(() => writer.openFiles) : EMPTY
+  return concat(quietTimer(lookAgainMs).pipe(ignoreElements()), failIfDeleted$, lock.failIfLost$).pipe(repeat())
 }
 
 const checkOwner = (
