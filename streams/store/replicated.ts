@@ -4,6 +4,7 @@ import { Hot } from '../base/rx/hotInternals.js'
 import { replicatedService } from '../service/replicatedService.js'
 import type { Raft } from '../raft/server/createRaft.js'
 import { Conditions } from '../raft/server/conditions.js'
+import type { DataOwner } from '../raft/server/foreignData.js'
 import { ServerStates } from '../raft/server/milestones.js'
 import type { MakeRaft } from '../raft/server/wiring.js'
 import { missingSlicesOf } from './internals.js'
@@ -13,6 +14,7 @@ import { rankByClock, wrongClockCondition } from './lead/wrongClock.js'
 import { createStoreMachine, type StoreMachine } from './log/machine.js'
 import type { TunedStore } from './options.js'
 import { RootReducer } from '../../src/store/reduce/rootReducer.js'
+import { decodeEntry } from '../../src/store/log/entry.js'
 import type { ReducedBatch, StoreResult } from '../../src/store/log/replica.js'
 import { keepCursorsCompatible } from '../../src/store/log/former/cursors.js'
 import { type StateChecks, stateChecks } from './log/stateChecks.js'
@@ -35,6 +37,8 @@ export interface ReplicatedStore {
   readonly runs: Runs
 }
 
+const dataOwner: DataOwner = { kind: 'Store', isOwn: (command) => decodeEntry(command) !== null, takesOver: () => false }
+
 export const createReplicatedStore = (
   makeRaft: MakeRaft<Uint8Array, StoreResult>,
   options: TunedStore,
@@ -51,7 +55,7 @@ export const createReplicatedStore = (
   const countMissingSlices = (): number => missingSlicesOf({ replica$: store$, rootReducer: code.rootReducer }).length
   const { raft, checks } = replicatedService(
     { ...options, stateMachine, stateMachineVersion: version, snapshots: { ...snapshotLimits, take, check, readStored } },
-    { ...wiring.shared, state$, conditions, isPatient: writes.isPatient, store: { beside: writes.beside, holdsVersion } },
+    { ...wiring.shared, state$, conditions, dataOwner, isPatient: writes.isPatient, store: { beside: writes.beside, holdsVersion } },
     {
       makeRaft,
       store$,

@@ -8,7 +8,7 @@ import type { VersionSpec } from '../format/versioned.js'
 import { applySaved, ofFormerFormat, versionsAfter, withMigrations } from '../versions/formerCode.js'
 import { applyJob } from './jobs.js'
 import { applyRollout, isPaused, mayRaiseFormat, noRollout, type RolloutCommand } from '../versions/rollout.js'
-import { checkFormat, checkVersion, unknownEntry } from '../format/cannotApply.js'
+import { checkFormat, checkVersion, undecodable } from '../format/cannotApply.js'
 import { measureSliced } from '../values/measure.js'
 import { buildInitialState, buildOwnIndexes, decodeInitial, migrateState } from '../versions/migration.js'
 import { withCountedIndexes } from '../table/counted.js'
@@ -66,7 +66,7 @@ export function* applyEntriesSliced(
   let counted = 0
   for (const msg of msgs) {
     const entry = decodeEntry(msg.command)
-    if (entry === null) throw unknownEntry(msg.index)
+    if (entry === null) throw undecodable(msg.index, msg.command)
     // A new leader never completes the large change of its predecessor.
     if (draft.pendingParts?.term !== msg.term) draft.pendingParts = null
     results.push(yield* applyEntry(config, draft, msg, entry))

@@ -1,4 +1,5 @@
 import { defer, EMPTY, filter, map, type Observable, startWith, take, tap } from 'rxjs'
+import { isOfScan } from '../../../src/dataKind.js'
 import { flag, fn, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
@@ -11,6 +12,7 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import { warnOfMisspelling } from '../../base/warn.js'
 import { plainSteps } from '../loop/throughImmer.js'
+import type { DataOwner } from '../server/foreignData.js'
 import { handOverFor } from '../server/handOver.js'
 import { tuned, type Tuning } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
@@ -35,6 +37,8 @@ import { userCodeOf } from './userCode.js'
 /** The change of a large state may take milliseconds, so a turn ends after this time. */
 const maxApplyMsPerTurn = 8
 const maxReplayMs = 5_000
+
+const dataOwner: DataOwner = { kind: 'Scan', isOwn: isOfScan, takesOver: (other) => other === 'Plain' }
 
 /** Makes the server of a `scanMachine` from a plain one. */
 export const createScanServer = <C, S, R>(
@@ -83,7 +87,10 @@ export const createScanServer = <C, S, R>(
   // With this wiring the state machine gets bytes. It has an outcome for each command that a client waits for.
   const stateMachine = scan.stateMachine as unknown as StateMachine<C, Outcome>
   const snapshots = { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true }
-  const server = makeRaft({ ...options, codec, stateMachine, snapshots }, { ...wiring, handOver, scan: ofScan, isPatient: gate.isPatient })
+  const server = makeRaft(
+    { ...options, codec, stateMachine, snapshots },
+    { ...wiring, handOver, dataOwner, scan: ofScan, isPatient: gate.isPatient },
+  )
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)
   Object.assign(server.role$, { [caughtUp]: whenCaughtUp(server, gate, scan).pipe(tap((term) => (termOfWork = term))) })

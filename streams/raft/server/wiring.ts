@@ -8,6 +8,7 @@ import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
 import type { TransfersSink } from '../sinks/transfer.js'
 import type { ScanChanges } from './changes.js'
 import type { Conditions } from './conditions.js'
+import type { DataOwner } from './foreignData.js'
 import type { HungMachineWatch } from './hungMachine.js'
 import type { ServerStates } from './milestones.js'
 import type { RaftOptions, Tuning } from './options.js'
@@ -38,6 +39,8 @@ export interface Wiring extends SharedWiring {
   readonly linger?: Linger | undefined
   /** True while the leader may block for longer than an election timeout. */
   readonly isPatient?: () => boolean
+  /** Default: that of a plain state machine. */
+  readonly dataOwner?: DataOwner
   readonly scan?: ScanWiring
   readonly store?: {
     /** The messages between the replicas of a store. */

@@ -1,4 +1,5 @@
 import { concat, defer, EMPTY, from, lastValueFrom, map, mergeMap, type Observable } from 'rxjs'
+import { keptElsewhereText } from '../../../src/dataKind.js'
 import { encodeUtf8 } from '../../../src/platform.js'
 import type { StoreSnapshot } from '../../../src/raft/effect.js'
 import { type SnapshotRef, snapshotRef } from '../../../src/raft/ids.js'
@@ -8,8 +9,7 @@ import type { OpenStorage, SnapshotStorage } from '../storage/storage.js'
 import type { Pieces } from './durableStateMachine.js'
 import { stateMachineFailed } from './stateMachine.js'
 
-/** A snapshot with these bytes says that the state machine has the state on its own disk. */
-export const keptElsewhere = encodeUtf8('rxraft: the state machine keeps this state')
+export const keptElsewhere = encodeUtf8(keptElsewhereText)
 
 /** True if a snapshot only says that the state machine has the state. */
 export const isKeptElsewhere = (stored: Pick<SnapshotStorage, 'read'>, ref: SnapshotRef): Observable<boolean> =>

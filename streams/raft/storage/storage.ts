@@ -93,7 +93,7 @@ export interface StorageError {
   readonly _tag:
     /** The storage was never bootstrapped. */
     | 'NotBootstrapped'
-    /** The data belongs to another server or another cluster. */
+    /** The data belongs to another server, another cluster, or another kind of state machine. */
     | 'WrongIdentity'
     /** Another process has it open. */
     | 'Locked'

@@ -1,0 +1,47 @@
+import { kindIn } from './raft/annotated.js'
+import * as Kind from './raft/annotatedKinds.js'
+
+/*
+ * The data of a server says by its first bytes what has written it. So no marker is needed, which the directories and
+ * backups of former releases would lack. The signatures below are those of all releases (docs/inside/formats.md).
+ */
+
+/** `Durable` is a state machine that keeps its state in its own files, and `Plain` is any other one of a user. */
+export type DataKind = 'Store' | 'KeyValue' | 'Scan' | 'Durable' | 'Plain'
+
+/** No signature is longer. */
+export const signatureBytes = 64
+
+/** A snapshot with this text says that the state machine has the state on its own disk. */
+export const keptElsewhereText = 'rxraft: the state machine keeps this state'
+
+const signatureOf = (bytes: Uint8Array): string => String.fromCharCode(...bytes.subarray(0, signatureBytes))
+
+export const kindOfSnapshot = (beginning: Uint8Array): DataKind => {
+  const signature = signatureOf(beginning)
+  if (/^\{"format":\d,"appliedIndex":\d+,"version":/.test(signature)) return 'Store'
+  if (signature.startsWith('RXKV')) return 'KeyValue'
+  if (signature === keptElsewhereText) return 'Durable'
+  return isOfScan(beginning) ? 'Scan' : 'Plain'
+}
+
+/** For the first commands of a log without a snapshot. Both services begin with a command that no user would write. */
+export const kindOfCommands = (first: ReadonlyArray<Uint8Array>): DataKind => {
+  if (first.some((command) => /^\{"_tag":"Begin","version":\d+,"initial":\{/.test(signatureOf(command)))) return 'Store'
+  if (first.some(beginsHistory)) return 'KeyValue'
+  return first.some(isOfScan) ? 'Scan' : 'Plain'
+}
+
+/** The key/value store's command `BeginHistory`: no caller, its code, an id of eight bytes, and a flag. */
+export const beginHistory: Uint8Array = /* @__PURE__ */ Uint8Array.of(0, 11, 255, 255, 255, 255, 255, 255, 255, 255, 0)
+
+const beginsHistory = (command: Uint8Array): boolean =>
+  command.length === beginHistory.length && command[0] === 0 && command[1] === 11 && command[10]! <= 1
+
+export const isOfScan = (bytes: Uint8Array): boolean => kindIn(bytes) !== Kind.Plain
+
+/** Each entry of a store is JSON that begins with its tag, in later releases too. */
+export const mayBeOfStore = (command: Uint8Array): boolean => signatureOf(command).startsWith('{"_tag":"')
+
+/** Each command of the key/value store begins with a small code. */
+export const mayBeOfKeyValue = (command: Uint8Array): boolean => command[0]! < 32

@@ -1,0 +1,99 @@
+import { concatMap, defaultIfEmpty, defer, from, map, type Observable, of, take } from 'rxjs'
+import {
+  beginHistory,
+  type DataKind,
+  kindOfCommands,
+  kindOfSnapshot,
+  mayBeOfKeyValue,
+  mayBeOfStore,
+  signatureBytes,
+} from '../../../src/dataKind.js'
+import { logIndex } from '../../../src/raft/ids.js'
+import { versionOf } from '../../../src/raft/state/configuration.js'
+import type { Log } from '../../../src/raft/state/log.js'
+import { newestVersion } from '../../../src/raft/state/version.js'
+import { refuse } from '../storage/refuse.js'
+import type { OpenStorage, Storage, StorageError } from '../storage/storage.js'
+import { bytes, type Codec } from '../wire/codec.js'
+
+/** What a server says about the data that it can continue. */
+export interface DataOwner {
+  readonly kind: DataKind
+  /** True for a command that a server of this kind has probably written. */
+  readonly isOwn: (command: Uint8Array) => boolean
+  /** True if it can take over the data of that other kind, as a scan does with that of a plain state machine. */
+  readonly takesOver: (other: DataKind) => boolean
+}
+
+/**
+ * A plain state machine may follow a scan, and may be `kvStateMachine`. The entries of a store are not public, so only
+ * a server that passes their bytes on can hold them.
+ */
+export const plainOwner = <C>(codec: Codec<C>, hasStateMachine: boolean): DataOwner => ({
+  kind: 'Plain',
+  isOwn: (command) => !mayBeOfStore(command) && !mayBeOfKeyValue(command),
+  takesOver: (other) => {
+    if (other === 'Store') return Object.is(codec, bytes) && !hasStateMachine
+    return other !== 'KeyValue' || decodesKeyValue(codec)
+  },
+})
+
+const decodesKeyValue = <C>(codec: Codec<C>): boolean => {
+  try {
+    return typeof codec.decode(beginHistory.slice()) !== 'string'
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Refuses the data of another kind of server, before this one has a term or an entry. One entry of its own would stop
+ * the rightful server for good.
+ */
+export const refusingForeignData = (storage: Storage, owner: DataOwner): Storage => ({
+  open: () =>
+    from(storage.open()).pipe(
+      concatMap((opened) =>
+        foreignKindOf(opened, owner).pipe(concatMap((found) => (found === null ? of(opened) : refuse(mistaken(opened, found, owner))))),
+      ),
+    ),
+})
+
+/** So many commands are looked at, at each end of the log. */
+const sampleSize = 16
+
+/**
+ * Former releases let a server continue any data. So the latest commands come first: a server keeps the data that it
+ * has written to. The data of a later release is left to the check of the cluster version, which says more.
+ */
+const foreignKindOf = ({ recovered: { log, snapshot }, snapshots }: OpenStorage, owner: DataOwner): Observable<DataKind | null> => {
+  if (versionOf(log.configuration) > newestVersion || commandsOf(log, 'Last').some(owner.isOwn)) return of(null)
+  const first = commandsOf(log, 'First')
+  const found$: Observable<DataKind | null> =
+    snapshot === null
+      ? of(first.length === 0 ? null : kindOfCommands(first))
+      : defer(() => snapshots.read(snapshot.ref, 0, signatureBytes)).pipe(take(1), map(kindOfSnapshot), defaultIfEmpty(null))
+  return found$.pipe(map((found) => (found === null || found === owner.kind || owner.takesOver(found) ? null : found)))
+}
+
+const commandsOf = (log: Log, end: 'First' | 'Last'): ReadonlyArray<Uint8Array> => {
+  const commands: Uint8Array[] = []
+  for (let offset = 0; offset < log.lastIndex - log.base.index && commands.length < sampleSize; offset++) {
+    const entry = log.at(logIndex(end === 'First' ? log.base.index + 1 + offset : log.lastIndex - offset))
+    if (entry?.kind === 'command') commands.push(entry.command)
+  }
+  return commands
+}
+
+const names: Readonly<Record<DataKind, readonly [what: string, opener: string]>> = {
+  Store: ['a store', '`openStore` or `createStore`'],
+  KeyValue: ['a key/value store', '`rxraft serve` or `createKvServer`'],
+  Scan: ['a scan', '`openRaft` or `createRaft`, and its `scanMachine`'],
+  Durable: ['a state machine with files of its own', 'that state machine, or `rxraft serve` if it is a key/value store'],
+  Plain: ['a plain state machine', '`openRaft` or `createRaft`, and the state machine or scan that has written it'],
+}
+
+const mistaken = ({ path = 'The storage' }: OpenStorage, found: DataKind, { kind }: DataOwner): StorageError => ({
+  _tag: 'WrongIdentity',
+  message: `${path} holds the data of ${names[found][0]}, and it was opened for ${names[kind][0]}. That data is unchanged. Open it with ${names[found][1]}, or give this server a new data directory.`,
+})
