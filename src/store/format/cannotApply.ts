@@ -10,13 +10,13 @@ export const unknownEntry = (index: number): CannotApply =>
   new CannotApply(`The entry ${index} is unknown here: it was written by a later release of rxraft. Install that one.`)
 
 /** For an entry that cannot be decoded. Another kind of server may have written it. */
-export const undecodable = (index: number, entry: Uint8Array): CannotApply =>
-  mayBeOfStore(entry)
-    ? unknownEntry(index)
-    : new CannotApply(
-        `The entry ${index} was written by ${isOfScan(entry) ? 'a scan' : 'another state machine'}, and not by a store. ` +
-          'Check that `peers` and `cluster` name the replicas of this store. If another program has written into the log of this store, restore a backup.',
-      )
+export const undecodable = (index: number, entry: Uint8Array): CannotApply => {
+  if (mayBeOfStore(entry)) return unknownEntry(index)
+  return new CannotApply(
+    `The entry ${index} was written by ${isOfScan(entry) ? 'a scan' : 'another state machine'}, and not by a store. ` +
+      'Check that `peers` and `cluster` name the replicas of this store. If another program has written into the log of this store, restore a backup.',
+  )
+}
 
 /** Throws if this release does not know the rules of a format. */
 export const checkFormat = (index: number, logFormat = firstLogFormat): void => {
