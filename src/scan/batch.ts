@@ -1,4 +1,4 @@
-import { kindIn } from '../raft/annotated.js'
+import { annotate, contentIn, hasAnnotation, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { RaftEvent } from '../raft/event.js'
 import type { Propose } from '../raft/messages.js'
@@ -21,3 +21,19 @@ export const isResent = (batch: Batch): boolean => {
   const [first] = commandsOf(batch)
   return first !== undefined && kindIn(first) === Kind.Resent
 }
+
+/*
+ * A follower of 0.7.0 or before ignores the `edit` of an entry, and would compute a wrong result. Only the proposer's
+ * server needs that result. So a later follower gives the first command of its batch an annotation, which each leader
+ * takes off. It travels with the batch, and so it cannot outlive a rollback of that follower.
+ */
+
+const emptyJson = /* @__PURE__ */ Uint8Array.of(0x7b, 0x7d)
+
+export const acceptingEdits = (batch: Proposed): Proposed => ({
+  ...batch,
+  commands: batch.commands.map((command, i) => (i === 0 ? annotate(kindIn(command), contentIn(command), emptyJson) : command)),
+})
+
+/** True if the server that waits for the results of this batch reads the `edit` of an entry. */
+export const acceptsEdits = (batch: Batch): boolean => batch._tag === 'Proposed' || batch.message.commands.slice(0, 1).some(hasAnnotation)

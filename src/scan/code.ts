@@ -40,11 +40,10 @@ export interface Code<S = unknown> {
   readonly reduce: (state: S, command: unknown, complete?: (returned: S) => S) => Reduced<S>
   /** Throws if a value differs between a state and its copy from the codec. Fields may be added or missing. */
   readonly checkValues: (state: S, restored: S) => void
-  /**
-   * True if a result goes into the log although it is not an answer. The proposer's server computes the others.
-   * `command` is as the reducer has left it.
-   */
-  readonly isLogged: (result: unknown, command: unknown, proposed: Uint8Array) => boolean
+  /** The option `result`. */
+  readonly result: ((state: S, command: unknown, previous: S) => unknown) | undefined
+  /** True if two values differ at most in the order of their fields, or in fields that are `undefined`. */
+  readonly areEquivalent: (a: unknown, b: unknown) => boolean
   readonly describe: (thrown: unknown) => Failure
   /** Logs a message, unless one with the same `key` was logged. */
   readonly warnOnce: (message: string, key?: string) => void

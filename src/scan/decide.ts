@@ -4,13 +4,14 @@ import { annotate, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
 import { isRecord } from '../store/values/state.js'
-import { type Annotation, writeJson } from './annotation.js'
+import { type Annotation, deltaRules, writeJson } from './annotation.js'
 import { type Code, InvalidState } from './code.js'
 import type { CodecFit } from './codecFit.js'
 import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
 import type { Followed } from './follow.js'
 import { isOversized } from './oversized.js'
 import { dataOf, noPieces, type Replica, storedOf, verdictOf } from './replica.js'
+import { logResult } from './result.js'
 import { gapsInPlace } from './sharing.js'
 
 /*
@@ -23,14 +24,20 @@ export interface Decided<S> extends Followed<S> {
   readonly entry: Uint8Array
 }
 
-/** The deltas keep this format of a store's log, even when the store gets a newer one. */
-const deltaRules = { logFormat: 5 }
+/** A command, and what the leader knows of its proposer's server. */
+export interface Offered {
+  readonly command: Uint8Array
+  /** It goes into the annotation. */
+  readonly re: number | undefined
+  readonly acceptsEdit: boolean
+}
 
-/** Reduces a command. Whatever the user's code throws becomes its outcome. `re` goes into its annotation. */
-export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, command: Uint8Array, re?: number): Decided<S> => {
+/** Reduces a command. Whatever the user's code throws becomes its outcome. */
+export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offered: Offered): Decided<S> => {
+  const { command, re, acceptsEdit } = offered
   if (fit._tag === 'Erases' && fit.unstripped !== undefined) {
     // This run succeeds only if the command itself converts or deletes all that `encode` would strip.
-    const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, command, re)
+    const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, offered)
     // The reducer's own refusal stands, because it may depend on those fields.
     if (!(converted.thrown instanceof InvalidState)) return converted
   }
@@ -41,11 +48,11 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, comm
     const { state, result, isAnswer } = code.reduce(previous, decoded, (returned) => keepLaterFields(code, tip, previous, returned))
     const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
     const answer = { value: result }
-    const isLogged = isAnswer ?? code.isLogged(result, decoded, command)
-    const annotation = writeJson({ ...change, answer: isLogged ? answer : undefined, re })
+    const logged = isAnswer ? { answer } : logResult(code, { previous, state, command, reduced: decoded, result, acceptsEdit })
+    const annotation = writeJson({ ...change, ...logged, re })
     warnOfLoss(code, fit)
     // The first change of a leader may rewrite the whole state for a good reason, such as a new encoding.
-    if (tip.isOwn === true && isOversized(annotation.length, [previous], isLogged ? [state, result] : [state]))
+    if (tip.isOwn === true && isOversized(annotation.length, [previous], [state, logged.answer?.value ?? logged.edit]))
       code.warnOnce(oversizedChange(annotation.length), 'oversized')
     return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { answer } }
   } catch (thrown) {

@@ -2,7 +2,7 @@ import { filter, Observable, Subject, type Subscriber, type Subscription } from 
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
+import { acceptingEdits, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes } from '../../../src/scan/lead.js'
 import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
 import { isWorkDone } from '../../../src/scan/slowWork.js'
@@ -16,7 +16,7 @@ import { SlowNotices } from './slowNotices.js'
 
 /**
  * Stands between the commands and the loop, for which it is an ordinary sink. At a leader, commands go on as entries
- * with their outcomes. At a follower they pass as they are, and are resent if they have blocked a leader.
+ * with their outcomes. At a follower they pass on to the leader, and are resent if they have blocked a leader.
  *
  *   clients ── Proposed ──┐
  *                         ├──▶ gate ── the same events, with entries ──▶ step
@@ -82,7 +82,8 @@ export class Gate implements Beside {
     const { server } = this
     if (server === null) return
     if (this.leading.isInOffice) return this.leading.offer(batch)
-    this.submit(batch.isResent === true ? firstMessageOf(batch, server) : batch)
+    const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
+    this.submit(hasOutcomes(server) && this.options.scan.code.result !== undefined ? acceptingEdits(sent) : sent)
     if (hasOutcomes(server)) this.stepResend({ _tag: 'Forwarded', batch })
   }
 

@@ -3,7 +3,7 @@ import { contentIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
-import { type Batch, commandsOf, upkeep } from '../../../src/scan/batch.js'
+import { acceptsEdits, type Batch, commandsOf, upkeep } from '../../../src/scan/batch.js'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { decide, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
@@ -107,6 +107,7 @@ export class LeaderReducer {
     const { now, heartbeatMs, maxEntryBytes } = this.options
     const { code, decisions } = this.scan
     const entries: Uint8Array[] = []
+    const acceptsEdit = acceptsEdits(batch)
     let replica = first
     let room = roomBytes
     let time = now()
@@ -114,7 +115,7 @@ export class LeaderReducer {
       const begunAt = time
       const re = batch._tag === 'Received' && entries.length === 0 ? batch.message.seq : undefined
       const fit = replica.value === first.value ? this.codecWatch.look(first) : codecFitOf(code, replica)
-      const decided = decide(code, replica, fit, contentIn(command), re)
+      const decided = decide(code, replica, fit, { command: contentIn(command), re, acceptsEdit })
       const { entry } = decided
       time = now()
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs), 'slow')

@@ -3,7 +3,7 @@ import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject 
 import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
-import type { Failure } from '../../../src/scan/code.js'
+import type { Code, Failure } from '../../../src/scan/code.js'
 import { follow, type Followed } from '../../../src/scan/follow.js'
 import { areEqual, dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
 import { restoreReplica, snapshotOf } from '../../../src/scan/snapshot.js'
@@ -13,7 +13,6 @@ import { type Applied, type ApplyMsg, type StateMachine, stateMachineFailed } fr
 import type { Snapshot } from '../storage/storage.js'
 import { type Outcome, outcomeOf } from './outcome.js'
 import { OwnDecisions } from './ownDecisions.js'
-import type { UserCode } from './userCode.js'
 
 const maxLoggedErrors = 16
 
@@ -34,7 +33,7 @@ export class RunningScan<S = unknown> {
   private readonly loggedPlaces = new Set<string | undefined>()
 
   constructor(
-    readonly code: UserCode<S>,
+    readonly code: Code<S>,
     private readonly now: () => number,
     /** False while no client of this server waits. Then no result is computed. */
     private readonly isAwaited: () => boolean,
@@ -122,7 +121,7 @@ export class RunningScan<S = unknown> {
   }
 }
 
-const haveEqualBytes = <S>({ encode }: UserCode<S>, a: S, b: S): boolean => {
+const haveEqualBytes = <S>({ encode }: Code<S>, a: S, b: S): boolean => {
   try {
     return areEqual(encode(a), encode(b))
   } catch {

@@ -1,5 +1,4 @@
 import type { Code } from '../../../src/scan/code.js'
-import { isShortJson } from '../../../src/scan/shortJson.js'
 import { printable } from '../../base/text/printable.js'
 import { describeThrown, placeOf } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
@@ -9,14 +8,11 @@ import type { ScanInternals } from './internals.js'
 import { areEquivalent, checkValues } from './roundTrip.js'
 import { strippedCommand, strippedFields } from './strippedCommands.js'
 
-/** The user's code at one server, with what only the streams need of it. */
-export type UserCode<S = unknown> = Code<S> & Pick<ScanInternals<unknown, S, unknown>, 'result'>
-
 export const userCodeOf = <C, S>(
   machine: ScanMachine<never, S, unknown, unknown>,
   commandCodec: Codec<C> | undefined,
   warn: Warn,
-): UserCode<S> => {
+): Code<S> => {
   const { isJson, reduce, result } = machine as unknown as ScanInternals<unknown, S, unknown>
   const commands = commandCodec ?? json<C>()
   const logged = new Set<string>()
@@ -31,12 +27,7 @@ export const userCodeOf = <C, S>(
     reduce,
     result,
     checkValues,
-    isLogged: (value, command, proposed) => {
-      if (result === undefined) return false
-      if (isShortJson(value)) return true
-      // A follower has only the command as it was proposed, so it would compute another result from a changed one.
-      return !areEquivalent(command, commands.decode(proposed)) && (value === undefined || isShortJson(value, Infinity))
-    },
+    areEquivalent,
     decodeCommand: (proposed) => {
       const command = commands.decode(proposed)
       const stripped = commandCodec === undefined || logged.has('stripped') ? [] : strippedFields(commandCodec, proposed, command)

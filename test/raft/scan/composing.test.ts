@@ -104,7 +104,7 @@ it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the stat
       let leader = firstReplica(code)
       let follower = leader
       for (const state of states) {
-        const decided = decide(code, leader, codecFitOf(code, leader), json().encode(state))
+        const decided = decide(code, leader, codecFitOf(code, leader), { command: json().encode(state), re: undefined, acceptsEdit: true })
         leader = decided.replica
         const { replica } = follow(code, follower, decided.entry)
         follower = restoreReplica(code, snapshotOf(code, replica)!)

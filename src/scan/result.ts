@@ -1,0 +1,55 @@
+import { either } from 'fp-ts'
+import { applyDelta, type Delta, deltaOf } from '../store/values/delta.js'
+import { deltaRules, readJson, type Verdict, writeJson } from './annotation.js'
+import type { Code } from './code.js'
+import { isShortJson } from './shortJson.js'
+
+/*
+ * The value that the option `result` selects may be as large as the state. So only a short one goes into the log, and
+ * the proposer's server computes the others. That server has the command as it was proposed, but the reducer may have
+ * written to it, as with `command.at = Date.now()`. The log then holds that `edit`.
+ */
+
+/** One run of the reducer at the leader. */
+interface Run<S> {
+  readonly previous: S
+  readonly state: S
+  readonly command: Uint8Array
+  /** The command as the reducer has left it. */
+  readonly reduced: unknown
+  readonly result: unknown
+  readonly acceptsEdit: boolean
+}
+
+/** The command for the option `result`. Throws if it cannot be decoded, or if the edit does not fit. */
+export const editedCommand = ({ decodeCommand }: Pick<Code, 'decodeCommand'>, command: Uint8Array, edit?: Delta): unknown =>
+  edit === undefined ? decodeCommand(command) : applyDelta(decodeCommand(command), edit)[0]
+
+/** The least that an entry needs, so that the proposer's server gets the leader's result. */
+export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer' | 'edit'> => {
+  const { result: select, areEquivalent } = code
+  const { previous, state, command, reduced, result: value } = run
+  if (select === undefined) return {}
+  if (isShortJson(value)) return { answer: { value } }
+  const proposed = code.decodeCommand(command)
+  if (areEquivalent(reduced, proposed)) return {}
+
+  // JSON may lose a part of the edit, such as a `Date`. So the leader tries what the proposer's server will do.
+  const suffices = (edit?: Delta): boolean =>
+    unlessThrown(() => areEquivalent(select(state, editedCommand(code, command, edit), previous), value)) === true
+  if (suffices()) return {}
+  const edit = unlessThrown(() => readJson(writeJson(deltaOf(proposed, reduced, deltaRules)[0])) as Delta)
+  const isExact = edit !== undefined && suffices(edit)
+  if (isExact && run.acceptsEdit) return { edit }
+
+  const isJson = value === undefined || isShortJson(value, Infinity)
+  code.warnOnce(
+    `The reducer has written to its command, so ${isJson ? 'the log holds the whole result' : 'a follower may compute another result'}. ` +
+      (isExact
+        ? 'Upgrade rxraft on every member.'
+        : 'Write only plain JSON to the command, and let the option `result` read only its values.'),
+  )
+  return isJson ? { answer: { value } } : {}
+}
+
+const unlessThrown = <T>(compute: () => T): T | undefined => either.getOrElseW(() => undefined)(either.tryCatch(compute, () => null))

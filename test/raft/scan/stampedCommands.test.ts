@@ -1,0 +1,97 @@
+import { expect, it } from '@jest/globals'
+import { map } from 'rxjs'
+import { scanMachine } from 'rxraft'
+import { contentIn } from '../../../src/raft/annotated.js'
+import { carryingAsk } from '../../../streams/raft/network/network.js'
+import { now, seen } from '../server/cluster.js'
+import { type Create, scanCluster, thisRelease } from './cluster.js'
+
+interface Item {
+  text: string
+  at?: unknown
+}
+interface List {
+  items: Item[]
+}
+type Select = (state: List, command: Item) => unknown
+
+const seed: List = { items: Array.from({ length: 1_000 }, (_, i) => ({ text: `item number ${i}`, at: i })) }
+const ofState: Select = ({ items }) => items
+const withStamp: Select = ({ items }, { at }) => ({ at, items })
+
+/** Each command gets a stamp that only the leader's run of the reducer knows. */
+const stamping = (result: Select, stampOf: (n: number) => unknown = Number) => {
+  let runs = 0
+  const reducer = ({ items }: List, command: Item): void => {
+    command.at = stampOf(++runs)
+    items.push({ text: command.text, at: runs })
+  }
+  const cluster = scanCluster()
+  const options = { stateMachine: scanMachine(reducer, seed, { result }) }
+  cluster.deploy(options)
+  cluster.send(0, [{ text: 'first' }])
+  /** Proposes two commands in one batch. Gives their results, and the growth of the log for each. */
+  const propose = (i: number) => {
+    const logBytes = () => now(cluster.servers[0]!.state$)!.log.bytes
+    const before = logBytes()
+    const results = cluster.send(i, [{ text: 'a' }, { text: 'b' }]).map((end) => (end?._tag === 'Applied' ? end.result : end))
+    return { results, bytes: (logBytes() - before) / 2 }
+  }
+  return { ...cluster, options, propose }
+}
+
+const listAfter = (count: number) => [...seed.items, ...['first', 'a', 'b'].slice(0, count).map((text, i) => ({ text, at: i + 1 }))]
+const stamped = (stampOf: (n: number) => unknown = Number) => [2, 3].map((n) => ({ at: stampOf(n), items: listAfter(n) }))
+
+/** Stands in for a follower of 0.7.0, which forwards its commands without an annotation. */
+const asFormerFollower: Create = ({ network, ...options }) =>
+  thisRelease({
+    ...options,
+    network: carryingAsk((message$, user) =>
+      network(message$.pipe(map((one) => (one._tag === 'Propose' ? { ...one, commands: one.commands.map(contentIn) } : one))), user),
+    ),
+  })
+
+it.each([0, 1])('the log holds the edit of a command in place of a long result, if server %i proposes', (i) => {
+  const { propose, warnings, servers } = stamping(withStamp)
+  const commands = seen(servers[2]!.apply$, ({ command }) => command)
+  const { results, bytes } = propose(i)
+  expect(results).toEqual(stamped())
+  expect(bytes).toBeLessThan(250)
+  expect([commands, warnings]).toEqual([[{ text: 'a' }, { text: 'b' }], []])
+})
+
+it.each([
+  ['JSON', Number],
+  ['a Date', (n: number) => new Date(n)],
+])('a stamp that the result does not need takes no room, whichever release proposes: %s', (_, stampOf) => {
+  const { propose, warnings, start, run, options } = stamping(ofState, stampOf)
+  start(1, options, asFormerFollower)
+  run(1_000)
+  const { results, bytes } = propose(1)
+  expect([results, warnings]).toEqual([[listAfter(2), listAfter(3)], []])
+  expect(bytes).toBeLessThan(150)
+})
+
+it('a follower that would ignore the edit gets the whole result, also right after its rollback', () => {
+  const { propose, warnings, start, run, options } = stamping(withStamp)
+  expect(propose(1).bytes).toBeLessThan(250)
+  start(1, options, asFormerFollower)
+  run(1_000)
+  expect(propose(1).bytes).toBeGreaterThan(20_000)
+  expect(warnings).toEqual([expect.stringContaining('Upgrade rxraft on every member')])
+})
+
+it('the log holds the whole result if JSON would change the edit, and the leader warns', () => {
+  const { propose, warnings } = stamping(
+    ({ items }, { at }) => ({ at: at instanceof Date ? at.getTime() : null, items }),
+    (n) => new Date(n),
+  )
+  expect(propose(1).results).toEqual(stamped())
+  expect(warnings).toEqual([expect.stringContaining('the log holds the whole result')])
+})
+
+it('the leader warns if neither the edit nor the result is JSON', () => {
+  const { warnings } = stamping(withStamp, (n) => new Date(n))
+  expect(warnings).toEqual([expect.stringContaining('a follower may compute another result')])
+})
