@@ -25,6 +25,7 @@ import { urlAt } from '../../streams/base/http/connector.js'
 import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
 import { rewording } from '../../streams/open/advice.js'
 import { healthOf, type ReplicaHealth } from '../../streams/open/health.js'
+import { openHealthOf } from '../../streams/open/openHealth.js'
 import { tunedReplica } from '../../streams/open/options.js'
 import { recorded, type Recording, recordingIn } from '../../streams/open/recording.js'
 import { notifying, operatedRuntime, pilotedRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/open/runtime.js'
@@ -174,7 +175,7 @@ const clientPorts = (
   const { server, groups } = service
   const users = setup.users === undefined ? null : userFile(setup.users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true }))
   const tls = clientTls === null ? null : credentialFiles(clientTls, { onTrouble })
-  const health = (): ReplicaHealth | null => autopilot && healthOf(autopilot, server.raft)
+  const health = (): ReplicaHealth | null => autopilot && openHealthOf(server.id, healthOf(autopilot, server.raft))
   const whyNotReady = (): string | null => health()?.reason ?? null
   const forClients = { whyNotReady, users, host, hostNames, onTrouble, tls, peers: urlsOf(setup) }
   const forHttp = { server, groups, steps: recordingOf(setup).directory, port: self.httpPort, corsOrigins, dashboard }

@@ -22,6 +22,7 @@ import { rejectionText } from './advice.js'
 import { countedBackups } from './backup/counted.js'
 import { type Backup, backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
+import { openHealthOf } from './openHealth.js'
 import type { TunedReplica } from './options.js'
 import type { Part } from './part.js'
 import { type Probes, probesOf } from './probes.js'
@@ -37,7 +38,10 @@ export interface Replica extends Probes {
    * events.
    */
   readonly event$: IterableObservable<ReplicaEvent>
-  /** Returns the replica's current health, which `/readyz` reports too. */
+  /**
+   * Returns the replica's current health. It may quote the errors of your code, and so the data of your users.
+   * `/readyz` reports it without those errors.
+   */
   health(): ReplicaHealth
   /**
    * Streams a backup for `restoreReplica`. The backup includes every write that was acknowledged before it began. It
@@ -89,7 +93,7 @@ export const openReplica = async <S extends Startable>(site: Site, service: Serv
     parts.reduce((all, part) => ({ ...all, ...part.health?.(server) }), healthOf(site.autopilot, raft, server.stopped$))
   const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
   const families = (): ReadonlyArray<MetricFamily> => [backups.family(), ...parts.flatMap((part) => part.families?.(server) ?? [])]
-  const probes = probesOf(health, raft, families, bugReporter(site.events.notice))
+  const probes = probesOf(() => openHealthOf(site.id, health()), raft, families, bugReporter(site.events.notice))
   const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
 
   attachParts(site, service)

@@ -1,0 +1,47 @@
+import { type Condition, type ConditionTag, reasonAmong } from '../../src/raft/conditions.js'
+import { describeStage } from '../../src/store/versions/rollout.js'
+import type { Activation } from '../store/versions/activation.js'
+import type { ArchiveHealth } from './archive/health.js'
+import type { ReplicaHealth } from './health.js'
+
+/*
+ * The probes need no login, so they must quote no key or value of users. The error of a codec, a migration, a state
+ * machine or a sink may quote both, and so may a path into the state. No filter can tell which words those are. So a
+ * probe gets fixed sentences, and `health()`, `rxraft status` and the log keep the details.
+ */
+
+const details = 'The log of the replica has the details.'
+
+/** The conditions whose own sentences quote an error or a path. */
+const fixedSentences: Partial<Record<ConditionTag, string>> = {
+  Unreadable: 'The codec of this server cannot decode the state, so it answers no read and does not lead.',
+  RefusingCodec: 'The codec of this server cannot write the stored state back, so it leads only if no other voter can.',
+  ErasingCodec: 'The codec of this server would erase stored fields, so it leads only if no voter keeps more of them.',
+}
+
+/** The health of the replica `id` for a route without a login. */
+export const openHealthOf = (id: string, health: ReplicaHealth): ReplicaHealth => {
+  const { isLive, activation, archive } = health
+  const conditions = ((health.conditions ?? []) as ReadonlyArray<Condition>).map(openCondition)
+  return {
+    ...health,
+    reason: reasonAmong(conditions) ?? (isLive ? null : `${id} has stopped. If it has failed, its log says why.`),
+    conditions,
+    ...(activation && { activation: openActivation(activation, health.version ?? 0) }),
+    ...(archive && { archive: openArchive(archive) }),
+  }
+}
+
+const openCondition = ({ _tag, message }: Condition): Condition => {
+  const fixed = fixedSentences[_tag]
+  return { _tag, message: fixed === undefined ? message : `${fixed} ${details}` }
+}
+
+const openActivation = (activation: Activation, active: number): Activation => {
+  if (activation._tag !== 'Failed') return activation
+  const stage = { ...activation, problem: '`rxraft status` has the details.' }
+  return { ...stage, message: describeStage(stage, active) }
+}
+
+/** A problem has its cause after a colon. */
+const openArchive = (archive: ArchiveHealth): ArchiveHealth => ({ ...archive, problem: archive.problem?.replace(/: .*/s, '.') ?? null })
