@@ -30,6 +30,7 @@ export { memoryTransport, type MemoryTransportOptions } from './kv/memoryTranspo
 export type { RangeOptions } from './kv/rangeOptions.js'
 export { isDone, type KvFailure, type KvReply, replyMessage } from './kv/reply.js'
 export type { Addresses, KeysStage, Machine, NewMachine, ReplicaStage, ShardGroup, ShardMap } from '../src/shards/map.js'
+export type { GroupRecovery } from '../src/shards/actions.js'
 export type { ShardStep } from '../src/shards/steps.js'
 export type { ShardedServerOptions } from './shards/options.js'
 export { createShardedServer, type ForceOptions, type ShardedServer } from './shards/shardedServer.js'

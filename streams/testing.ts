@@ -5,6 +5,7 @@
  * @module rxraft/testing
  */
 export type { SimulatedApp, SimulatedRelease, SimulatedServe, SimulatedUser } from './testing/app/application.js'
+export type { Authenticated } from './store/serve/user.js'
 export type { PlannedStoreFault, SimulateStoreOptions, StoreFaultName } from './testing/app/options.js'
 export { type SimulatedStore, SimulationError, type StoreRule } from './testing/app/result.js'
 export { simulateStore } from './testing/app/simulateStore.js'

@@ -40,7 +40,7 @@ export type { DamageTrial, FailureTrial, PowerTrial } from './testing/conformanc
 export type { StorageTrial } from './testing/conformance/storageTrial.js'
 export type { TestIt } from './testing/conformance/testIt.js'
 export type { DiskRecord } from './testing/disk.js'
-export type { MachineDisk } from './testing/simulate/machineDisk.js'
+export type { DiskFaults, DiskOwner, MachineDisk } from './testing/simulate/machineDisk.js'
 export type { HandServer } from './testing/handServer.js'
 export { checkLinearizability, type Verdict } from './testing/linearizability/check.js'
 export { type KeyValueInput, keyValueModel, type KeyValueOutput } from './testing/linearizability/keyValueModel.js'

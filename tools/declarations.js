@@ -28,10 +28,18 @@ const keepReachable = (folder) => {
 }
 
 /**
- * The other entries whose types occur in the results of an entry. With `declaration`, a user's compiler can name such a
+ * The other entries whose types occur in the signatures of an entry. With `declaration`, a user's compiler can name such a
  * type only if it has loaded the entry that exports it.
  */
-const namedThrough = { node: ['index', 'store'], testing: ['store'], react: ['store'], sinks: ['index'], level: ['index'] }
+const namedThrough = {
+  node: ['index', 'store'],
+  testing: ['store'],
+  lab: ['index'],
+  react: ['store'],
+  ws: ['store'],
+  sinks: ['index'],
+  level: ['index'],
+}
 
 /** The imports go before the last line, which names the source map. */
 const loadOtherEntries = (folder) => {

@@ -40,44 +40,118 @@ const selectorOf = (at, count, prefix) => {
   return `<R>(f: { ${overloads.join('; ')} } | object) => R`
 }
 
-/** An expression for each result that can be reached from the namespace `entry`, also through other results. */
-const resultsIn = ({ program, file }) => {
+/** Each of these is tried on every public function that it fits. */
+const helpers = [
+  "import { last } from 'rxjs'",
+  'declare const returnTypeOf: <F extends (...all: any) => any>(f: F) => ReturnType<F>',
+  'declare const parametersOf: <F extends (...all: any) => any>(f: F) => Parameters<F>',
+]
+
+const typesOf = (value, name) => [
+  { code: `returnTypeOf(${value})`, name: `${name}, ReturnType` },
+  { code: `parametersOf(${value})`, name: `${name}, Parameters` },
+]
+
+/** An expression for each use of a function that can be reached from the namespace `entry`, also through results. */
+const usesIn = ({ program, file }) => {
   const checker = program.getTypeChecker()
-  const seen = new Set()
-  const isNew = (node) => node !== undefined && isPublic(node) && !seen.has(node) && seen.add(node)
+  // A method is one node as a member and as a signature, so each role has its own set.
+  const newIn = (seen) => (node) => node !== undefined && isPublic(node) && !seen.has(node) && seen.add(node)
+  const [isNewMember, isNewSignature] = [newIn(new Set()), newIn(new Set())]
   const reached = [{ type: checker.getTypeAtLocation(file.statements[0].importClause.namedBindings.name), code: 'entry', name: '' }]
+  const [uses, overloaded] = [[], []]
   for (const { type: given, code, name } of reached) {
     const type = (checker.getAwaitedType(given) ?? given).getNonNullableType()
     const value = type === given ? code : `(await ${code})!`
+    if (type.getProperty('pipe') !== undefined && type.getProperty('subscribe') !== undefined)
+      uses.push({ code: `${value}.pipe(last())`, name: `${name}.pipe(last())` })
     for (const [prefix, signatures] of Object.entries({ '': type.getCallSignatures(), 'new ': type.getConstructSignatures() }))
       for (const [at, signature] of signatures.entries()) {
-        if (!isNew(signature.declaration)) continue
+        if (!isNewSignature(signature.declaration)) continue
         const call = `(null! as ${selectorOf(at, signatures.length, prefix)})(${value})`
-        reached.push({ type: signature.getReturnType(), code: call, name: `${name}()`, isResult: true })
+        reached.push({ type: signature.getReturnType(), code: call, name: `${name}()` })
+        uses.push(reached.at(-1))
+        if (at > 0 || prefix !== '') continue
+        uses.push(...typesOf(value, name))
+        if (signatures.length > 1) overloaded.push({ value, name })
       }
     for (const member of type.getProperties())
-      if (/^[\w$]+$/.test(member.name) && isNew(member.declarations?.[0]))
+      if (/^[\w$]+$/.test(member.name) && isNewMember(member.declarations?.[0]))
         reached.push({ type: checker.getTypeOfSymbol(member), code: `${value}.${member.name}`, name: `${name}.${member.name}` })
   }
-  return reached.filter(({ isResult }) => isResult)
+  return { uses, overloaded }
 }
 
 /**
- * With `declaration`, the compiler must name each inferred type that a program exports, and it can name only the types
- * that the package exports. So this check exports the result of every public function and method, and gives the errors.
+ * Gives `visit` a function that compiles uses of an entry. Each entry has its own program, because the compiler finds a
+ * name only in the entries that it has loaded.
  */
-export const unexportable = (folder) => {
+const eachEntry = (folder, visit) => {
   const compile = createCompiler(folder)
   const { exports } = JSON.parse(readFileSync(join(folder, 'node_modules/rxraft/package.json'), 'utf8'))
   const entries = Object.keys(exports).flatMap((path) => (typeof exports[path] === 'string' ? [] : path.replace('.', 'rxraft')))
-  // Each entry has its own program, because the compiler finds a name only in the entries that it has loaded.
   return entries.flatMap((entry) => {
     const head = `import * as entry from '${entry}'`
-    const results = resultsIn(compile('results.cts', [head]))
-    if (results.length === 0) return [`No function of ${entry} was found.`]
-    const lines = [head, ...results.map(({ code }, i) => `export const result${i} = async () => ${code}`)]
-    return errorsOf(compile('results.cts', lines)).map(({ line, text }) => `${entry}${results[line - 1]?.name ?? ''}: ${text}`)
+    // The array keeps a value with a method `then` from being awaited.
+    const exporting = (uses) =>
+      compile('uses.cts', [head, ...uses.map(({ code }, i) => `export const use${i} = async () => [${code}]`), ...helpers])
+    return visit(entry, usesIn(compile('uses.cts', [head])), exporting)
   })
+}
+
+/** The files whose types a program cannot name. A public name would be a promise to keep their members. */
+const unnamed = [
+  // The data structures inside a `kv.Store`.
+  ...['src/kv/past', 'src/kv/base', 'service/persistentTree', 'service/sortedMap', 'service/usedTable', 'service/timeSlices'],
+  // The file system and the scheduler that the library's own tests pass in.
+  ...['disk/fileSystem', 'simulate/gate'],
+  // The compiler names a member of the namespace `kv` only in a file that imports the namespace.
+  'src/kv',
+  'open/open',
+]
+const isUnnamed = ({ text }) => unnamed.some((file) => new RegExp(`/${file}['"]`).test(text))
+
+/**
+ * With `declaration`, the compiler must name each inferred type that a program exports, and it can name only the types
+ * that the package exports. So this check exports each use of every public function and method, and gives the errors.
+ */
+export const unexportable = (folder) =>
+  eachEntry(folder, (entry, { uses }, exporting) =>
+    uses.length === 0
+      ? [`No function of ${entry} was found.`]
+      : errorsOf(exporting(uses))
+          .filter((error) => !isUnnamed(error))
+          .map(({ line, text }) => `${entry}${uses[line - 1]?.name ?? ''}: ${text}`),
+  )
+
+const typeArguments = ['', '<{ a: 1 }>', '<{ a: 1 }, { b: 1 }>', '<{ a: 1 }, { b: 1 }, { c: 1 }>']
+
+/** A line for `ReturnType` and one for `Parameters` of each overloaded function, with all type arguments that fit. */
+const overloadTypes = (folder) =>
+  eachEntry(folder, (entry, { overloaded }, exporting) => {
+    const uses = overloaded.flatMap(({ value, name }) => typeArguments.flatMap((given) => typesOf(value + given, name + given)))
+    const { program, file } = exporting(uses)
+    const checker = program.getTypeChecker()
+    const unfit = program.getSemanticDiagnostics(file).map(({ start }) => file.getLineAndCharacterOfPosition(start).line)
+    return uses.flatMap(({ name }, i) => {
+      const [use] = file.statements[i + 1].declarationList.declarations[0].initializer.body.elements
+      const type = checker.typeToString(checker.getTypeAtLocation(use), undefined, ts.TypeFormatFlags.NoTruncation)
+      return unfit.includes(i + 1) ? [] : `${entry}${name}: ${type}`
+    })
+  })
+
+const recorded = new URL('../test/surface/overloads.txt', import.meta.url)
+
+/**
+ * `ReturnType` and `Parameters` read only the last overload, so a new one can break programs although each call compiles
+ * as before. This check gives the differences from the recorded types. `GOLDEN=write` records them anew.
+ */
+export const changedOverloads = (folder) => {
+  const now = overloadTypes(folder)
+  if (process.env.GOLDEN === 'write') writeFileSync(recorded, `${now.join('\n')}\n`)
+  const before = readFileSync(recorded, 'utf8').trimEnd().split('\n')
+  const onlyIn = (lines, others, sign) => lines.filter((line) => !others.includes(line)).map((line) => `${sign} ${line}`)
+  return [...onlyIn(before, now, '-'), ...onlyIn(now, before, '+')]
 }
 
 /** Each of these calls has its mistake at the field `bookings`. */

@@ -8,11 +8,11 @@ import type { Raft } from '../raft/server/raftServer.js'
 import type { ReplicaHealth } from './health.js'
 
 /** A request and a response of `node:http` or `node:http2`, by their structure. */
-interface Request {
+type Request = {
   readonly method?: string | undefined
   readonly url?: string | undefined
 }
-interface Response {
+type Response = {
   readonly headersSent: boolean
   writeHead(status: number, headers: Record<string, string>): unknown
   end(body: string): unknown

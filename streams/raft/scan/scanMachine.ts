@@ -18,7 +18,7 @@ import { notAsync, runReducer } from './runReducer.js'
 import { createScanServer } from './scanServer.js'
 
 /** The options of `scanMachine`. */
-export interface ScanOptions<C, S, R> {
+type ScanOptions<C, S, R> = {
   /**
    * Turns the state into a snapshot and back: a `Codec`, or a codec of io-ts. It runs on the whole state after each
    * command. Default: JSON, which checks only what has changed.
@@ -49,6 +49,9 @@ type IfRedux<P, T, Seed> = unknown extends T ? never : undefined extends Seed ? 
 
 /** The state of such a reducer. `combineReducers` also takes a partial state, but never returns one. */
 type ReduxState<P, T, Seed> = Exclude<[T | Seed] extends [Extract<P, T>] ? Extract<P, T> : P, undefined>
+
+/** Without type arguments, `Parameters` gives those of a state that begins as null. */
+type NullIfUnknown<S> = unknown extends S ? null : unknown
 
 /** The result of a reducer that returns `T`: its answer, or `R` where it gives none. */
 type ResultOf<T, R> = T extends Answer<infer V, unknown> ? V : T extends Decline<unknown> ? never : R
@@ -120,13 +123,28 @@ export function scanMachine<Seed extends null, C, Next, R = Next>(
   seed: Seed,
   options?: ScanOptions<NoInfer<C>, NoInfer<Next | Seed>, R>,
 ): ScanMachine<C, Next | Seed, R>
-/** Defines a replicated `scan` by a reducer and a seed (docs/scan.md). */
-// TypeScript reports a mistake against the last overload. This one is plain, so that the message names the wrong field.
+/** Defines a replicated `scan` whose result and reasons cannot be inferred, as with explicit types (docs/scan.md). */
 export function scanMachine<Seed, C, R = unknown, S = Seed>(
   reducer: (state: S, command: C) => Returned<NoInfer<S>>,
   seed: NoInfer<S> | (Seed & NoInfer<S>),
   options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
 ): ScanMachine<C, S, unknown, unknown>
+/** Defines a replicated `scan` by a reducer and a seed (docs/scan.md). */
+// No call gets this far. `ReturnType` and `Parameters` read the last overload that takes the given number of type
+// arguments, and programs depend on their types. This one is for `typeof scanMachine<S, C>`.
+export function scanMachine<S, C, R = S>(
+  reducer: (draft: Draft<NoInfer<S>>, command: C) => NoInfer<S> | void,
+  seed: S,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, R>
+/** Defines a replicated `scan` by a reducer and a seed (docs/scan.md). */
+// This one is for `typeof scanMachine` alone. TypeScript also reports a mistake against the last overload, so it is
+// plain enough that the message names the wrong field.
+export function scanMachine<Seed, C, R, S = Seed>(
+  reducer: (state: S & NullIfUnknown<S>, command: C) => Returned<NoInfer<S>>,
+  seed: (NoInfer<S> | (Seed & NoInfer<S>)) & NullIfUnknown<S>,
+  options?: ScanOptions<NoInfer<C>, NoInfer<S>, R>,
+): ScanMachine<C, S, R>
 export function scanMachine<S, C>(
   reducer: (draft: never, command: C) => unknown,
   seed: S,

@@ -1,9 +1,9 @@
 import { map } from 'rxjs'
-import type { Call, WaitOptions } from '../../base/abort.js'
+import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
 import { NotAPromise } from '../../base/callHandle.js'
 import { describeThrown } from '../../base/text/thrown.js'
-import type { AppliedEvent, Declined, Progress, ScanCall, Threw } from '../server/scanRaft.js'
-import { ProposalError, proposalKind } from '../sinks/proposal.js'
+import type { Declined, ScanCall, Threw } from '../server/scanRaft.js'
+import { ProposalError, type ProposalEvent, proposalKind } from '../sinks/proposal.js'
 import type { Outcome } from './outcome.js'
 
 /**
@@ -30,6 +30,8 @@ const sentence = (end: Threw | Declined<unknown>): string =>
     ? `The reducer threw, so the command has changed nothing. ${describeThrown(end.error)}`
     : `The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(end.reason))}`
 
+type Progress<R> = ProposalEvent<R> | Aborted
+type AppliedEvent<R> = Extract<Progress<R>, { readonly _tag: 'Applied' }>
 type ScanEvent<R> = Progress<R> | Threw | Declined<unknown>
 
 export class ScanProposal<R> extends NotAPromise<ScanEvent<R>> implements ScanCall<R, unknown> {

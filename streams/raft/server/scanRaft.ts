@@ -71,12 +71,12 @@ export interface Declined<E> {
   readonly reason: E
 }
 
-export type Progress<R> = ProposalEvent<R> | Aborted
-export type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
+// These aliases are not exported, so that a user's compiler writes them out where it must name them.
+type AppliedEvent<R> = Extract<ProposalEvent<R>, { readonly _tag: 'Applied' }>
 type DeclinedIfAny<E> = [E] extends [never] ? never : Declined<E>
 
 /** A proposal to a `scanMachine`. In place of `Applied` it may end as `Declined` or `Threw`. */
-export interface ScanCall<R, E> extends Call<Progress<R> | Threw | DeclinedIfAny<E>, R> {
+export interface ScanCall<R, E> extends Call<ProposalEvent<R> | Aborted | Threw | DeclinedIfAny<E>, R> {
   /** Resolves with `Applied` and its `result`, or with `Declined` and its `reason`. Rejects at any other ending. */
   outcome(options?: WaitOptions): Promise<AppliedEvent<R> | DeclinedIfAny<E>>
 }

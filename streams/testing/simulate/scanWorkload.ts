@@ -5,7 +5,6 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import { isScanMachine, type ScanMachine } from '../../raft/stateMachine/scanDefinition.js'
 import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import { type Codec, json } from '../../raft/wire/codec.js'
-import type { SimulateOptions } from './options.js'
 import { overRaft } from './overRaft.js'
 import type { Host, Process } from './process.js'
 import type { Software } from './software.js'
@@ -27,11 +26,6 @@ export interface ScanWorkload<C, S, R = S, E = never> extends Partial<
   readonly stateMachine: ScanMachine<C, S, R, E>
   /** The next command of a client; `serial` counts its commands from 1. */
   readonly command: (random: () => number, client: number, serial: number) => NoInfer<C>
-}
-
-/** The options of a simulation with either kind of workload. */
-export type AnySimulateOptions<C, R, S, E = never> = Omit<SimulateOptions, 'workload'> & {
-  readonly workload?: () => Workload<C, R> | ScanWorkload<C, S, R, E>
 }
 
 /** The servers and clients of either kind of workload. */

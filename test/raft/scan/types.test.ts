@@ -74,6 +74,16 @@ it("a reducer in Redux's form has a state that is never undefined", () => {
   typesOf(explicit).is<Todos>(true)
 })
 
+it('`ReturnType` and `Parameters` give a plain machine, and a call with explicit types may still reply', () => {
+  type Make = typeof scanMachine<{ readonly n: number }, number>
+  const reducer: Parameters<Make>[0] = (draft, n) => void (draft.n += n)
+  const make = (): ReturnType<Make> => scanMachine<{ readonly n: number }, number>(reducer, { n: 0 })
+  typesOf(make()).is<{ readonly n: number }>(true)
+  expect(make().seed()).toEqual({ n: 0 })
+  const replying = scanMachine<number, number>((sum, n) => (n < 0 ? decline('negative') : sum + n), 0)
+  typesOf(replying).is<number, unknown, unknown>(true)
+})
+
 it('answers and reasons have their types', () => {
   const ledger = scanMachine((all: Accounts, cents: number) => (cents < 0 ? decline('overdrawn') : answer((all['ann'] = cents))), {})
   typesOf(ledger).is<Accounts, number, 'overdrawn'>(true)
