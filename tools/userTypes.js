@@ -107,7 +107,6 @@ const unnamed = [
   ...['disk/fileSystem', 'simulate/gate'],
   // The compiler names a member of the namespace `kv` only in a file that imports the namespace.
   'src/kv',
-  'open/open',
 ]
 const isUnnamed = ({ text }) => unnamed.some((file) => new RegExp(`/${file}['"]`).test(text))
 

@@ -33,7 +33,7 @@ import { abstentionAt, archiveAt, restartsAt, storeFigures } from './storeParts.
 type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
 
 /** The options that `openStore` has beside those of its store. */
-interface OpenStoreOptions extends ReplicaOptions {
+type OpenStoreOptions = ReplicaOptions & {
   /** Saves the store continuously, so that any recent moment can be restored. Default: no archive. */
   readonly archive?: ArchiveOptions | undefined
 }
@@ -101,7 +101,7 @@ const storeOptionsIn = <O extends OpenStoreOptions & Omit<StoreOptions<never>, O
 }
 
 /** The options that `openRaft` has beside those of its server. */
-interface OpenRaftOptions extends ReplicaOptions {
+type OpenRaftOptions = ReplicaOptions & {
   /**
    * The longest time that a proposal or `readValue` waits while no leader is known. Then it is `NotLeader`. Default:
    * ten seconds, or four times `electionTimeoutMs.max` if that is longer.
