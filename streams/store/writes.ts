@@ -1,6 +1,7 @@
 import {
   type BehaviorSubject,
   combineLatest,
+  concatMap,
   distinctUntilChanged,
   filter,
   ignoreElements,
@@ -11,6 +12,7 @@ import {
   type SchedulerLike,
   shareReplay,
   skip,
+  take,
   tap,
 } from 'rxjs'
 import { leaderOf, leads, type Server } from '../../src/raft/state/server.js'
@@ -75,7 +77,13 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     skip(1),
     filter(({ changes }) => changes[0]?.term === null),
   )
-  const submit = createSubmitter({ ...channel, route$, restored$, result$, resendMs: electionTimeoutMs.max, scheduler })
+  const raft$ = new ReplaySubject<StoreRaft>(1)
+  const roundTrip$ = raft$.pipe(
+    take(1),
+    concatMap((raft) => raft.readIndex()),
+    filter(({ _tag }) => _tag === 'Read'),
+  )
+  const submit = createSubmitter({ ...channel, route$, restored$, result$, roundTrip$, resendMs: electionTimeoutMs.max, scheduler })
   // The milestones subscribe after `restored$`. Otherwise a batch that a snapshot releases would seem sent before it.
   const grace = createElectionGrace(storeMilestones(store$), server, scheduler)
 
@@ -83,6 +91,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)
 
   const run = (raft: StoreRaft): Observable<string> => {
+    raft$.next(raft)
     const state$ = milestonesOf(raft.state$)
     const isCurrent$ = combineLatest([state$, store$]).pipe(
       changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),

@@ -1,4 +1,16 @@
-import { Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
+import {
+  concatMap,
+  merge,
+  NEVER,
+  Observable,
+  repeat,
+  type SchedulerLike,
+  skip,
+  type Subscriber,
+  type Subscription,
+  take,
+  timer,
+} from 'rxjs'
 import { utf8Length } from '../../../src/platform.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { type BatchKey, encodeRequest, hashOfBatch, isSameBatch } from '../../../src/store/log/entry.js'
@@ -21,6 +33,11 @@ export interface SubmitOptions {
   readonly send: (leader: NodeId, text: string) => void
   /** The further time that this many bytes may need on their way to that leader. Default: none. */
   readonly uploadMs?: (leader: NodeId, bytes: number) => number
+  /**
+   * Sends the leader a question, which waits on the links behind all earlier messages. Emits once if it is answered,
+   * and then completes. Default: it is never answered.
+   */
+  readonly roundTrip$?: Observable<unknown>
   /** Emits the servers to which messages may have been lost. */
   readonly unreachable$?: Observable<NodeId>
   /** The wait before a batch is sent to the same leader again. It doubles up to three times. */
@@ -75,6 +92,17 @@ export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
     })
 }
 
+/**
+ * A batch can be lost without a report, and the whole time of a thin link would then hold up all commands. The first
+ * round trip ends when the batch has left the link. The second, after a pause, ends when its entry has come back.
+ */
+const whenLinksAreClear = ({ roundTrip$ = NEVER, resendMs, scheduler }: SubmitOptions): Observable<unknown> =>
+  timer(resendMs, scheduler).pipe(
+    concatMap(() => roundTrip$),
+    repeat(),
+    skip(1),
+  )
+
 /** One batch on its way into the log. */
 class Submission {
   /** The term of the first leader that was sent the batch. */
@@ -98,7 +126,7 @@ class Submission {
 
   send(route: Route | null, tries = 0): void {
     const { batch, subscriber, onAttempt } = this
-    const { send, resendMs, uploadMs } = this.options
+    const { send, resendMs, uploadMs, scheduler } = this.options
     this.#timer?.unsubscribe()
     this.#afterUpload = null
     if (subscriber.closed) return
@@ -109,23 +137,23 @@ class Submission {
     this.unanswered.bytes += bytes - this.#bytes
     this.#bytes = bytes
     const onLinkMs = uploadMs?.(route.leader, this.unanswered.bytes) ?? 0
-    this.#afterUpload = () => this.#wait(resendMs << Math.min(tries, 3), () => this.send(route, tries + 1))
+    this.#afterUpload = () => this.#wait(timer(resendMs << Math.min(tries, 3), scheduler), () => this.send(route, tries + 1))
     // The usual wait covers a short upload.
-    if (2 * onLinkMs > resendMs) this.#wait(onLinkMs, () => this.endUpload())
+    if (2 * onLinkMs > resendMs) this.#wait(merge(timer(onLinkMs, scheduler), whenLinksAreClear(this.options)), () => this.endUpload())
     else this.endUpload()
     onAttempt?.(true)
     send(route.leader, text)
   }
 
-  /** The batch has had its time on the link, or the link has broken. */
+  /** The batch has had its time on the link, or has left the link, or the link has broken. */
   endUpload(): void {
     this.#afterUpload?.()
     this.#afterUpload = null
   }
 
-  #wait(ms: number, then: () => void): void {
+  #wait(until$: Observable<unknown>, then: () => void): void {
     this.#timer?.unsubscribe()
-    this.#timer = this.options.scheduler.schedule(then, ms)
+    this.#timer = until$.pipe(take(1)).subscribe(then)
     this.subscriber.add(this.#timer)
   }
 

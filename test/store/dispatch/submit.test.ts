@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { delay, NEVER, of, Subject, VirtualTimeScheduler } from 'rxjs'
+import { delay, NEVER, of, Subject, timer, VirtualTimeScheduler } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { StoreResult } from '../../../src/store/log/replica.js'
 import { createSubmitter } from '../../../streams/store/dispatch/submit.js'
@@ -39,4 +39,26 @@ it.each([
   submit({ _tag: 'Reduce', session: 1, serial: 0, commands: [] }).subscribe()
   scheduler.flush()
   expect(sentAt).toEqual(expected)
+})
+
+it.each([
+  [10, [0, 320]],
+  [2_000, [0, 4_300]],
+  [4_000, [0, 5_100]],
+])('the upload of a large batch also ends after two round trips, each of %d ms', (roundTripMs, expected) => {
+  const scheduler = new VirtualTimeScheduler(undefined, 6_000)
+  const sentAt: number[] = []
+  const submit = createSubmitter({
+    route$: of({ leader: nodeId('n1'), term: 1 }),
+    restored$: NEVER,
+    result$: NEVER,
+    roundTrip$: timer(roundTripMs, scheduler),
+    uploadMs: () => 5_000,
+    send: () => sentAt.push(scheduler.now()),
+    resendMs: 100,
+    scheduler,
+  })
+  submit({ _tag: 'Reduce', session: 1, serial: 0, commands: [] }).subscribe()
+  scheduler.flush()
+  expect(sentAt.slice(0, 2)).toEqual(expected)
 })
