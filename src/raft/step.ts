@@ -10,18 +10,11 @@ import { receiveAppendEntries } from './rules/appendEntries.js'
 import { countOwnVote, receiveRequestVoteReply } from './rules/candidates.js'
 import { advanceCommit } from './rules/commitment.js'
 import { electionTimedOut, leaderEnded } from './rules/electionTimeout.js'
-import {
-  forward,
-  forwardedMayBeLost,
-  giveUpForwarded,
-  isForwarding,
-  loseForwarded,
-  receivePropose,
-  receiveProposeReply,
-} from './rules/forwarding.js'
+import { forward, loseForwarded, receivePropose, receiveProposeReply } from './rules/forwarding.js'
 import { guard } from './rules/guards.js'
 import { chunkStored, receiveInstallSnapshot, snapshotRefused } from './rules/installSnapshot.js'
 import { flush, heartbeatDue, propose } from './rules/leaders.js'
+import { forwardedMayBeLost, isForwarding, watchForwarded } from './rules/lostForwards.js'
 import { changeMembership, learnIncarnation, refuseMembership } from './rules/membership.js'
 import { receivePreVote, receivePreVoteReply } from './rules/preVote.js'
 import { receiveAppendEntriesReply, unreachable } from './rules/replication.js'
@@ -164,7 +157,7 @@ const receive = (server: ServerDraft, { message, incarnation = null, run = null 
   if (leads(server) && 're' in message) learnIncarnation(server, message.from, incarnation, at)
   const handled = handle(server, message, incarnation, at)
   const answered = hasReads(server) ? readsAfter(server, message, handled, at) : handled
-  const settled = isForwarding(server) ? [...answered, ...giveUpForwarded(server, message, at)] : answered
+  const settled = isForwarding(server) ? [...answered, ...watchForwarded(server, message, at)] : answered
   return converted.length === 0 ? settled : [...converted, ...settled]
 }
 

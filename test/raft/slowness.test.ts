@@ -18,6 +18,8 @@ import {
   out,
   progress,
   proposed,
+  proposeReply,
+  readIndexReply,
   readRequested,
   received,
   send,
@@ -93,5 +95,60 @@ describe('a follower gives up a forwarded command', () => {
 
   it('only after the window of entries that can be ahead of the answer', () => {
     expect(givenUpAt(after(following({ maxInflightBytes: 1_000_000 }), proposed(1, 'x')), 50_000)).toBe(2_700)
+  })
+})
+
+describe('a follower checks whether the answer to a forwarded command is lost', () => {
+  const forwarding = after(following(), proposed(1, 'x'.repeat(1_000_000)))
+  const answer = (re: number): RaftEvent => received(readIndexReply({ re }))
+
+  /** The leader sends a heartbeat every 100 ms. `arrivals` gives the other events of that time. */
+  const story = (start: Server, arrivals: (at: number, asked: ReadonlyArray<number>) => ReadonlyArray<RaftEvent>) => {
+    const asked: number[] = []
+    for (let at = 100, server = start; at <= 6_000; at += 100)
+      for (const event of [...arrivals(at, asked), received(appendEntries({}))]) {
+        const step = checkedStep(server, event, at)
+        for (const effect of step.effects) {
+          if (effect._tag === 'Unanswered') return { asked: [...new Set(asked)], givenUpAt: at }
+          if (effect._tag === 'Send' && effect.message._tag === 'ReadIndex') asked.push(effect.message.seq)
+        }
+        server = step.server
+      }
+    return { asked: [...new Set(asked)], givenUpAt: null }
+  }
+  const answersAll = (_: number, asked: ReadonlyArray<number>): ReadonlyArray<RaftEvent> => asked.map((seq) => answer(seq))
+
+  it('and gives it up when two later questions have their replies', () => {
+    expect(story(forwarding, answersAll)).toEqual({ asked: [2, 3], givenUpAt: 1_000 })
+  })
+
+  it('and repeats a question, whose late replies all count as one', () => {
+    const arrivals = (at: number, asked: ReadonlyArray<number>) => (at === 3_000 ? answersAll(at, asked) : [])
+    expect(story(forwarding, arrivals)).toEqual({ asked: [2, 3], givenUpAt: null })
+    expect(story(forwarding, (at, asked) => (at < 3_000 ? [] : answersAll(at, asked))).givenUpAt).toBe(3_500)
+  })
+
+  it('and begins again whenever the leader says that it holds the batch', () => {
+    const holds = received(proposeReply({ re: 1, firstIndex: 0, count: 0 }))
+    const arrivals = (at: number, asked: ReadonlyArray<number>) => [...answersAll(at, asked), ...(at % 600 === 0 ? [holds] : [])]
+    expect(story(forwarding, arrivals).givenUpAt).toBeNull()
+  })
+
+  it.each([
+    ['an earlier question', answer(1)],
+    ['a question from before a restart', answer(1_000)],
+  ])('and takes no reply to %s', (_, reply) => {
+    expect(story(forwarding, () => [reply]).givenUpAt).toBeNull()
+  })
+
+  it('and asks nothing beside the question of its readers, but takes the replies to later readers', () => {
+    expect(story(after(forwarding, readRequested(7)), () => [])).toEqual({ asked: [2], givenUpAt: null })
+    const reading = (at: number, asked: ReadonlyArray<number>) => [...answersAll(at, asked), readRequested(at)]
+    expect(story(forwarding, reading).givenUpAt).toBe(1_200)
+  })
+
+  it('only with the setting', () => {
+    const start = after(following({ tolerateSlowness: false }), proposed(1, 'x'))
+    expect(story(start, answersAll)).toEqual({ asked: [], givenUpAt: 700 })
   })
 })

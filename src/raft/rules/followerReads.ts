@@ -1,6 +1,6 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestId } from '../event.js'
-import type { NodeId } from '../ids.js'
+import type { MessageSeq, NodeId } from '../ids.js'
 import type { ReadIndexReply } from '../messages.js'
 import type { Question } from '../state/reads.js'
 import type { Follower } from '../state/role.js'
@@ -28,7 +28,7 @@ const withQuestions = (role: Follower, questions: ReadonlyArray<Question>): Foll
 export const ask = (server: ServerDraft, role: Follower, leader: NodeId, request: RequestId, at: number): Decision => {
   const question: Question = { request, seq: nextMessage(server), askedAt: at }
   server.role = withQuestions(role, [...questionsOf(role), question])
-  return send(server, leader, question)
+  return sendQuestion(server, leader, question.seq)
 }
 
 /**
@@ -43,10 +43,10 @@ export const askAgain = (server: ServerDraft, at: number): Decisions => {
   const seq = settings.tolerateSlowness === true ? role.question.seq : nextMessage(server)
   const repeated: Question = { ...role.question, seq, askedAt: at }
   server.role = role.asking(repeated)
-  return [send(server, role.leader, repeated)]
+  return [sendQuestion(server, role.leader, seq)]
 }
 
-const send = ({ id, currentTerm }: ServerDraft, to: NodeId, { seq }: Question): Decision => ({
+export const sendQuestion = ({ id, currentTerm }: ServerDraft, to: NodeId, seq: MessageSeq): Decision => ({
   _tag: 'Send',
   after: null,
   message: { _tag: 'ReadIndex', from: id, to, seq, term: currentTerm },

@@ -1,13 +1,11 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RaftEvent } from '../event.js'
-import type { NodeId } from '../ids.js'
-import type { AppendEntries, Message, Propose, ProposeReply } from '../messages.js'
-import type { Settings } from '../settings.js'
-import type { Forwarded, LastPropose } from '../state/forwarded.js'
+import type { Propose, ProposeReply } from '../messages.js'
+import type { LastPropose } from '../state/forwarded.js'
 import { type LeaderDraft, leaderOf, leads, type Server, type ServerDraft } from '../state/server.js'
-import { transferMs } from '../thinLink.js'
 import { refuse } from './followers.js'
 import { appendCommands } from './leaders.js'
+import { heldSince, waitingSince } from './lostForwards.js'
 import { nextMessage, scheduleFlush } from './shared.js'
 
 /*
@@ -16,6 +14,7 @@ import { nextMessage, scheduleFlush } from './shared.js'
  *
  * A network may deliver a message twice, but a command must be appended once. So a follower sends each message once,
  * and the leader of a term answers it once. Without an answer, it is not known if the commands were appended.
+ * lostForwards.ts decides when the follower stops waiting for one.
  */
 
 /** The clients of a follower propose. One batch is in flight at a time. */
@@ -30,8 +29,7 @@ export const forward = (
   if (role.forwarded !== undefined)
     return [{ _tag: 'Refused', request, appended: 0, refusal: { _tag: 'Overloaded', limit: 'maxProposals' } }]
   const seq = nextMessage(server)
-  const uploadMs = settings.tolerateSlowness === true ? transferMs(commands.reduce((bytes, { length }) => bytes + length, 0)) : 0
-  server.role = role.forwarding({ request, seq, count: commands.length, sentAt: at + uploadMs })
+  server.role = role.forwarding({ request, seq, count: commands.length, ...waitingSince(at, commands, settings) })
   const message = { _tag: 'Propose', from: id, to: role.leader, seq, term: currentTerm, heard: server.counters.heard, commands } as const
   return [{ _tag: 'Send', after: null, message }]
 }
@@ -66,44 +64,11 @@ export const receiveProposeReply = (server: ServerDraft, { re, term, firstIndex,
   if (refusal === null ? count > forwarded.count : count >= forwarded.count) return []
   const { request } = forwarded
   const isHeld = refusal === null && count === 0
-  server.role = isHeld ? role.forwarding({ ...forwarded, sentAt: at }) : role.forwarding()
+  server.role = isHeld ? role.forwarding(heldSince(at, forwarded)) : role.forwarding()
   const returnsRest = refusal === null && count < forwarded.count
   const appended: Decisions =
     count === 0 ? [] : [{ _tag: 'Appended', request, term, firstIndex, count, ...(returnsRest && { returnsRest }) }]
   return refusal === null ? appended : [...appended, { _tag: 'Refused', request, appended: count, refusal }]
-}
-
-/** True if the follower waits for an answer. It looks at the time when the leader's next message arrives. */
-export const isForwarding = ({ role }: ServerDraft): boolean => role._tag === 'Follower' && role.forwarded !== undefined
-
-/** The leader is alive, but has not answered for an election timeout: the proposals or the answer were lost. */
-export const giveUpForwarded = (server: ServerDraft, message: Message, at: number): Decisions => {
-  const { role, settings } = server
-  if (message._tag !== 'AppendEntries' || role._tag !== 'Follower' || role.forwarded === undefined) return []
-  const forwarded = behindEntries(role.forwarded, message, settings, at)
-  if (forwarded !== role.forwarded) server.role = role.forwarding(forwarded)
-  if (at - forwarded.sentAt <= settings.electionTimeoutMs.max) return []
-  server.role = role.forwarding()
-  return [{ _tag: 'Unanswered', request: forwarded.request }]
-}
-
-/**
- * The answer may be queued behind entries, so their time on the link does not count. One window of them can be ahead.
- */
-const behindEntries = (forwarded: Forwarded, { entries }: AppendEntries, settings: Settings, at: number): Forwarded => {
-  const { sentAt, bytesAhead = 0 } = forwarded
-  if (settings.tolerateSlowness !== true || entries.length === 0 || at <= sentAt || bytesAhead >= settings.maxInflightBytes)
-    return forwarded
-  const bytes = entries.reduce((sum, { command }) => sum + command.length, 0)
-  return { ...forwarded, sentAt: Math.min(at, sentAt + transferMs(bytes)), bytesAhead: bytesAhead + bytes }
-}
-
-/** The connection to `peer` has broken. A message that was on it needs no more time for a thin link. */
-export const forwardedMayBeLost = (server: ServerDraft, peer: NodeId, at: number): Decisions => {
-  const { role, settings } = server
-  if (settings.tolerateSlowness !== true || role._tag !== 'Follower' || role.leader !== peer || role.forwarded === undefined) return []
-  server.role = role.forwarding({ ...role.forwarded, sentAt: Math.min(at, role.forwarded.sentAt), bytesAhead: settings.maxInflightBytes })
-  return []
 }
 
 /**
