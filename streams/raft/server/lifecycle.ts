@@ -17,7 +17,7 @@ import type { Recovered } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
 import { endedBy } from '../../base/rx/hotInternals.js'
 import { completeSafely, tearDownSafely } from '../../base/rx/watcher.js'
-import { withoutRecovered } from '../storage/runningStorage.js'
+import { givingUp, type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import type { Observed } from './observed.js'
 import { reasonOf, type StopReason } from './stopReason.js'
@@ -78,11 +78,11 @@ export class Lifecycle {
     this.#stop({ _tag: 'Killed' })
   }
 
-  #finish(storage: Pick<OpenStorage, 'close'>): void {
+  #finish(storage: RunningStorage): void {
     if (this.#isOver) return // A listener of the last step has killed the server.
     this.#finishing.add(
       concat(
-        this.#writing$,
+        storage[givingUp]?.(this.#writing$) ?? this.#writing$,
         defer(() => storage.close()),
       ).subscribe({ error: this.#fail, complete: () => this.#stop({ _tag: 'Closed' }) }),
     )

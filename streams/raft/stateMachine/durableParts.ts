@@ -17,7 +17,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { isWhole } from '../../../src/options/checks.js'
 import { kindOf } from '../../../src/options/kind.js'
 import { givenAway } from '../../base/givenAway.js'
-import { type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
+import { givingUp, type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
 import type { OpenStorage, Snapshot, Storage } from '../storage/storage.js'
 import type { AppliedCommand, DurableStateMachine, OpenStateMachine } from './durableStateMachine.js'
 import { checkingHistory, founderCheck } from './foreignState.js'
@@ -120,6 +120,7 @@ const withState = (
   snapshots,
   ...(opened.run !== undefined && { run: () => opened.run!() }),
   ...(opened.remember !== undefined && { remember: (runs) => opened.remember!(runs) }),
+  [givingUp]: opened[givingUp],
   close: () => opened.close(),
   sizeBytes: () => opened.sizeBytes() + stateBytes(),
 })

@@ -1,4 +1,4 @@
-import { AsyncSubject, Observable, type Subscriber } from 'rxjs'
+import { AsyncSubject, Observable, type Subscriber, type SubscriptionLike } from 'rxjs'
 import { hasCode } from './errors.js'
 import type { Done, FileSystem } from './fileSystem.js'
 import { type Notify, notifyOfWait } from './notice.js'
@@ -16,11 +16,14 @@ const callAgainMs = 100
 export class Calls {
   /** The files that are open. */
   readonly files = new Set<number>()
+  /** True once a call has failed for want of a file descriptor after `stopWaiting`. */
+  hasGivenUp = false
   private readonly end$ = new AsyncSubject<null>()
   private readonly released$ = new AsyncSubject<never>()
   private readonly cleanups: (() => void)[] = []
   private inFlight = 0
   private isEnding = false
+  private mayWait = true
   /** The calls that wait for a file descriptor. */
   private waiting = 0
   private endWait: (() => void) | undefined
@@ -56,7 +59,7 @@ export class Calls {
         else onValue(value as A, subscriber)
       }
       try {
-        this.perform(perform, answer)
+        this.perform(perform, answer, subscriber)
       } catch (error) {
         answer(error as NodeJS.ErrnoException) // Node refuses some arguments at once, such as a path with a zero byte.
       }
@@ -65,15 +68,23 @@ export class Calls {
 
   /**
    * If the process may open no more files, nothing was done, and the call is made again. The operator is notified once.
+   * The wait ends with its subscriber, because it would keep the process of a stopped server alive.
    */
-  private perform<A>(perform: Perform<A>, answer: Done<A>, hasWaited = false): void {
+  private perform<A>(perform: Perform<A>, answer: Done<A>, subscriber: SubscriptionLike, hasWaited = false): void {
     perform(this.fileSystem, (error, value) => {
-      const mustWait = hasCode(error, 'EMFILE', 'ENFILE') && !this.isEnding
+      const lacksDescriptor = hasCode(error, 'EMFILE', 'ENFILE')
+      const mustWait = lacksDescriptor && this.mayWait && !subscriber.closed
+      if (lacksDescriptor && !this.mayWait) this.hasGivenUp = true
       if (mustWait && !hasWaited && this.waiting++ === 0) this.endWait = notifyOfWait(this.notify, 'NoFileDescriptors', noFileLeft)
       if (!mustWait && hasWaited && --this.waiting === 0) this.endWait?.()
-      if (mustWait) setTimeout(() => this.perform(perform, answer, true), callAgainMs)
+      if (mustWait) setTimeout(() => this.perform(perform, answer, subscriber, true), callAgainMs)
       else answer(error, value)
     })
+  }
+
+  /** From now on, a call that finds no free file descriptor fails. One that waits already is tried a last time. */
+  stopWaiting(): void {
+    this.mayWait = false
   }
 
   /** Registers a clean-up. They run when all files are closed, the last registered one first. */
@@ -85,6 +96,7 @@ export class Calls {
   release(): Observable<never> {
     if (!this.isEnding) {
       this.isEnding = true
+      this.stopWaiting()
       this.end$.next(null)
       this.end$.complete()
       if (this.inFlight === 0) this.closeAll()

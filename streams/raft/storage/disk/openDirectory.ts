@@ -15,13 +15,15 @@ import {
   ReplaySubject,
   type SchedulerLike,
   takeUntil,
+  throwError,
   timer,
 } from 'rxjs'
 import type { Recovered } from '../../../../src/raft/state/server.js'
 import { refuse } from '../refuse.js'
+import { givingUp, type RetryingStorage } from '../runningStorage.js'
 import type { OpenStorage } from '../storage.js'
 import { failIfDeleted } from './deletion.js'
-import { storageError } from './errors.js'
+import { isFull, storageError } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { presentFormat } from './formats.js'
 import { type Handles, handlesOn } from './handles.js'
@@ -93,7 +95,10 @@ export interface OpenDisk extends OpenStorage {
    * only the wait, not the write.
    */
   write(batch: Parameters<OpenStorage['write']>[0]): Observable<never>
-  /** Finishes the write in flight, then closes the files and unlocks the directory. */
+  /**
+   * Finishes the write in flight, then closes the files and unlocks the directory. A write that waits for space or for
+   * a file descriptor fails instead.
+   */
   close(): Observable<never>
 }
 
@@ -185,7 +190,11 @@ const run = (
   let isFormer = found.format < presentFormat
   const raise = (): Observable<never> =>
     raiseFormat(handles, directory, identity, presentFormat).pipe(waitForSpace(identityFile(directory)))
-  const disk: OpenDisk = {
+  const stopWaiting = (): void => {
+    closing$.next(null)
+    handles.stopWaiting()
+  }
+  const disk: OpenDisk & RetryingStorage = {
     identity,
     path: directory,
     fileSystem: handles.fileSystem,
@@ -203,8 +212,13 @@ const run = (
       discard: (refs) => files.discard(refs),
     },
     sizeBytes: () => writer.bytes + files.bytes,
+    // A write that is given up was not acknowledged, so the close is still a clean one.
+    [givingUp]: (write$) => {
+      stopWaiting()
+      return write$.pipe(catchError((error: unknown) => (isFull(error) || handles.hasGivenUp ? EMPTY : throwError(() => error))))
+    },
     close: () => {
-      closing$.next(null)
+      stopWaiting()
       if (!closing)
         concat(
           files.whenIdle().pipe(catchError(() => EMPTY)),
