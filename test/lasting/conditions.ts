@@ -24,6 +24,8 @@ export interface Condition {
   readonly end?: (host: Host) => void
   /** True if the replica is gone, and the operator starts it at the end. */
   readonly stops?: boolean
+  /** True if a write does not return. The replica cannot close before it does, because it must keep its lock. */
+  readonly holdsWrites?: boolean
 }
 
 /** A lasting fault of the link between two replicas. */
@@ -59,7 +61,7 @@ export const conditions: Readonly<Record<string, Condition>> = {
     end: (host) => (host.hasRoomForSnapshots = true),
   },
   noDescriptors: { leaves: 'nothing', begin: (host) => (host.hasDescriptors = false), end: (host) => (host.hasDescriptors = true) },
-  stalledDisk: ofDisk('hung'),
+  stalledDisk: { ...ofDisk('hung'), holdsWrites: true },
   slowDisk: { leaves: 'work', begin: (host) => host.setSyncMs(350), end: (host) => host.setSyncMs(null) },
   hungMachine: {
     leaves: 'storage',

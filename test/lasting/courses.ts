@@ -1,7 +1,7 @@
 import { isWarning } from '../../streams/testing/app/story.js'
 import { isAllWell, type Poll, promisesTolerance, textOf } from './dashboard.js'
 import { judgeCalm, judgeCommits, judgeElections, judgeVerdicts, unless, type Violation } from './rules.js'
-import type { Position, Scene } from './scenes.js'
+import { type Position, positions, type Scene } from './scenes.js'
 import type { Stage } from './stage.js'
 
 /* The courses that a run can take. All courses of a scene with faults have the same history until `settleMs`. */
@@ -12,6 +12,10 @@ const settleMs = 30_000
 const observeMs = 12_000
 const recoverMs = 60_000
 const calmMs = 70_000
+/** The time that the manual gives the steps of a shutdown, and some more for the last writes to a slow disk. */
+const closeMs = 6_800 + 3_000
+/** By this time, each disk has met its fault. */
+const closeAfterMs = 12_000
 
 export interface Findings {
   readonly violations: ReadonlyArray<Violation>
@@ -74,4 +78,24 @@ export const testPromise = async (stage: Stage, promise: Poll, victim: Position)
       ...unless(believers.length === 0, 'failureTolerance', `${why} The tolerance was 1 at ${believers.join(', ')}.`),
     ],
   }
+}
+
+/** Closes one replica after the other, while the faults last. */
+export const closeEach = async ({ scene, cluster, hosts }: Stage): Promise<Findings> => {
+  const violations: Violation[] = []
+  await cluster.operator.sleep(closeAfterMs)
+  for (const position of positions.filter((one) => hosts[one].shop !== null)) {
+    const host = hosts[position]
+    const hasStopped = (): Promise<boolean> => cluster.operator.until(() => host.shop === null, closeMs, 100)
+    const holding = scene.faults.find(({ at, condition }) => at === position && condition.holdsWrites === true)
+    cluster.tell(`closes ${host.id}`)
+    host.use(({ replica }) => replica.close())
+    if (!(await hasStopped()) && holding !== undefined) {
+      holding.condition.end?.(host)
+      await hasStopped()
+    }
+    const ending = host.shop === null ? host.lastStop?._tag : 'no end'
+    violations.push(...unless(ending === 'Closed', 'closes', `The close of ${position} has led to ${ending}.`))
+  }
+  return { violations }
 }

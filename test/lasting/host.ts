@@ -1,8 +1,10 @@
-import { BehaviorSubject, defer, EMPTY, NEVER, timer } from 'rxjs'
+import { BehaviorSubject, defer, EMPTY, merge, NEVER, Subject, timer } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { ReplicaOptions } from '../../streams/open/options.js'
 import type { PeerPort } from '../../streams/raft/autopilot/peerPort.js'
 import type { MemoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import type { Network, NetworkEvent } from '../../streams/raft/network/network.js'
+import type { StopReason } from '../../streams/raft/server/stopReason.js'
 import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { SimulatedDirectory, systemError } from '../../streams/raft/storage/simulated/simulatedDirectory.js'
 import { simulatedPath } from '../../streams/raft/storage/simulated/simulatedFiles.js'
@@ -39,6 +41,9 @@ export class Host {
   threadPoolWaitMs = 0
   /** Null unless its replica is open. */
   shop: Shop | null = null
+  /** Null until a replica has stopped by itself or has closed. */
+  lastStop: StopReason | null = null
+  private readonly broken$ = new Subject<NetworkEvent>()
   private readonly directory = new SimulatedDirectory()
   private process: Process | null = null
   private starts = 0
@@ -54,6 +59,11 @@ export class Host {
   /** Null makes the disk fast again. */
   setSyncMs(ms: number | null): void {
     this.disk.setFaults({ writeMs: ms === null ? usualSyncMs : { min: ms, max: ms } })
+  }
+
+  /** As with TCP, only the sender learns that its connection has broken. */
+  noticeReset({ id: peer }: Host): void {
+    this.use(() => this.broken$.next({ _tag: 'Unreachable', peer }))
   }
 
   /** Runs `work` as code of the replica's process. Null if no replica is open. */
@@ -96,6 +106,7 @@ export class Host {
     this.shop = await openShop({ platform, options, release, isApplying$ })
     this.shop.raft.role$.subscribe((role) => role === 'Leader' && onElected())
     this.shop.replica.stopped$.subscribe((reason) => {
+      this.lastStop = reason
       run.story.tell(id, `has stopped: ${reason._tag}`)
       process.after(0, () => this.kill())
     })
@@ -105,10 +116,14 @@ export class Host {
     const { scheduler } = process
     const port = new SimulatedPort(this.id, this.id, process, scheduler, { network: this.around.network, observer: { unreachable: 0 } })
     const links = { bytesPerMs: () => 125 * this.megabitsPerSecond, sizeOf: messageByteLength, scheduler }
+    const withResets =
+      (network: Network): Network =>
+      (message$, user) =>
+        merge(network(message$, user), this.broken$)
     return {
       address: () => port.address(),
       probe: (address, status) => port.probe(address, status),
-      network: (...parts) => withThinLinks(port.network(...parts), links),
+      network: (...parts) => withThinLinks(withResets(port.network(...parts)), links),
     }
   }
 

@@ -22,5 +22,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'store largeCommands',
   'scan thinSnapshot',
   'scan longRoundTrip',
+  'scan resets',
+  'store silentLosses',
   'scan refusingCodec@lower refusingCodec@higher',
 ].map(sceneNamed)

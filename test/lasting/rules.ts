@@ -19,6 +19,8 @@ export const rules = [
   'no alarm',
   'right values',
   'nothing lost',
+  'applied once',
+  'closes',
 ] as const
 export type Rule = (typeof rules)[number]
 
@@ -76,9 +78,13 @@ export const judgeSafety = ({ cluster, customers: { sales } }: Stage): ReadonlyA
     // A replica that acknowledges a command has applied all that were acknowledged before that one was sent.
     const last = sales.filter((sale) => sale.shop === host.shop).at(-1)
     if (last === undefined) return []
-    const sold = new Set(last.shop.soldTickets())
+    const tickets = last.shop.soldTickets()
+    const sold = new Set(tickets)
     const missing = sales.filter(({ ticket, acknowledgedAt }) => acknowledgedAt < last.sentAt && !sold.has(ticket))
-    return unless(missing.length === 0, 'nothing lost', `${host.id} lacks ${missing.length} of the acknowledged commands.`)
+    return [
+      ...unless(missing.length === 0, 'nothing lost', `${host.id} lacks ${missing.length} of the acknowledged commands.`),
+      ...unless(sold.size === tickets.length, 'applied once', `${host.id} has applied ${tickets.length - sold.size} commands again.`),
+    ]
   })
   return [...unless(wrong.length === 0, 'right values', `An outvoted replica has put its price on ${wrong.length} of the bills.`), ...lost]
 }

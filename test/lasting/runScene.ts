@@ -2,7 +2,7 @@ import { randomFor } from '../../streams/testing/app/runtime/process.js'
 import { Time } from '../../streams/testing/app/runtime/time.js'
 import { inVirtualTime } from '../../streams/testing/app/runtime/virtual.js'
 import { Story } from '../../streams/testing/app/story.js'
-import { type Findings, holdFaults, stayHealthy, testPromise } from './courses.js'
+import { closeEach, type Findings, holdFaults, stayHealthy, testPromise } from './courses.js'
 import { judgeSafety, type Violation } from './rules.js'
 import { positions, type Scene, sceneNamed } from './scenes.js'
 import { slowCourses } from './slowCourses.js'
@@ -11,7 +11,7 @@ import { Stage } from './stage.js'
 interface SceneOptions {
   /** It decides which name leads, the delays, and the moment of the faults. Default 1. */
   readonly seed?: number
-  /** Gets the story of the scene, and that of each kill from the kill on. */
+  /** Gets the story of the scene, and those of the closes and of each kill from that moment on. */
   readonly onStory?: (lines: ReadonlyArray<string>) => void
 }
 
@@ -24,7 +24,12 @@ export const runScene = async (name: string, { seed = 1, onStory }: SceneOptions
   const { promise } = first
   const violations = [...first.violations]
   onStory?.(first.lines)
-  // A restart would change the conditions, so each kill has a run of its own.
+  // A restart would change the conditions, so the closes and each kill have a run of their own.
+  if (scene.faults.length + scene.linkFaults.length > 0) {
+    const closes = await runCourse(scene, seed, closeEach)
+    violations.push(...closes.violations)
+    onStory?.(closes.lines.slice(closes.lines.findIndex((line) => line.includes('closes '))))
+  }
   if (promise !== undefined)
     for (const victim of positions) {
       const kill = await runCourse(scene, seed, (stage) => testPromise(stage, promise, victim))

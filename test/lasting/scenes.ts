@@ -25,7 +25,7 @@ interface LinkFault {
 
 type Fault = ReplicaFault | LinkFault
 
-/** Slowness that needs a course of its own, such as a deployment or a large command. */
+/** Slowness and losses that need a course of their own, such as a deployment or a large command. */
 const slownesses = [
   'syncsOf350ms',
   'syncsOf3s',
@@ -36,6 +36,8 @@ const slownesses = [
   'thinSnapshot',
   'slowSnapshot',
   'longRoundTrip',
+  'resets',
+  'silentLosses',
 ] as const
 export type Slowness = (typeof slownesses)[number]
 

@@ -2,6 +2,7 @@ import { moveApart } from './conditions.js'
 import { type Findings, recover } from './courses.js'
 import { textOf } from './dashboard.js'
 import type { Host } from './host.js'
+import { loseMessages } from './losses.js'
 import { judgeCommits, judgeElections, unless, type Violation } from './rules.js'
 import { type Position, positions, type Slowness } from './scenes.js'
 import type { Stage } from './stage.js'
@@ -147,4 +148,6 @@ export const slowCourses: Readonly<Record<Slowness, Course>> = {
   thinSnapshot: neededSnapshot((host) => (host.megabitsPerSecond = 1)),
   slowSnapshot: neededSnapshot((host) => host.setSyncMs(1_000)),
   longRoundTrip,
+  resets: loseMessages({ isNoticed: true }),
+  silentLosses: loseMessages({ isNoticed: false }),
 }
