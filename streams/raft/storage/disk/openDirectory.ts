@@ -15,7 +15,6 @@ import {
   ReplaySubject,
   type SchedulerLike,
   takeUntil,
-  throwError,
   timer,
 } from 'rxjs'
 import type { Recovered } from '../../../../src/raft/state/server.js'
@@ -23,7 +22,7 @@ import { refuse } from '../refuse.js'
 import { givingUp, type RetryingStorage } from '../runningStorage.js'
 import type { OpenStorage } from '../storage.js'
 import { failIfDeleted } from './deletion.js'
-import { isFull, storageError } from './errors.js'
+import { storageError } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { presentFormat } from './formats.js'
 import { type Handles, handlesOn } from './handles.js'
@@ -38,6 +37,7 @@ import { raiseFormat } from './raiseFormat.js'
 import { type Found, recover } from './recover.js'
 import { snapshotAgainMs, waitingForSpace, writeAgainMs } from './freeSpace.js'
 import { randomHex } from './randomHex.js'
+import { retriesOf } from './retries.js'
 import { serialQueues } from './serialQueue.js'
 import { SnapshotFiles } from './snapshotFiles.js'
 import { Writer } from './writer.js'
@@ -190,10 +190,7 @@ const run = (
   let isFormer = found.format < presentFormat
   const raise = (): Observable<never> =>
     raiseFormat(handles, directory, identity, presentFormat).pipe(waitForSpace(identityFile(directory)))
-  const stopWaiting = (): void => {
-    closing$.next(null)
-    handles.stopWaiting()
-  }
+  const retries = retriesOf(handles, closing$)
   const disk: OpenDisk & RetryingStorage = {
     identity,
     path: directory,
@@ -212,13 +209,9 @@ const run = (
       discard: (refs) => files.discard(refs),
     },
     sizeBytes: () => writer.bytes + files.bytes,
-    // A write that is given up was not acknowledged, so the close is still a clean one.
-    [givingUp]: (write$) => {
-      stopWaiting()
-      return write$.pipe(catchError((error: unknown) => (isFull(error) || handles.hasGivenUp ? EMPTY : throwError(() => error))))
-    },
+    [givingUp]: retries.givingUp,
     close: () => {
-      stopWaiting()
+      retries.stop()
       if (!closing)
         concat(
           files.whenIdle().pipe(catchError(() => EMPTY)),
