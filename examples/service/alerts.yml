@@ -68,7 +68,7 @@ groups:
         expr: rxraft_archive_failing == 1
         for: 5m
         annotations:
-          summary: '{{ $labels.instance }} has a problem with its archive, which may lack recent changes. Its /readyz says why.'
+          summary: '{{ $labels.instance }} has a problem with its archive, which may lack recent changes. Its log says why.'
       # For a daily backup. A job that is younger than this period, or that has an archive, is left out.
       - alert: BackupMissing
         expr: |

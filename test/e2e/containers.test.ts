@@ -50,41 +50,48 @@ const container = async (data: string, run: number, acknowledged: string[]) => {
 
 /** `MOVES=500 SEED=$RANDOM` makes a longer and different run. */
 const length = Number(process.env['MOVES'] ?? 20)
-const moves = fc.array(fc.constantFrom('start', 'start', 'start', 'SIGSTOP', 'SIGCONT', 'SIGKILL', 'SIGTERM'), { minLength: length, maxLength: length })
+const moves = fc.array(fc.constantFrom('start', 'start', 'start', 'SIGSTOP', 'SIGCONT', 'SIGKILL', 'SIGTERM'), {
+  minLength: length,
+  maxLength: length,
+})
 
-it('containers that start, pause and die in random order have one holder, and lose no write', async () => {
-  const data = join(root, 'Bücher'.repeat(20))
-  const acknowledged: string[] = []
-  let runs = 0
-  let holder: Awaited<ReturnType<typeof container>> | undefined
+it(
+  'containers that start, pause and die in random order have one holder, and lose no write',
+  async () => {
+    const data = join(root, 'Bücher'.repeat(20))
+    const acknowledged: string[] = []
+    let runs = 0
+    let holder: Awaited<ReturnType<typeof container>> | undefined
 
-  /** Without a holder, two containers race for the lock. */
-  const start = async () => {
-    const before = [...acknowledged]
-    const started = await Promise.all((holder ? [++runs] : [++runs, ++runs]).map((run) => container(data, run, acknowledged)))
-    const opened = started.filter(({ answer }) => answer.startsWith('found'))
-    expect(opened).toHaveLength(holder ? 0 : 1)
-    for (const { answer } of started.filter((one) => !opened.includes(one)))
-      expect(answer).toMatch(/another container|just been taken|is held/)
-    if (holder) return
-    holder = opened[0]!
-    const found = new Set(JSON.parse(holder.answer.slice(6)) as string[])
-    expect(before.filter((name) => !found.has(name))).toEqual([])
-  }
-
-  for (const move of ['start', 'SIGSTOP', 'start', ...fc.sample(moves, 1)[0]!, 'SIGKILL', 'start', 'SIGTERM'] as const) {
-    if (move === 'start') await start()
-    else holder?.signal(move)
-    if (move === 'SIGTERM') holder?.signal('SIGCONT')
-    if (move === 'SIGKILL' || move === 'SIGTERM') {
-      await holder?.exited
-      holder = undefined
+    /** Without a holder, two containers race for the lock. */
+    const start = async () => {
+      const before = [...acknowledged]
+      const started = await Promise.all((holder ? [++runs] : [++runs, ++runs]).map((run) => container(data, run, acknowledged)))
+      const opened = started.filter(({ answer }) => answer.startsWith('found'))
+      expect(opened).toHaveLength(holder ? 0 : 1)
+      for (const { answer } of started.filter((one) => !opened.includes(one)))
+        expect(answer).toMatch(/another container|just been taken|is held/)
+      if (holder) return
+      holder = opened[0]!
+      const found = new Set(JSON.parse(holder.answer.slice(6)) as string[])
+      expect(before.filter((name) => !found.has(name))).toEqual([])
     }
-    await pause(50) // The holder writes meanwhile.
-  }
-  expect(acknowledged.length).toBeGreaterThan(20)
-  expect(readdirSync(data).filter((name) => name.startsWith('lock'))).toEqual([])
-}, length * 5_000)
+
+    for (const move of ['start', 'SIGSTOP', 'start', ...fc.sample(moves, 1)[0]!, 'SIGKILL', 'start', 'SIGTERM'] as const) {
+      if (move === 'start') await start()
+      else holder?.signal(move)
+      if (move === 'SIGTERM') holder?.signal('SIGCONT')
+      if (move === 'SIGKILL' || move === 'SIGTERM') {
+        await holder?.exited
+        holder = undefined
+      }
+      await pause(50) // The holder writes meanwhile.
+    }
+    expect(acknowledged.length).toBeGreaterThan(20)
+    expect(readdirSync(data).filter((name) => name.startsWith('lock'))).toEqual([])
+  },
+  length * 5_000,
+)
 
 it('the lock of another user is named as that', async () => {
   const data = join(root, 'data')

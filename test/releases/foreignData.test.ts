@@ -1,28 +1,29 @@
 import { expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { firstValueFrom, NEVER } from 'rxjs'
+import { firstValueFrom, NEVER, type Observable } from 'rxjs'
 import { createRaft, json, memoryNetwork, scanMachine } from '../../streams/index.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
-import { diskStorage, openRaft, openStore } from '../../streams/node.js'
+import { diskStorage, type OpenError, openRaft, openStore } from '../../streams/node.js'
 import { createStore } from '../../streams/store.js'
 import { writeFiles } from '../raft/storage/directoryText.js'
 import { found, temporaryDirectory } from '../raft/storage/support.js'
 
 const sum = scanMachine((total: number, n: number) => total + n, 0)
 const partsOn = (data: string) => ({ id: 'n1', network: memoryNetwork().join('n1'), storage: diskStorage(data) })
-const refusalOf = (server: { start(): void }, { stopped$ }: any = server) => (server.start(), firstValueFrom(stopped$))
+const refusalOf = (server: { start(): void; stopped$: Observable<unknown> }) => (server.start(), firstValueFrom(server.stopped$))
+const reasonOf = (error: unknown) => (error as OpenError).reason
 const keyValue = (data: string) => {
   const server = createKvServer({ ...partsOn(data), state: diskState() })
-  return refusalOf(server, server.raft)
+  return refusalOf({ start: () => server.start(), stopped$: server.raft.stopped$ })
 }
 const replica = (data: string) => ({ id: 'n1', peers: 'local', data, log: null })
 
 const servers = {
-  openStore: (data: string) => openStore({ ...replica(data), slices: {} }).catch(({ reason }) => reason),
+  openStore: (data: string) => openStore({ ...replica(data), slices: {} }).catch(reasonOf),
   createStore: (data: string) => refusalOf(createStore({ ...partsOn(data), slices: {} })),
-  openRaft: (data: string) => openRaft({ ...replica(data), stateMachine: sum }).catch(({ reason }) => reason),
+  openRaft: (data: string) => openRaft({ ...replica(data), stateMachine: sum }).catch(reasonOf),
   createRaft: (data: string) => refusalOf(createRaft({ ...partsOn(data), stateMachine: sum })),
   plain: (data: string) => refusalOf(createRaft({ ...partsOn(data), codec: json(), stateMachine: () => NEVER })),
   keyValue,

@@ -1,7 +1,7 @@
 import type { MonoTypeOperatorFunction } from 'rxjs'
 import type { OpenStorage } from './storage.js'
 
-export const givingUp = Symbol('givingUp')
+export const givingUp = /* @__PURE__ */ Symbol.for('rxraft.givingUp')
 
 /**
  * A storage that repeats a write until the disk has space or the process has a file descriptor. That may never be, and

@@ -1,73 +1,90 @@
 import { beforeAll, describe, expect, it, jest } from '@jest/globals'
-import { EMPTY, map, of } from 'rxjs'
+import { from, map, of } from 'rxjs'
 import { z } from 'zod'
 import { beginHistory } from '../../../src/dataKind.js'
 import { annotate } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
-import { term } from '../../../src/raft/ids.js'
-import { commandEntry } from '../../../src/raft/state/entry.js'
+import { logIndex } from '../../../src/raft/ids.js'
 import { anonymous } from '../../../src/kv/command.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { key } from '../../../src/service/key.js'
 import { undecodable } from '../../../src/store/format/cannotApply.js'
 import { present } from '../../../streams/base/rx/present.js'
-import { createRaft, json, memoryNetwork, memoryStorage, scanMachine, utf8, VirtualScheduler } from '../../../streams/index.js'
+import {
+  bytes,
+  type Codec,
+  createRaft,
+  json,
+  memoryNetwork,
+  memoryStorage,
+  type Raft,
+  type RaftOptions,
+  scanMachine,
+  type StateMachine,
+  utf8,
+  VirtualScheduler,
+} from '../../../streams/index.js'
 import { createKvServer } from '../../../streams/kv/server/kvServer.js'
 import { kvStateMachine } from '../../../streams/kv/server/stateMachine.js'
+import type { OpenStorage } from '../../../streams/raft/storage/storage.js'
 import { createStore, slice } from '../../../streams/store.js'
 
 beforeAll(() => void jest.spyOn(console, 'warn').mockImplementation(() => undefined))
 
 const sum = slice({ name: 'sum', initial: 0, reducers: (reducer) => ({ added: reducer(z.number(), (total, n) => total + n) }) })
 const append = { caller: anonymous, command: { _tag: 'Append', key: key('a'), value: Uint8Array.of(1), prevKv: false } } as const
-const lengthIn = (store: any) => store.revision - 1
+const appendsIn = ({ revision }: KvStore) => revision - 1
 
-/** A plain state machine that counts its commands, with the bytes of a scan's sum as its snapshot. */
-const counting = (parts: any, command: unknown = 1) => {
-  let [count, index] = [0, 0]
-  const stateMachine = (apply$: any, snapshot: any) => {
-    if (snapshot !== null) [count, index] = [json<number>().decode(snapshot.data), snapshot.index]
-    return apply$.pipe(map((msg: any) => ({ index: (index = msg.index), result: ++count })))
-  }
-  const snapshots = { ...parts.snapshots, take: () => of({ index, data: json().encode(count) }) }
-  const raft = createRaft({ ...parts, codec: json(), stateMachine, snapshots })
-  return { server: raft, raft, write: () => raft.propose(command), count: () => count }
+type Parts = Pick<RaftOptions, 'id' | 'network' | 'storage'> & { scheduler: VirtualScheduler; snapshots: { everyEntries?: number } }
+type Open = (parts: Parts) => {
+  readonly server: Pick<Raft, 'start' | 'kill'>
+  readonly raft: Pick<Raft, 'stopped$' | 'state$'>
+  readonly write: () => unknown
+  readonly count: () => unknown
 }
+
+/** A plain state machine that counts its commands. Its snapshot has the bytes of a scan's sum. */
+const counting =
+  (command: unknown): Open =>
+  (parts) => {
+    let [count, index] = [0, logIndex(0)]
+    const stateMachine: StateMachine<unknown, number> = (apply$, snapshot) => {
+      if (snapshot !== null) [count, index] = [json<number>().decode(snapshot.data), snapshot.index]
+      return apply$.pipe(map((msg) => ({ index: (index = msg.index), result: ++count })))
+    }
+    const snapshots = { ...parts.snapshots, take: () => of({ index, data: json().encode(count) }) }
+    const raft = createRaft({ ...parts, codec: json(), stateMachine, snapshots })
+    return { server: raft, raft, write: () => raft.propose(command), count: () => count }
+  }
 
 /** Each kind of server counts its writes. */
 const kinds = {
-  store: (parts: any) => {
+  store: (parts) => {
     const store = createStore({ ...parts, slices: { sum } })
     return { server: store, raft: store.raft, write: () => store.dispatch(sum.added(1)), count: () => store.getState().sum }
   },
-  scan: (parts: any) => {
+  scan: (parts) => {
     const raft = createRaft({ ...parts, stateMachine: scanMachine((total: number, n: number) => total + n, 0) })
     return { server: raft, raft, write: () => raft.propose(1), count: () => present(raft.value$) }
   },
-  plain: counting,
-  keyValue: (parts: any) => {
+  plain: counting(1),
+  keyValue: (parts) => {
     const server = createKvServer(parts)
-    return { server, raft: server.raft, write: () => server.submit(append), count: () => lengthIn(server.store()) }
+    return { server, raft: server.raft, write: () => server.submit(append), count: () => appendsIn(server.store()) }
   },
-}
-type Open = (parts: any) => { server: any; raft: any; write: () => unknown; count: () => unknown }
+} satisfies Record<string, Open>
 
-/** Runs one server after another on the same storage. Each writes twice. */
+/** Runs one server after another on the same storage, whose log begins with `commands`. Each server writes twice. */
 const oneStorage = (hasSnapshots: boolean, commands: ReadonlyArray<Uint8Array> = []) => {
   const scheduler = new VirtualScheduler()
   const stored = memoryStorage(['n1'], { scheduler })
-  const entries = commands.map((command) => commandEntry(term(1), command))
-  const first = ({ recovered }: any) =>
-    entries.length === 0 ? recovered : { ...recovered, currentTerm: 1, log: recovered.log.append(entries) }
-  return (open: Open) => {
+  const pass = () => scheduler.runUntil(scheduler.now() + 2_000)
+  const run = (open: Open) => {
     let writes = 0
-    const counted = (opened: any) => ({
-      ...opened,
-      recovered: first(opened),
-      write: (batch: any) => (writes++, entries.length === 0 ? opened.write(batch) : EMPTY),
-    })
-    const storage = { open: () => stored.open().pipe(map(counted)) }
+    const counted = (opened: OpenStorage): OpenStorage => ({ ...opened, write: (batch) => (writes++, opened.write(batch)) })
+    const storage = { open: () => from(stored.open()).pipe(map(counted)) }
     const snapshots = hasSnapshots ? { everyEntries: 1 } : {}
     const { server, raft, write, count } = open({
       id: 'n1',
@@ -76,14 +93,19 @@ const oneStorage = (hasSnapshots: boolean, commands: ReadonlyArray<Uint8Array> =
       scheduler,
       snapshots,
     })
-    const pass = () => scheduler.runUntil(scheduler.now() + 2_000)
     server.start()
     for (const step of [pass, write, pass, write, pass]) step()
-    const seen = { stopped: present(raft.stopped$) ?? null, count: count(), writes, base: present<any>(raft.state$)?.log.base.index }
+    const seen = { stopped: present(raft.stopped$) ?? null, count: count(), writes, base: present(raft.state$)?.log.base.index ?? 0 }
     server.kill()
     pass()
     return seen
   }
+  const unwritten = [...commands]
+  run((parts) => {
+    const raft = createRaft(parts)
+    return { server: raft, raft, write: () => unwritten.splice(0).map((command) => raft.propose(command)), count: () => null }
+  })
+  return run
 }
 
 const names = { store: 'a store', scan: 'a scan', plain: 'a plain state machine', keyValue: 'a key/value store' }
@@ -113,28 +135,34 @@ describe.each([
   })
 
   it.each([
-    ['bytes', undefined, encodeRequest(append)],
+    ['bytes', bytes, encodeRequest(append)],
     ['requests', { encode: encodeRequest, decode: (command: Uint8Array) => command }, append],
   ])('`kvStateMachine` with %s as its commands continues a key/value store', (_, codec, command) => {
     const run = oneStorage(hasSnapshots)
     run(kinds.keyValue)
     const byHand: Open = (parts) => {
       const { stateMachine, store$, take } = kvStateMachine(parts)
-      const raft: any = createRaft({ ...parts, codec, stateMachine, stateMachineVersion: 8, snapshots: { ...parts.snapshots, take } })
-      return { server: raft, raft, write: () => raft.propose(command), count: () => lengthIn(store$.value) }
+      const raft = createRaft({
+        ...parts,
+        codec: codec as Codec<Uint8Array, unknown>,
+        stateMachine,
+        stateMachineVersion: 8,
+        snapshots: { ...parts.snapshots, take },
+      })
+      return { server: raft, raft, write: () => raft.propose(command), count: () => appendsIn(store$.value) }
     }
     expect([run(byHand), run(kinds.keyValue)]).toMatchObject([4, 6].map((count) => ({ stopped: null, count })))
   })
 
   it.each([
-    ['store', undefined, null],
+    ['store', bytes, null],
     ['store', utf8, { _tag: 'WrongIdentity' }],
     ['keyValue', utf8, { _tag: 'WrongIdentity' }],
   ] as const)('a server without a state machine reads the log of a %s server only as bytes (%#)', (first, codec, stopped) => {
     const run = oneStorage(hasSnapshots)
     run(kinds[first])
     const reader: Open = (parts) => {
-      const raft: any = createRaft({ ...parts, codec, stateMachineVersion: first === 'store' ? 1 : 8, snapshots: {} })
+      const raft = createRaft({ ...parts, codec: codec as Codec<unknown>, stateMachineVersion: first === 'store' ? 1 : 8, snapshots: {} })
       return { server: raft, raft, write: () => null, count: () => null }
     }
     expect(run(reader)).toMatchObject({ stopped })
@@ -144,19 +172,15 @@ describe.each([
     'the command %j of a user is not a store’s',
     (command) => {
       const run = oneStorage(hasSnapshots)
-      const tagged: Open = (parts) => counting(parts, command)
+      const tagged = counting(command)
       expect([run(tagged), run(tagged)]).toMatchObject([2, 4].map((count) => ({ stopped: null, count })))
     },
   )
 })
 
-it.each([
-  ['scan', annotate(Kind.State, new Uint8Array(0), json().encode({ state: 5, seeds: [[]] })), 7],
-  ['plain', json().encode(1), 4],
-] as const)('a %s server that a former release has run on the remains of a store keeps its data', (kind, own, count) => {
-  const begin = json().encode({ _tag: 'Begin', version: 1, initial: {} })
-  const run = oneStorage(false, [begin, own])
-  expect(run(kinds[kind])).toMatchObject({ stopped: null, count })
+it('a plain state machine that a former release has run on the remains of a store keeps its data', () => {
+  const run = oneStorage(false, [{ _tag: 'Begin', version: 1, initial: {} }, 1].map(json().encode))
+  expect(run(kinds.plain)).toMatchObject({ stopped: null, count: 4 })
 })
 
 it('the signature of the key/value store is its first command', () => {

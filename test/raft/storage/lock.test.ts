@@ -247,7 +247,7 @@ describe('the socket of the lock', () => {
     await (await held(lock)).kill()
     rmSync(lock, { recursive: true })
     await done(bootstrap(dirname(lock), { id: 'n1', clusterId: 'test', configuration }, hasty))
-    await withDisk(dirname(lock), async () => undefined)
+    await withDisk(dirname(lock), () => Promise.resolve())
     expect(readdirSync(dirname(lock)).filter((name) => name.startsWith('lock'))).toEqual([])
   })
 })
@@ -311,7 +311,7 @@ describe('a data directory', () => {
     const opening = diskStorage(directory, { fileSystem: hasty }).open().subscribe()
     while (!existsSync(join(directory, 'lock'))) await new Promise(setImmediate)
     opening.unsubscribe()
-    await withDisk(directory, async () => undefined)
+    await withDisk(directory, () => Promise.resolve())
     expect(readdirSync(directory).filter((name) => name.startsWith('lock'))).toEqual([])
   })
 
