@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises'
 import { notUtf8 } from './arguments.js'
 import { exitCodeOf, jsonOf, type Outcome } from './outcome.js'
 import { run } from './program.js'
@@ -19,8 +20,14 @@ const report = (outcome: Outcome): void => {
   if (json) stdout.write(`${printableLines(JSON.stringify(jsonOf(outcome)))}\n`)
 }
 
+/** A server that has failed unlocks its directory when its files are closed. A disk that hangs gets a second. */
+const filesClosed = async (): Promise<void> => {
+  for (let ms = 0; ms < 1_000 && process.getActiveResourcesInfo().includes('FSReqCallback'); ms += 10) await pause(10)
+}
+
 const outcome = notUtf8(argv, process.env) ?? (await run(argv, version(), ({ endsWithout }) => readers.need(endsWithout)))
 if (outcome !== null) report(outcome)
 // The command is done. Exit even if a timer is still running.
 await readers.written()
+await filesClosed()
 process.exit()

@@ -1,3 +1,4 @@
+import { decodeUtf8 } from './platform.js'
 import { kindIn } from './raft/annotated.js'
 import * as Kind from './raft/annotatedKinds.js'
 
@@ -19,18 +20,27 @@ const signatureOf = (bytes: Uint8Array): string => String.fromCharCode(...bytes.
 
 export const kindOfSnapshot = (beginning: Uint8Array): DataKind => {
   const signature = signatureOf(beginning)
-  if (/^\{"format":\d,"appliedIndex":\d+,"version":/.test(signature)) return 'Store'
+  if (/^\{"format":\d+,"appliedIndex":\d+,"version":/.test(signature)) return 'Store'
   if (signature.startsWith('RXKV')) return 'KeyValue'
   if (signature === keptElsewhereText) return 'Durable'
   return isOfScan(beginning) ? 'Scan' : 'Plain'
 }
 
-/** For the first commands of a log without a snapshot. Both services begin with a command that no user would write. */
-export const kindOfCommands = (first: ReadonlyArray<Uint8Array>): DataKind => {
-  if (first.some((command) => /^\{"_tag":"Begin","version":\d+,"initial":\{/.test(signatureOf(command)))) return 'Store'
-  if (first.some(beginsHistory)) return 'KeyValue'
+/**
+ * For the first commands of a log without a snapshot. A user's command may look like the first one of a service by
+ * chance, so each service needs a second sign. The key/value store raises the version of its state machine.
+ */
+export const kindOfCommands = (first: ReadonlyArray<Uint8Array>, stateMachineVersion: number): DataKind => {
+  if (first.some(beginsStore) || first.some((command) => batchOfStore.test(signatureOf(command)))) return 'Store'
+  if (first.some(beginsHistory) && stateMachineVersion > 1) return 'KeyValue'
   return first.some(isOfScan) ? 'Scan' : 'Plain'
 }
+
+const beginsStore = (command: Uint8Array): boolean =>
+  signatureOf(command).startsWith('{"_tag":"Begin","version":') && /,"logFormat":\d/.test(decodeUtf8(command))
+
+/** The first releases began a store without `logFormat`, and logged its batches as they came. */
+const batchOfStore = /^\{"_tag":"Reduce","session":\d+,"serial":\d+,"commands":/
 
 /** The key/value store's command `BeginHistory`: no caller, its code, an id of eight bytes, and a flag. */
 export const beginHistory: Uint8Array = /* @__PURE__ */ Uint8Array.of(0, 11, 255, 255, 255, 255, 255, 255, 255, 255, 0)

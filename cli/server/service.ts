@@ -10,6 +10,8 @@ import type { Conditions } from '../../streams/raft/server/conditions.js'
 import { createWiredRaft, type Raft } from '../../streams/raft/server/createRaft.js'
 import type { SharedWiring } from '../../streams/raft/server/wiring.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
+import { dataOwner } from '../../streams/kv/server/dataOwner.js'
+import { refusingForeignData } from '../../streams/raft/server/foreignData.js'
 import type { DiskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
 import type { Founders, HostStorage } from '../../streams/raft/storage/hostStorage.js'
@@ -17,7 +19,6 @@ import type { ViewEvent } from '../view/reduce.js'
 import { stepText } from '../view/stepText.js'
 import { happened, viewEventsOf } from '../view/serverEvents.js'
 import { firstLimits, snapshotsFor } from './firstLimits.js'
-import { refuseForeignLog } from './foreignLog.js'
 import { firstShard } from './firstShard.js'
 import type { Memory } from './memory.js'
 import type { ServerTuning } from './tuning.js'
@@ -60,7 +61,7 @@ export const serviceIn = (options: ServiceOptions): Observable<KvService> => {
         // The members of the store begin the map. A directory that is to join has none, and waits for the others.
         return shards === undefined
           ? of(unsharded())
-          : readHoldings({ open: () => storage.open().pipe(tap((disk) => refuseForeignLog(disk))) }).pipe(
+          : readHoldings(refusingForeignData(storage, dataOwner)).pipe(
               last(),
               map(({ configuration }) => shardedService(sharded, configuration)),
             )
@@ -93,8 +94,7 @@ export const unshardedService = (
 ): KvService => {
   const { memory } = sizing
   const tuning = forGroups(sizing, 1)
-  const storage = { open: () => defer(() => parts.storage.open()).pipe(tap(refuseForeignLog)) }
-  const server = kvServerOver(createWiredRaft, { ...parts, ...tuning, storage }, wiring)
+  const server = kvServerOver(createWiredRaft, { ...parts, ...tuning }, wiring)
   return {
     server,
     groups: null,

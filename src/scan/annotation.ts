@@ -4,13 +4,14 @@ import * as Kind from '../raft/annotatedKinds.js'
 import type { Delta } from '../store/values/delta.js'
 import { fromJson, stateToJson } from '../store/values/json.js'
 import type { Failure } from './code.js'
+import type { Edit } from './edit.js'
 import type { SeedHistory } from './fields.js'
 
 /** The outcome of a command. With at most an `edit`, the command was applied, and its result follows from the state. */
 export interface Verdict {
   readonly answer?: { readonly value?: unknown }
   /** What the reducer has written to its command. It is there only if the result depends on it. */
-  readonly edit?: Delta
+  readonly edit?: Edit
   readonly declined?: { readonly reason?: unknown }
   readonly threw?: Failure
 }
@@ -28,9 +29,6 @@ export interface Annotation extends Verdict, Partial<Delta> {
   /** The number of the `Propose` that began with this command. Its sender can so tell the command from an equal one. */
   readonly re?: number
 }
-
-/** The deltas keep this format of a store's log, even when the store gets a newer one. */
-export const deltaRules = { logFormat: 5 }
 
 export const writeJson = (value: unknown): Uint8Array => encodeUtf8(stateToJson(value))
 

@@ -24,13 +24,13 @@ export const isResent = (batch: Batch): boolean => {
 
 /*
  * A follower of 0.7.0 or before ignores the `edit` of an entry, and would compute a wrong result. Only the proposer's
- * server needs that result. So a later follower gives the first command of its batch an annotation, which each leader
- * takes off. It travels with the batch, and so it cannot outlive a rollback of that follower.
+ * server needs that result. So a later follower gives the first command of its batch an annotation, which no codec
+ * ever sees. It travels with the batch, and so it cannot outlive a rollback of that follower.
  */
 
 const emptyJson = /* @__PURE__ */ Uint8Array.of(0x7b, 0x7d)
 
-export const acceptingEdits = (batch: Proposed): Proposed => ({
+export const acceptingEdits = <B extends Pick<Proposed, 'commands'>>(batch: B): B => ({
   ...batch,
   commands: batch.commands.map((command, i) => (i === 0 ? annotate(kindIn(command), contentIn(command), emptyJson) : command)),
 })

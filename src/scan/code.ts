@@ -42,8 +42,8 @@ export interface Code<S = unknown> {
   readonly checkValues: (state: S, restored: S) => void
   /** The option `result`. */
   readonly result: ((state: S, command: unknown, previous: S) => unknown) | undefined
-  /** True if two values differ at most in the order of their fields, or in fields that are `undefined`. */
-  readonly areEquivalent: (a: unknown, b: unknown) => boolean
+  /** Equivalent values differ only in the order of their fields, or in fields that are `undefined`. */
+  readonly compare: (a: unknown, b: unknown) => 'identical' | 'equivalent' | 'different'
   readonly describe: (thrown: unknown) => Failure
   /** Logs a message, unless one with the same `key` was logged. */
   readonly warnOnce: (message: string, key?: string) => void

@@ -4,7 +4,7 @@ import { annotate, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
 import { isRecord } from '../store/values/state.js'
-import { type Annotation, deltaRules, writeJson } from './annotation.js'
+import { type Annotation, writeJson } from './annotation.js'
 import { type Code, InvalidState } from './code.js'
 import type { CodecFit } from './codecFit.js'
 import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
@@ -23,6 +23,9 @@ import { gapsInPlace } from './sharing.js'
 export interface Decided<S> extends Followed<S> {
   readonly entry: Uint8Array
 }
+
+/** The deltas keep this format of a store's log, even when the store gets a newer one. */
+const deltaRules = { logFormat: 5 }
 
 /** A command, and what the leader knows of its proposer's server. */
 export interface Offered {

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
-import { applyDelta, type Delta, deltaOf } from '../store/values/delta.js'
-import { deltaRules, readJson, type Verdict, writeJson } from './annotation.js'
+import { readJson, type Verdict, writeJson } from './annotation.js'
 import type { Code } from './code.js'
+import { type Edit, editedCommand, editOf } from './edit.js'
 import { isShortJson } from './shortJson.js'
 
 /*
@@ -21,24 +21,20 @@ interface Run<S> {
   readonly acceptsEdit: boolean
 }
 
-/** The command for the option `result`. Throws if it cannot be decoded, or if the edit does not fit. */
-export const editedCommand = ({ decodeCommand }: Pick<Code, 'decodeCommand'>, command: Uint8Array, edit?: Delta): unknown =>
-  edit === undefined ? decodeCommand(command) : applyDelta(decodeCommand(command), edit)[0]
-
 /** The least that an entry needs, so that the proposer's server gets the leader's result. */
 export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer' | 'edit'> => {
-  const { result: select, areEquivalent } = code
+  const { result: select, compare } = code
   const { previous, state, command, reduced, result: value } = run
   if (select === undefined) return {}
   if (isShortJson(value)) return { answer: { value } }
   const proposed = code.decodeCommand(command)
-  if (areEquivalent(reduced, proposed)) return {}
+  if (compare(reduced, proposed) !== 'different') return {}
 
   // JSON may lose a part of the edit, such as a `Date`. So the leader tries what the proposer's server will do.
-  const suffices = (edit?: Delta): boolean =>
-    unlessThrown(() => areEquivalent(select(state, editedCommand(code, command, edit), previous), value)) === true
+  const suffices = (edit?: Edit): boolean =>
+    unlessThrown(() => compare(select(state, editedCommand(code, command, edit), previous), value)) === 'identical'
   if (suffices()) return {}
-  const edit = unlessThrown(() => readJson(writeJson(deltaOf(proposed, reduced, deltaRules)[0])) as Delta)
+  const edit = unlessThrown(() => readJson(writeJson(editOf(code, proposed, reduced))) as Edit)
   const isExact = edit !== undefined && suffices(edit)
   if (isExact && run.acceptsEdit) return { edit }
 

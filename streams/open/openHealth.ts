@@ -21,15 +21,21 @@ const fixedSentences: Partial<Record<ConditionTag, string>> = {
 
 /** The health of the replica `id` for a route without a login. */
 export const openHealthOf = (id: string, health: ReplicaHealth): ReplicaHealth => {
-  const { isLive, activation, archive } = health
+  const { activation, archive } = health
   const conditions = ((health.conditions ?? []) as ReadonlyArray<Condition>).map(openCondition)
   return {
     ...health,
-    reason: reasonAmong(conditions) ?? (isLive ? null : `${id} has stopped. If it has failed, its log says why.`),
+    reason: reasonAmong(conditions) ?? openStop(id, health),
     conditions,
     ...(activation && { activation: openActivation(activation, health.version ?? 0) }),
     ...(archive && { archive: openArchive(archive) }),
   }
+}
+
+/** The message of a failure may come from a user's state machine or storage. */
+const openStop = (id: string, { reason }: ReplicaHealth): string | null => {
+  const stopped = `${id} has stopped.`
+  return reason === null || reason === stopped ? reason : `${stopped} ${details}`
 }
 
 const openCondition = ({ _tag, message }: Condition): Condition => {

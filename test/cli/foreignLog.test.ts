@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { filter, firstValueFrom, mergeMap } from 'rxjs'
@@ -13,12 +13,13 @@ import { slice } from '../../streams/store.js'
 const likes = slice({ name: 'likes', initial: 0, reducers: (reducer) => ({ added: reducer(z.number(), (sum, n) => sum + n) }) })
 
 it.each([
-  ['its log', undefined, 1_000, /another program/],
-  ['its log, where shards are asked for', ['/a/'], 1_000, /another program/],
-  ['its snapshot', undefined, 1, /snapshot/],
+  ['its log', undefined, 1_000],
+  ['its log, where shards are asked for', ['/a/'], 1_000],
+  ['its snapshot', undefined, 1],
+  ['its snapshot, where shards are asked for', ['/a/'], 1],
 ])(
   'the key/value store refuses the directory of an application by %s, and the application goes on',
-  async (_, shards, everyEntries, why) => {
+  async (_, shards, everyEntries) => {
     const data = await mkdtemp(join(tmpdir(), 'rxraft-foreign-'))
     const liked = async (): Promise<number> => {
       const store = await openStore({ id: 'n1', peers: 'local', data, log: null, slices: { likes }, snapshots: { everyEntries } })
@@ -45,7 +46,8 @@ it.each([
         return machine.raft.stopped$
       }),
     )
-    expect(await firstValueFrom(stopped$).catch((error: unknown) => error)).toMatchObject({ message: expect.stringMatching(why) })
+    expect(await firstValueFrom(stopped$).catch((error: unknown) => error)).toMatchObject({ message: expect.stringContaining('holds the data of a store') })
+    expect(await readdir(data)).not.toContain('groups')
     expect(await liked()).toBe(10)
     await rm(data, { recursive: true })
   },

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
-import { killAll, Running } from './processes.js'
+import { freePortBase, killAll, run, Running } from './processes.js'
 
 /* Two containers share the volume of a store with one replica. Each has its own process ids, mounts and network. */
 
@@ -39,8 +39,8 @@ afterEach(async () => {
   rmSync(root, { recursive: true, maxRetries: 5 })
 })
 
-const container = async (data: string, run: number, acknowledged: string[]) => {
-  const child = spawn('unshare', [...namespaces, process.execPath, '--input-type=module', '-e', program, data, String(run)])
+const container = async (data: string, number: number, acknowledged: string[]) => {
+  const child = spawn('unshare', [...namespaces, process.execPath, '--input-type=module', '-e', program, data, String(number)])
   const running = new Running(child)
   createInterface({ input: child.stdout }).on('line', (line) => line.startsWith('wrote ') && acknowledged.push(line.slice(6)))
   const answer = await running.says(/^(found|refused) /)
@@ -66,11 +66,11 @@ it(
     /** Without a holder, two containers race for the lock. */
     const start = async () => {
       const before = [...acknowledged]
-      const started = await Promise.all((holder ? [++runs] : [++runs, ++runs]).map((run) => container(data, run, acknowledged)))
+      const started = await Promise.all((holder ? [++runs] : [++runs, ++runs]).map((number) => container(data, number, acknowledged)))
       const opened = started.filter(({ answer }) => answer.startsWith('found'))
       expect(opened).toHaveLength(holder ? 0 : 1)
       for (const { answer } of started.filter((one) => !opened.includes(one)))
-        expect(answer).toMatch(/another container|just been taken|is held/)
+        expect(answer).toMatch(/another container|lock has just been taken/)
       if (holder) return
       holder = opened[0]!
       const found = new Set(JSON.parse(holder.answer.slice(6)) as string[])
@@ -92,6 +92,16 @@ it(
   },
   length * 5_000,
 )
+
+it('a command whose server fails leaves no socket behind', async () => {
+  const data = join(root, 'data')
+  const store = await container(data, 1, [])
+  store.signal('SIGTERM')
+  await store.exited
+  const { stderr } = await run(['serve', '--id', 'n1', '--data', data, '--port-base', String(await freePortBase())], { cwd: root })
+  expect(stderr).toContain('holds the data of a store')
+  expect(readdirSync(data).filter((name) => name.startsWith('lock'))).toEqual([])
+})
 
 it('the lock of another user is named as that', async () => {
   const data = join(root, 'data')

@@ -1,4 +1,4 @@
-import { isOfScan, mayBeOfStore } from '../../dataKind.js'
+import { mayBeOfStore } from '../../dataKind.js'
 import { firstLogFormat, newestLogFormat } from './formats.js'
 
 /** Stops this server as a `StateMachineError`. To skip the entry instead would make it diverge from the others. */
@@ -13,7 +13,7 @@ export const unknownEntry = (index: number): CannotApply =>
 export const undecodable = (index: number, entry: Uint8Array): CannotApply => {
   if (mayBeOfStore(entry)) return unknownEntry(index)
   return new CannotApply(
-    `The entry ${index} was written by ${isOfScan(entry) ? 'a scan' : 'another state machine'}, and not by a store. ` +
+    `The entry ${index} was written by a scan or another state machine, and not by a store. ` +
       'Check that `peers` and `cluster` name the replicas of this store. If another program has written into the log of this store, restore a backup.',
   )
 }

@@ -1,4 +1,3 @@
-import { either } from 'fp-ts'
 import {
   AsyncSubject,
   defaultIfEmpty,
@@ -16,14 +15,12 @@ import {
 import type { KvRequest } from '../../../src/kv/command.js'
 import type { Key } from '../../../src/service/key.js'
 import { rootGroup } from '../../../src/kv/part.js'
-import { decodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { KvStore } from '../../../src/kv/store.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import { commandVersion } from '../../../src/kv/versions.js'
 import { createWiredRaft, type Raft, type StopReason } from '../../raft/server/createRaft.js'
-import type { DataOwner } from '../../raft/server/foreignData.js'
 import { reporting } from '../../raft/server/reports.js'
 import type { MakeRaft, SharedWiring } from '../../raft/server/wiring.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
@@ -34,6 +31,7 @@ import type { HashChecks } from '../../service/hashCheck/hashChecks.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { beginning } from './beginning.js'
+import { dataOwner } from './dataOwner.js'
 import { executor, type SubmitOptions } from './executor.js'
 import { diskAlarms } from './diskAlarms.js'
 import { housekeeping } from './housekeeping.js'
@@ -146,13 +144,6 @@ export interface Sharding {
   readonly usersTaken?: (edition: number) => Observable<unknown>
   /** The groups with which it shares the leases. */
   readonly others?: OtherGroups
-}
-
-/** With `diskState`, the key/value store is a durable state machine itself. */
-const dataOwner: DataOwner = {
-  kind: 'KeyValue',
-  isOwn: (command) => either.isRight(decodeRequest(command)),
-  takesOver: (other) => other === 'Durable',
 }
 
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */

@@ -83,7 +83,7 @@ export class Gate implements Beside {
     if (server === null) return
     if (this.leading.isInOffice) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
-    this.submit(hasOutcomes(server) && this.options.scan.code.result !== undefined ? acceptingEdits(sent) : sent)
+    this.submit(this.forLeader(server, sent))
     if (hasOutcomes(server)) this.stepResend({ _tag: 'Forwarded', batch })
   }
 
@@ -151,9 +151,14 @@ export class Gate implements Beside {
     }, this.options.heartbeatMs)
   }
 
+  /** Only a scan with the option `result` has a use for edits. */
+  private forLeader<B extends Pick<Proposed, 'commands'>>(server: Server, batch: B): B {
+    return hasOutcomes(server) && this.options.scan.code.result !== undefined ? acceptingEdits(batch) : batch
+  }
+
   private beat(server: Server): void {
     const copy = this.isPatient() ? null : copyOfResent(this.resend, server)
-    if (copy !== null) this.message$.next(copy)
+    if (copy !== null) this.message$.next(this.forLeader(server, copy))
     this.notices.dispatch({ _tag: 'HeartbeatDue' })
     this.leading.beat(server)
     this.wake()

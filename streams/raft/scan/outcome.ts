@@ -3,9 +3,9 @@ import { lazy } from '../../../src/lazy.js'
 import { contentIn } from '../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import type { Code, Failure } from '../../../src/scan/code.js'
+import { editedCommand } from '../../../src/scan/edit.js'
 import type { Followed } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
-import { editedCommand } from '../../../src/scan/result.js'
 
 /** The result that the state machine of a `scanMachine` gives for a command. */
 export type Outcome<R = unknown> =

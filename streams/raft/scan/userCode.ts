@@ -5,7 +5,7 @@ import type { Warn } from '../server/warnings.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import { type Codec, json } from '../wire/codec.js'
 import type { ScanInternals } from './internals.js'
-import { areEquivalent, checkValues } from './roundTrip.js'
+import { checkValues, compareValues } from './roundTrip.js'
 import { strippedCommand, strippedFields } from './strippedCommands.js'
 
 export const userCodeOf = <C, S>(
@@ -27,7 +27,7 @@ export const userCodeOf = <C, S>(
     reduce,
     result,
     checkValues,
-    areEquivalent,
+    compare: compareValues,
     decodeCommand: (proposed) => {
       const command = commands.decode(proposed)
       const stripped = commandCodec === undefined || logged.has('stripped') ? [] : strippedFields(commandCodec, proposed, command)

@@ -1,4 +1,4 @@
-import { concatMap, defaultIfEmpty, defer, from, map, type Observable, of, take } from 'rxjs'
+import { concatMap, defaultIfEmpty, defer, from, map, type Observable, type ObservableInput, of, take } from 'rxjs'
 import {
   beginHistory,
   type DataKind,
@@ -9,12 +9,13 @@ import {
   signatureBytes,
 } from '../../../src/dataKind.js'
 import { logIndex } from '../../../src/raft/ids.js'
-import { versionOf } from '../../../src/raft/state/configuration.js'
+import { stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { refuse } from '../storage/refuse.js'
-import type { OpenStorage, Storage, StorageError } from '../storage/storage.js'
+import type { OpenStorage, StorageError } from '../storage/storage.js'
 import { bytes, type Codec } from '../wire/codec.js'
+import { isDurable } from './options.js'
 
 /** What a server says about the data that it can continue. */
 export interface DataOwner {
@@ -22,19 +23,28 @@ export interface DataOwner {
   /** True for a command that a server of this kind has probably written. */
   readonly isOwn: (command: Uint8Array) => boolean
   /** True if it can take over the data of that other kind, as a scan does with that of a plain state machine. */
-  readonly takesOver: (other: DataKind) => boolean
+  readonly takesOver: (other: DataKind, stateMachineVersion: number) => boolean
+}
+
+interface PlainServer<C> {
+  readonly codec: Codec<C>
+  readonly stateMachine: unknown
+  readonly stateMachineVersion: number
 }
 
 /**
  * A plain state machine may follow a scan, and may be `kvStateMachine`. The entries of a store are not public, so only
- * a server that passes their bytes on can hold them.
+ * a server that passes their bytes on can hold them. A server that is too old for the data stops anyway, and another
+ * kind of data is then the likelier cause.
  */
-export const plainOwner = <C>(codec: Codec<C>, hasStateMachine: boolean): DataOwner => ({
-  kind: 'Plain',
+export const plainOwner = <C>({ codec, stateMachine, stateMachineVersion }: PlainServer<C>): DataOwner => ({
+  kind: isDurable(stateMachine) ? 'Durable' : 'Plain',
   isOwn: (command) => !mayBeOfStore(command) && !mayBeOfKeyValue(command),
-  takesOver: (other) => {
-    if (other === 'Store') return Object.is(codec, bytes) && !hasStateMachine
-    return other !== 'KeyValue' || decodesKeyValue(codec)
+  takesOver: (other, version) => {
+    if (other === 'Plain' || other === 'Scan') return true
+    if (version > stateMachineVersion) return false
+    if (other === 'Store') return Object.is(codec, bytes) && stateMachine === undefined
+    return other === 'Durable' || decodesKeyValue(codec)
   },
 })
 
@@ -50,7 +60,7 @@ const decodesKeyValue = <C>(codec: Codec<C>): boolean => {
  * Refuses the data of another kind of server, before this one has a term or an entry. One entry of its own would stop
  * the rightful server for good.
  */
-export const refusingForeignData = (storage: Storage, owner: DataOwner): Storage => ({
+export const refusingForeignData = <Opened extends OpenStorage>(storage: { open(): ObservableInput<Opened> }, owner: DataOwner): { open(): Observable<Opened> } => ({
   open: () =>
     from(storage.open()).pipe(
       concatMap((opened) =>
@@ -69,11 +79,12 @@ const sampleSize = 16
 const foreignKindOf = ({ recovered: { log, snapshot }, snapshots }: OpenStorage, owner: DataOwner): Observable<DataKind | null> => {
   if (versionOf(log.configuration) > newestVersion || commandsOf(log, 'Last').some(owner.isOwn)) return of(null)
   const first = commandsOf(log, 'First')
+  const version = stateMachineVersionOf(log.configuration)
   const found$: Observable<DataKind | null> =
     snapshot === null
-      ? of(first.length === 0 ? null : kindOfCommands(first))
+      ? of(first.length === 0 ? null : kindOfCommands(first, version))
       : defer(() => snapshots.read(snapshot.ref, 0, signatureBytes)).pipe(take(1), map(kindOfSnapshot), defaultIfEmpty(null))
-  return found$.pipe(map((found) => (found === null || found === owner.kind || owner.takesOver(found) ? null : found)))
+  return found$.pipe(map((found) => (found === null || found === owner.kind || owner.takesOver(found, version) ? null : found)))
 }
 
 const commandsOf = (log: Log, end: 'First' | 'Last'): ReadonlyArray<Uint8Array> => {

@@ -23,7 +23,7 @@ export interface MachineSinks<C, R> extends Pick<StateLocation<C, R>, 'storage' 
 export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Locate): MachineSinks<C, R> => {
   const { options, snapshots, codec, tuning, wiring, observed, state$, scheduler, warn } = config
   const { stateMachine } = options
-  const storage = refusingForeignData(options.storage, wiring.dataOwner ?? plainOwner(codec, stateMachine !== undefined))
+  const storage = refusingForeignData(options.storage, wiring.dataOwner ?? plainOwner({ ...tuning, codec, stateMachine }))
   const location = locateState(
     { storage, stateMachine, snapshots },
     { state$, scheduler, warn, opened: () => observed.openStorage!.snapshots },

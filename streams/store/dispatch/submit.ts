@@ -94,7 +94,8 @@ export const createSubmitter = (options: SubmitOptions): Execute<SentBatch> => {
 
 /**
  * A batch can be lost without a report, and the whole time of a thin link would then hold up all commands. The first
- * round trip ends when the batch has left the link. The second, after a pause, ends when its entry has come back.
+ * round trip ends when the batch has left the link. The second, after a pause, ends when the leader's messages
+ * of that pause have arrived. A leader whose disk is slower than that gets the batch again, and drops the copy.
  */
 const whenLinksAreClear = ({ roundTrip$ = NEVER, resendMs, scheduler }: SubmitOptions): Observable<unknown> =>
   timer(resendMs, scheduler).pipe(

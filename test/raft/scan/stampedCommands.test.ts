@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { map } from 'rxjs'
-import { scanMachine } from 'rxraft'
+import { json, scanMachine } from 'rxraft'
 import { contentIn } from '../../../src/raft/annotated.js'
 import { carryingAsk } from '../../../streams/raft/network/network.js'
 import { now, seen } from '../server/cluster.js'
@@ -94,4 +94,27 @@ it('the log holds the whole result if JSON would change the edit, and the leader
 it('the leader warns if neither the edit nor the result is JSON', () => {
   const { warnings } = stamping(withStamp, (n) => new Date(n))
   expect(warnings).toEqual([expect.stringContaining('a follower may compute another result')])
+})
+
+/** The JSON of a long result that has the command, when n2 proposes it. Only the leader has `leaderCodec`. */
+const commandInResult = (stamp: (command: Record<string, unknown>) => void, command: object, leaderCodec = json()) => {
+  const { deploy, send, warnings } = scanCluster()
+  const stateMachine = scanMachine((_: List, one: Record<string, unknown>) => stamp(one), seed, { result: (list, one) => [one, list] })
+  deploy((i) => ({ stateMachine, codec: i === 0 ? leaderCodec : json() }))
+  const [end] = send(1, [command])
+  expect([end?._tag, warnings]).toEqual(['Applied', []])
+  return JSON.stringify((end as { result: unknown[] }).result[0])
+}
+
+it('the edit fits at a follower whose codec lacks a default of the leader’s', () => {
+  const withDefault = { ...json(), decode: (bytes: Uint8Array) => ({ meta: {}, ...json<object>().decode(bytes) }) }
+  expect(commandInResult(({ meta }) => void Object.assign(meta as object, { at: 7 }), {}, withDefault)).toBe('{"meta":{"at":7}}')
+})
+
+it('the edit keeps the order of keys, and deletes fields', () => {
+  const stamp = (command: Record<string, unknown>) => {
+    Object.assign(command, { ranks: { y: 2, z: 1 }, at: 7 })
+    delete command['secret']
+  }
+  expect(commandInResult(stamp, { ranks: { z: 1, y: 2 }, secret: 1 })).toBe('{"ranks":{"y":2,"z":1},"at":7}')
 })

@@ -2,8 +2,6 @@ import { beforeAll, describe, expect, it, jest } from '@jest/globals'
 import { from, map, of } from 'rxjs'
 import { z } from 'zod'
 import { beginHistory } from '../../../src/dataKind.js'
-import { annotate } from '../../../src/raft/annotated.js'
-import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { logIndex } from '../../../src/raft/ids.js'
 import { anonymous } from '../../../src/kv/command.js'
 import { historyId } from '../../../src/kv/ids.js'
@@ -168,7 +166,7 @@ describe.each([
     expect(run(reader)).toMatchObject({ stopped })
   })
 
-  it.each([{ _tag: 'Register' }, { _tag: 'Begin' }, { _tag: 'Begin', version: 1 }])(
+  it.each([{ _tag: 'Register' }, { _tag: 'Begin' }, { _tag: 'Begin', version: 1, initial: {} }])(
     'the command %j of a user is not a store’s',
     (command) => {
       const run = oneStorage(hasSnapshots)
@@ -179,8 +177,28 @@ describe.each([
 })
 
 it('a plain state machine that a former release has run on the remains of a store keeps its data', () => {
-  const run = oneStorage(false, [{ _tag: 'Begin', version: 1, initial: {} }, 1].map(json().encode))
+  const run = oneStorage(false, [{ _tag: 'Begin', version: 1, initial: {}, logFormat: 2 }, 1].map(json().encode))
   expect(run(kinds.plain)).toMatchObject({ stopped: null, count: 4 })
+})
+
+it('a user’s binary command that looks like the first one of the key/value store is not taken for it', () => {
+  const run = oneStorage(false, [beginHistory])
+  const codec = { encode: () => beginHistory, decode: () => 'a frame' }
+  const framed: Open = (parts) => {
+    const raft = createRaft({ ...parts, codec })
+    return { server: raft, raft, write: () => null, count: () => null }
+  }
+  expect(run(framed)).toMatchObject({ stopped: null })
+})
+
+it('a plain server with bytes is told of the key/value store, and not that its code is too old', () => {
+  const run = oneStorage(false)
+  run(kinds.keyValue)
+  const raw: Open = (parts) => {
+    const raft = createRaft(parts)
+    return { server: raft, raft, write: () => null, count: () => null }
+  }
+  expect(run(raw)).toMatchObject({ stopped: { message: expect.stringContaining('holds the data of a key/value store') } })
 })
 
 it('the signature of the key/value store is its first command', () => {
@@ -189,8 +207,7 @@ it('the signature of the key/value store is its first command', () => {
 })
 
 it.each([
-  ['a scan', annotate(Kind.Failed, utf8.encode('1'))],
-  ['another state machine', utf8.encode('{"add":1}')],
+  ['a scan or another state machine', utf8.encode('{"add":1}')],
   ['a later release', utf8.encode('{"_tag":"Future"}')],
 ])('a store says that %s has written an entry that it cannot decode', (writer, entry) => {
   expect(undecodable(7, entry).message).toContain(`written by ${writer}`)

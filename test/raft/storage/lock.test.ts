@@ -172,6 +172,7 @@ describe('the socket of the lock', () => {
   it.each([
     ['whose process id cannot be seen', { pid: gone }],
     ['that has the id of this process', { pid: process.pid, startedAt: '1' }],
+    ['that has the id and the start of this process', { pid: process.pid, startedAt: ownHolder(first).startedAt, namespace: 'pid:[1]' }],
     ['whose container has a boot id of its own', { boot: 'another' }],
   ])('keeps the lock of a holder %s, until that is killed', async (_, change) => {
     const lock = aLock()

@@ -97,7 +97,7 @@ const contend = async (lock: string, contender: Contender): Promise<StorageError
 const takeOver = async (lock: string, dead: Holder | null, made: string, contender: Contender): Promise<StorageError | null> => {
   const second = `${lock}.of-${dead?.token ?? 'nobody'}`
   const refusal = await contend(second, contender)
-  if (refusal !== null) return refusal
+  if (refusal !== null) return refusal._tag === 'Locked' ? justTaken(lock) : refusal
   try {
     const again = holderOf(lock)
     if (again !== undefined && again?.token === dead?.token) remove(lock)

@@ -24,6 +24,8 @@ const Holder = t.intersection([
   t.exact(
     t.partial({
       thread: Thread,
+      /** Each container has a namespace of its own, in which its process ids count. */
+      namespace: t.string,
       /** The inode of the lock, which its copies do not have. Only a holder with a socket names it. */
       inode: t.string,
     }),
@@ -32,7 +34,7 @@ const Holder = t.intersection([
 export type Holder = t.TypeOf<typeof Holder>
 
 /** The calling thread of this process. */
-export const ownHolder = (token: string): Holder => ({ pid, startedAt: startOf(pid) ?? null, boot: boot(), token, ...ownThread() })
+export const ownHolder = (token: string): Holder => ({ pid, startedAt: startOf(pid) ?? null, boot: boot(), token, ...ownNamespace(), ...ownThread() })
 
 /** Null if the text names no holder. */
 export const parseHolder = (text: string): Holder | null => {
@@ -44,7 +46,7 @@ export const parseHolder = (text: string): Holder | null => {
 
 /** True if the holder is among the processes that this one can see. Those of another container are not. */
 export const runsHere = (holder: Holder): boolean => {
-  if (differ(holder.boot, boot())) return false
+  if (differ(holder.boot, boot()) || differ(holder.namespace ?? null, ownNamespace().namespace ?? null)) return false
   const asked = attempt(() => kill(holder.pid, 0)) // Signal 0 only asks whether the process exists.
   if (either.isLeft(asked) && hasCode(asked.left, 'ESRCH')) return false
   const start = startOf(holder.pid)
@@ -67,6 +69,8 @@ const startOf = (process: number | string): string | null | undefined => {
 }
 
 const differ = (a: string | null, b: string | null): boolean => a !== null && b !== null && a !== b
+
+const ownNamespace = (): Pick<Holder, 'namespace'> => either.getOrElse(() => ({}))(attempt(() => ({ namespace: readlinkSync('/proc/self/ns/pid') })))
 
 /** Nothing for the main thread, which lives as long as its process. */
 const ownThread = (): Pick<Holder, 'thread'> => {

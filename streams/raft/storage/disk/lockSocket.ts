@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { chmodSync, closeSync, existsSync, openSync, readdirSync, unlinkSync } from 'node:fs'
+import { chmodSync, closeSync, openSync, readdirSync, unlinkSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { attempt, hasCode, isFull } from './errors.js'
@@ -15,8 +15,13 @@ import { isLockSocket } from './layout.js'
 
 const hasSockets = (): boolean => process.platform === 'linux'
 
-/** The address of a socket has at most 107 bytes. So it leads through the open directory, whose path may be longer. */
-const addressOf = (directoryFd: number, name: string): string => `/proc/self/fd/${directoryFd}/${name}`
+const maxAddressBytes = 107
+
+/** A path that is too long for the address of a socket leads through the open directory instead. */
+const addressOf = (directory: string, fd: number, name: string): string => {
+  const path = join(directory, name)
+  return Buffer.byteLength(path) <= maxAddressBytes ? path : `/proc/self/fd/${fd}/${name}`
+}
 
 /** Listens until the result is called, which removes the socket. Null if this file system has no sockets. */
 export const listenIn = async (directory: string, name: string): Promise<(() => void) | null> => {
@@ -24,12 +29,12 @@ export const listenIn = async (directory: string, name: string): Promise<(() => 
   const fd = openSync(directory, 'r')
   const server = createServer((caller) => caller.destroy()).unref()
   const close = (): void => {
-    server.close() // This removes the socket by its address, which needs the open directory.
+    server.close() // This removes the socket by its address, which may need the open directory.
     closeSync(fd)
   }
   try {
     // Without `exclusive`, the primary process of Node's cluster mode would listen in place of its worker.
-    await once(server.listen({ path: addressOf(fd, name), exclusive: true }), 'listening')
+    await once(server.listen({ path: addressOf(directory, fd, name), exclusive: true }), 'listening')
   } catch (error) {
     close()
     if (isFull(error) || hasCode(error, 'EMFILE', 'ENFILE')) throw error
@@ -44,14 +49,15 @@ export type SocketState = 'Listening' | 'Dead' | 'Missing'
 
 /** Only a refusal proves a death. A paused holder with a full backlog gives `EAGAIN`, and SELinux may give `EACCES`. */
 export const probe = async (directory: string, name: string): Promise<SocketState> => {
-  if (!hasSockets() || !existsSync(join(directory, name))) return 'Missing'
+  if (!hasSockets()) return 'Missing'
   const fd = openSync(directory, 'r')
   try {
-    const socket = connect(addressOf(fd, name))
+    const socket = connect(addressOf(directory, fd, name))
     await once(socket, 'connect')
     socket.destroy()
     return 'Listening'
   } catch (error) {
+    if (hasCode(error, 'ENOENT')) return 'Missing'
     return hasCode(error, 'ECONNREFUSED') ? 'Dead' : 'Listening'
   } finally {
     closeSync(fd)
