@@ -25,8 +25,8 @@ const program = `
     console.log('refused', message)
     process.exit()
   })
-  console.log('found', JSON.stringify(await store.read((state) => state.names)))
   process.on('SIGTERM', () => store.close().subscribe(() => process.exit()))
+  console.log('found', JSON.stringify(await store.read((state) => state.names)))
   for (let i = 0; ; i++) {
     await store.dispatch(names.added(run + '/' + i)).result().then(() => console.log('wrote', run + '/' + i), () => new Promise(() => {}))
     await new Promise((resume) => setTimeout(resume, 5))

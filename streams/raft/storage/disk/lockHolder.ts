@@ -34,7 +34,14 @@ const Holder = t.intersection([
 export type Holder = t.TypeOf<typeof Holder>
 
 /** The calling thread of this process. */
-export const ownHolder = (token: string): Holder => ({ pid, startedAt: startOf(pid) ?? null, boot: boot(), token, ...ownNamespace(), ...ownThread() })
+export const ownHolder = (token: string): Holder => ({
+  pid,
+  startedAt: startOf(pid) ?? null,
+  boot: boot(),
+  token,
+  ...ownNamespace(),
+  ...ownThread(),
+})
 
 /** Null if the text names no holder. */
 export const parseHolder = (text: string): Holder | null => {
@@ -70,7 +77,8 @@ const startOf = (process: number | string): string | null | undefined => {
 
 const differ = (a: string | null, b: string | null): boolean => a !== null && b !== null && a !== b
 
-const ownNamespace = (): Pick<Holder, 'namespace'> => either.getOrElse(() => ({}))(attempt(() => ({ namespace: readlinkSync('/proc/self/ns/pid') })))
+const ownNamespace = (): Pick<Holder, 'namespace'> =>
+  either.getOrElse(() => ({}))(attempt(() => ({ namespace: readlinkSync('/proc/self/ns/pid') })))
 
 /** Nothing for the main thread, which lives as long as its process. */
 const ownThread = (): Pick<Holder, 'thread'> => {
