@@ -1,4 +1,4 @@
-import { defer, filter, last, map, merge, mergeMap, type Observable, of, takeUntil, tap } from 'rxjs'
+import { defer, filter, last, map, merge, mergeMap, type Observable, of, takeUntil } from 'rxjs'
 import { members } from '../../src/raft/state/configuration.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'

@@ -60,7 +60,10 @@ const decodesKeyValue = <C>(codec: Codec<C>): boolean => {
  * Refuses the data of another kind of server, before this one has a term or an entry. One entry of its own would stop
  * the rightful server for good.
  */
-export const refusingForeignData = <Opened extends OpenStorage>(storage: { open(): ObservableInput<Opened> }, owner: DataOwner): { open(): Observable<Opened> } => ({
+export const refusingForeignData = <Opened extends OpenStorage>(
+  storage: { open(): ObservableInput<Opened> },
+  owner: DataOwner,
+): { open(): Observable<Opened> } => ({
   open: () =>
     from(storage.open()).pipe(
       concatMap((opened) =>
