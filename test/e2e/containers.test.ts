@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
-import { freePortBase, killAll, run, Running } from './processes.js'
+import { freePorts, killAll, run, Running } from './processes.js'
 
 /* Two containers share the volume of a store with one replica. Each has its own process ids, mounts and network. */
 
@@ -98,7 +98,8 @@ it('a command whose server fails leaves no socket behind', async () => {
   const store = await container(data, 1, [])
   store.signal('SIGTERM')
   await store.exited
-  const { stderr } = await run(['serve', '--id', 'n1', '--data', data, '--port-base', String(await freePortBase())], { cwd: root })
+  const [peer, http] = await freePorts(2)
+  const { stderr } = await run(['serve', '--id', 'n1', '--data', data, '--peers', `n1=127.0.0.1:${peer}/${http}`], { cwd: root })
   expect(stderr).toContain('holds the data of a store')
   expect(readdirSync(data).filter((name) => name.startsWith('lock'))).toEqual([])
 })
