@@ -15,6 +15,7 @@ dns.lookup = (name, options, done = options) => {
 
 const { listen } = Server.prototype
 Server.prototype.listen = function (...args) {
+  if (args[0].path !== undefined) return listen.apply(this, args)
   const { port, host = '0.0.0.0' } =
     typeof args[0] === 'object' ? args[0] : { port: args[0], host: args.find((arg) => typeof arg === 'string') }
   return listen.call(this, { port, host: host === '0.0.0.0' ? POD_IP : host }, ...args.filter((arg) => typeof arg === 'function'))

@@ -229,9 +229,12 @@ describe('the socket of the lock', () => {
     expect(statSync(join(dirname(lock), lockSocketName(holderOf(lock).token))).mode & 0o777).toBe(0o600)
   })
 
-  it('is left out on a file system without sockets, where the process id decides', async () => {
+  it.each([
+    ['a file system without sockets', 'error'],
+    ['a sandbox that listens without a file', 'listening'],
+  ])('is left out on %s, where the process id decides', async (_, event) => {
     const listen = jest.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
-      process.nextTick(() => this.emit('error', Object.assign(new Error('not supported'), { code: 'EOPNOTSUPP' })))
+      process.nextTick(() => this.emit(event, Object.assign(new Error('not supported'), { code: 'EOPNOTSUPP' })))
       return this
     })
     const lock = aLock()

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { chmodSync, closeSync, openSync, readdirSync, unlinkSync } from 'node:fs'
+import { chmodSync, closeSync, openSync, readdirSync, statSync, unlinkSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { attempt, hasCode, isFull } from './errors.js'
@@ -35,6 +35,7 @@ export const listenIn = async (directory: string, name: string): Promise<(() => 
   try {
     // Without `exclusive`, the primary process of Node's cluster mode would listen in place of its worker.
     await once(server.listen({ path: addressOf(directory, fd, name), exclusive: true }), 'listening')
+    statSync(join(directory, name)) // A sandbox may listen without making a file.
   } catch (error) {
     close()
     if (isFull(error) || hasCode(error, 'EMFILE', 'ENFILE')) throw error
