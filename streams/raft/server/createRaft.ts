@@ -5,6 +5,7 @@ import { throughImmer } from '../loop/throughImmer.js'
 import { isScanMachine } from '../stateMachine/scanDefinition.js'
 import type { Codec } from '../wire/codec.js'
 import type { RaftOptions } from './options.js'
+import { plainOwner } from './plainOwner.js'
 import type { Raft } from './raftServer.js'
 import type { InputOf, ScanRaft, ScanRaftOptions, ScanServerFactory, ScanTestWiring } from './scanRaft.js'
 import { serverOf } from './serverOf.js'
@@ -70,7 +71,11 @@ const hasScanMachine = <C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>)
   isScanMachine(options.stateMachine)
 
 const createPlainServer = <C, R>(options: RaftOptions<C, R>, wiring: Wiring): Raft<C, R> =>
-  serverOf(options, wiring, { locateState: inMemoryOrOnDisk, statesForUsers: options.step === undefined ? throughImmer : identity })
+  serverOf(
+    options,
+    { dataOwner: plainOwner(options), ...wiring },
+    { locateState: inMemoryOrOnDisk, statesForUsers: options.step === undefined ? throughImmer : identity },
+  )
 
 /** The server of a store, which has its state in memory and gives a `step`. */
 export const createStoreRaft = <R>(options: RaftOptions<Uint8Array, R>, wiring: Wiring): Raft<Uint8Array, R> =>

@@ -1,21 +1,11 @@
 import { concatMap, defaultIfEmpty, defer, from, map, type Observable, type ObservableInput, of, take } from 'rxjs'
-import {
-  beginHistory,
-  type DataKind,
-  kindOfCommands,
-  kindOfSnapshot,
-  mayBeOfKeyValue,
-  mayBeOfStore,
-  signatureBytes,
-} from '../../../src/dataKind.js'
+import { type DataKind, kindOfCommands, kindOfSnapshot, signatureBytes } from '../../../src/dataKind.js'
 import { logIndex } from '../../../src/raft/ids.js'
 import { stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { refuse } from '../storage/refuse.js'
 import type { OpenStorage, StorageError } from '../storage/storage.js'
-import { bytes, type Codec } from '../wire/codec.js'
-import { isDurable } from './options.js'
 
 /** What a server says about the data that it can continue. */
 export interface DataOwner {
@@ -24,36 +14,6 @@ export interface DataOwner {
   readonly isOwn: (command: Uint8Array) => boolean
   /** True if it can take over the data of that other kind, as a scan does with that of a plain state machine. */
   readonly takesOver: (other: DataKind, stateMachineVersion: number) => boolean
-}
-
-interface PlainServer<C> {
-  readonly codec: Codec<C>
-  readonly stateMachine: unknown
-  readonly stateMachineVersion: number
-}
-
-/**
- * A plain state machine may follow a scan, and may be `kvStateMachine`. The entries of a store are not public, so only
- * a server that passes their bytes on can hold them. A server that is too old for the data stops anyway, and another
- * kind of data is then the likelier cause.
- */
-export const plainOwner = <C>({ codec, stateMachine, stateMachineVersion }: PlainServer<C>): DataOwner => ({
-  kind: isDurable(stateMachine) ? 'Durable' : 'Plain',
-  isOwn: (command) => !mayBeOfStore(command) && !mayBeOfKeyValue(command),
-  takesOver: (other, version) => {
-    if (other === 'Plain' || other === 'Scan') return true
-    if (version > stateMachineVersion) return false
-    if (other === 'Store') return Object.is(codec, bytes) && stateMachine === undefined
-    return other === 'Durable' || decodesKeyValue(codec)
-  },
-})
-
-const decodesKeyValue = <C>(codec: Codec<C>): boolean => {
-  try {
-    return typeof codec.decode(beginHistory.slice()) !== 'string'
-  } catch {
-    return false
-  }
 }
 
 /**

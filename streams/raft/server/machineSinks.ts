@@ -5,7 +5,7 @@ import { applied, type AppliedSink, type RefusedCommand } from '../sinks/applied
 import { lastRuns } from '../sinks/lastRuns.js'
 import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
 import type { ServerConfig } from './config.js'
-import { plainOwner, refusingForeignData } from './foreignData.js'
+import { refusingForeignData } from './foreignData.js'
 import { type HungMachineWatch, watchHungMachine } from './hungMachine.js'
 import type { Raft } from './raftServer.js'
 import type { Locate, StateLocation } from './stateLocation.js'
@@ -23,7 +23,7 @@ export interface MachineSinks<C, R> extends Pick<StateLocation<C, R>, 'storage' 
 export const machineSinks = <C, R>(config: ServerConfig<C, R>, locateState: Locate): MachineSinks<C, R> => {
   const { options, snapshots, codec, tuning, wiring, observed, state$, scheduler, warn } = config
   const { stateMachine } = options
-  const storage = refusingForeignData(options.storage, wiring.dataOwner ?? plainOwner({ ...tuning, codec, stateMachine }))
+  const storage = wiring.dataOwner ? refusingForeignData(options.storage, wiring.dataOwner) : options.storage
   const location = locateState(
     { storage, stateMachine, snapshots },
     { state$, scheduler, warn, opened: () => observed.openStorage!.snapshots },
