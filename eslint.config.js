@@ -7,7 +7,16 @@ import { houseRules } from './tools/houseRules.js'
 
 // Only the rules of RxJS need types here. Those of typescript-eslint that do are in .oxlintrc.json.
 export default defineConfig(
-  globalIgnores(['dist/**', 'dist-*/**', '**/.temp/**', 'site/**', 'coverage/**', 'data/**', 'test/package/**', 'examples/nest/**']),
+  globalIgnores([
+    'dist/**',
+    'dist-*/**',
+    '**/.temp/**',
+    'site/**',
+    'coverage/**',
+    'data/**',
+    'test/harnesses/package/**',
+    'examples/nest/**',
+  ]),
   js.configs.recommended,
   {
     files: ['**/*.{ts,tsx}'],

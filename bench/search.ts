@@ -1,7 +1,7 @@
 import { Option } from 'commander'
 import { checkBounds, defaultBounds } from '../streams/testing/search/bounds.js'
 import { type SearchBounds, searching, type SearchProgress } from '../streams/testing/search.js'
-import { walk } from '../test/testing/walk/walk.js'
+import { walk } from '../test/testing/search/walk/walk.js'
 import { amount, count as whole, tool } from './tool.js'
 
 /*

@@ -55,7 +55,7 @@ const visitCafe = async (project, browser) => {
     return true
   }
   try {
-    await inBrowser(browser, join(root, 'test/package/cafe.js'), { port: ports[4200], answer })
+    await inBrowser(browser, join(root, 'test/harnesses/package/cafe.js'), { port: ports[4200], answer })
   } finally {
     if (server?.kill('SIGKILL')) await once(server, 'exit')
     rmSync(join(project, 'data'), { recursive: true, force: true })
@@ -65,7 +65,7 @@ const visitCafe = async (project, browser) => {
 const guides = {
   nestjs: async (project) => {
     await run(project, 'npm', 'run', 'test:e2e')
-    await run(project, process.execPath, join(root, 'test/package/ledger.mjs'), String(base + 1))
+    await run(project, process.execPath, join(root, 'test/harnesses/package/ledger.mjs'), String(base + 1))
   },
   angular: async (project) => {
     for (const browser of [chromium() ?? 'chromium', 'firefox-esr']) await visitCafe(project, browser)

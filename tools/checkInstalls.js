@@ -39,7 +39,7 @@ const check = async (manager, tarball) => {
   await run(project, ...managers[manager], tarball, 'rxjs', 'io-ts')
   const scripts = scriptsIn(join(project, 'node_modules'))
   if (scripts.length > 0) throw new Error(`${manager} has installed packages with install scripts:\n${scripts.join('\n')}`)
-  copyFileSync(join(root, 'test/package/disk.mjs'), join(project, 'disk.mjs'))
+  copyFileSync(join(root, 'test/harnesses/package/disk.mjs'), join(project, 'disk.mjs'))
   const printed = await run(project, process.execPath, 'disk.mjs')
   if (printed !== 'on disk\n') throw new Error(`After ${manager}, a store on disk has: ${printed}`)
   console.log(`✓ ${manager} installs it without scripts, and a store on disk works`)

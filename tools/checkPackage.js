@@ -1,7 +1,7 @@
 /**
  * Packs the package, installs the tarball in an empty directory, and uses it there in every supported way: as ES
  * modules, as CommonJS, from TypeScript, bundled for a browser and in one, and as a command. It needs a build;
- * test/package holds the programs. Its arguments are paths of `node`, `bun` or `deno`, which run the README too.
+ * test/harnesses/package holds the programs. Its arguments are paths of `node`, `bun` or `deno`, which run the README too.
  * `--only declarations` runs the checks that need no clock, and `--only programs` runs the others.
  */
 import { execFile } from 'node:child_process'
@@ -60,7 +60,7 @@ const tool = (name, ...args) => promisify(execFile)(join(root, 'node_modules', '
 const write = (file, text) => writeFileSync(join(consumer, file), text)
 
 const surface = (entry) =>
-  readFileSync(join(root, 'test', 'surface', `${entry}.txt`), 'utf8')
+  readFileSync(join(root, 'test/project/surface', `${entry}.txt`), 'utf8')
     .trimEnd()
     .split('\n')
 const isType = (name) => name.startsWith('type ')
@@ -80,7 +80,7 @@ const expectNames = (printed, absent = []) => {
   for (const [entry, names] of Object.entries(entriesPrinted)) {
     const expected = surface(entry).filter((name) => !isType(name) && !isOfNamespace(name) && !absent.includes(name))
     const differing = [...names.filter((name) => !expected.includes(name)), ...expected.filter((name) => !names.includes(name))]
-    if (differing.length > 0) throw new Error(`${entries[entry]} and test/surface/${entry}.txt differ in: ${differing.join(', ')}`)
+    if (differing.length > 0) throw new Error(`${entries[entry]} and test/project/surface/${entry}.txt differ in: ${differing.join(', ')}`)
   }
 }
 
@@ -131,7 +131,7 @@ const installing = {
   'it installs': async (tarball) => {
     const packageAt = (...path) => JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8'))
     const versioned = (name) => `${name}@${packageAt('node_modules', name).version}`
-    for (const folder of ['', 'dependencies']) cpSync(join(root, 'test/package', folder), consumer, { recursive: true })
+    for (const folder of ['', 'dependencies']) cpSync(join(root, 'test/harnesses/package', folder), consumer, { recursive: true })
     // Those of the lock file: a later immer has other bundles.
     const beside = [...Object.keys(packageAt().dependencies), 'rxjs', '@bufbuild/protobuf', 'ws', 'classic-level', 'react', 'zod'].map(
       versioned,

@@ -1,6 +1,6 @@
 /**
  * Uses the installed package with the tools that its users have: test frameworks, Vite and NestJS. `consumer` is the
- * directory with the package, the programs of test/package and their dependencies. `run` runs a command there.
+ * directory with the package, the programs of test/harnesses/package and their dependencies. `run` runs a command there.
  * `freeBase` gives a number after which three ports are free.
  */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /*
  * The house rules that ESLint can check in one file (docs/inside/layout.md). Those that need the whole tree, such as
- * the order of the rooms, are in test/tidy.test.ts.
+ * the order of the rooms, are in test/project/tidy.test.ts.
  *
  * A later block replaces the list of an earlier one for the same rule, so each block names all that holds there.
  */

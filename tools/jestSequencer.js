@@ -3,11 +3,11 @@ import Sequencer from '@jest/test-sequencer'
 
 /** Files that take long for their size, with the longest first. The gate prints the time of each file. */
 const slow = [
-  'mutations/mutations',
-  'app/simulateStore',
-  'lasting/lasting',
+  'harnesses/mutations/mutations',
+  'testing/app/simulateStore',
+  'harnesses/lasting/lasting',
   'shards/faults',
-  'testing/walkMistakes',
+  'testing/search/walkMistakes',
   'raft/server/random',
 ].map((name) => join('test', `${name}.test.ts`))
 

@@ -139,7 +139,7 @@ const overloadTypes = (folder) =>
     })
   })
 
-const recorded = new URL('../test/package/overloads.txt', import.meta.url)
+const recorded = new URL('../test/harnesses/package/overloads.txt', import.meta.url)
 
 /**
  * `ReturnType` and `Parameters` read only the last overload, so a new one can break programs although each call compiles

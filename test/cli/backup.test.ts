@@ -21,7 +21,7 @@ import { verify } from '../../cli/commands/verify.js'
 import type { Outcome } from '../../cli/outcome.js'
 import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
 import { right } from '../kv/right.js'
-import { type HttpCluster, httpCluster } from '../kvService/httpCluster.js'
+import { type HttpCluster, httpCluster } from '../api/rest/httpCluster.js'
 
 let cluster: HttpCluster
 let folder: string

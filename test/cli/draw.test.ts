@@ -6,7 +6,7 @@ import type { CommandCall } from '../../cli/command.js'
 import { draw } from '../../cli/commands/draw.js'
 import type { Outcome } from '../../cli/outcome.js'
 import { toNdjson } from '../../streams/testing/trace/line.js'
-import { lines } from '../trace/example.js'
+import { lines } from '../testing/trace/example.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-draw-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -19,7 +19,7 @@ import { playFile } from '../../streams/testing/scenario/check.js'
 import { toNdjson } from '../../streams/testing/trace/line.js'
 import { textIn } from '../../streams/base/text/file.js'
 import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
-import { lines } from '../trace/example.js'
+import { lines } from '../testing/trace/example.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-files-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -7,7 +7,7 @@ import { memoryWarnings } from '../../cli/server/warnings.js'
 import { limitsFrom, unlimited } from '../../src/kv/limits.js'
 import { emptyStore } from '../../src/kv/store.js'
 import { IterableObservable } from '../../streams/base/rx/iterable.js'
-import { record } from '../kvService/cluster.js'
+import { record } from '../kv/server/cluster.js'
 
 const MiB = 2 ** 20
 const large = { heap: 4_096 * MiB, total: 65_536 * MiB }

@@ -5,7 +5,7 @@ import { removal } from '../../cli/server/removal.js'
 import { anonymous } from '../../src/kv/command.js'
 import type { AuthChange } from '../../src/kv/auth/commands.js'
 import { key } from '../../src/service/key.js'
-import { httpCluster } from '../kvService/httpCluster.js'
+import { httpCluster } from '../api/rest/httpCluster.js'
 
 it('a server without a leader says that it is not a member, and one that is a member says nothing', async () => {
   const cluster = await httpCluster()

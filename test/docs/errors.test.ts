@@ -15,7 +15,7 @@ const [ofPrograms = ''] = page.split('## HTTP')
 const missing = (names: ReadonlyArray<string>): ReadonlyArray<string> => names.filter((name) => !ofPrograms.includes(`\`${name}\``))
 
 it('docs/errors.md names every class of errors that the package exports', async () => {
-  const entries = readdirSync(new URL('../surface', import.meta.url)).map((name) => name.replace('.txt', ''))
+  const entries = readdirSync(new URL('../project/surface', import.meta.url)).map((name) => name.replace('.txt', ''))
   // On Node 20, jest cannot link modules that are imported at the same time.
   const modules: Record<string, unknown>[] = []
   for (const entry of entries) modules.push((await import(`../../streams/${entry}.js`)) as Record<string, unknown>)

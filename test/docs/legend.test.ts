@@ -23,8 +23,8 @@ const firstCells = (heading: string): ReadonlyArray<string> =>
     [...cell.matchAll(/`([^`]+)`/g)].map(([, text = '']) => text.replaceAll('\\|', '|')),
   )
 
-const transcripts = readdirSync(join(root, 'test/transcripts'))
-  .map((name) => read(`test/transcripts/${name}`))
+const transcripts = readdirSync(join(root, 'test/raft/transcripts'))
+  .map((name) => read(`test/raft/transcripts/${name}`))
   .concat(/```text\n([\s\S]*?)```/.exec(page)![1]!)
   .join('\n')
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { filter, firstValueFrom, lastValueFrom, NEVER } from 'rxjs'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import { spoiling } from '../hashCheck/spoiling.js'
+import { spoiling } from '../service/hashCheck/spoiling.js'
 import { freePortBase, killAll, patient, run, start } from './processes.js'
 import { agree, until } from './servers.js'
 

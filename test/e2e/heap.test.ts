@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from '@jest/globals'
-import { runWorkload } from '../memory/run.js'
+import { runWorkload } from '../harnesses/memory/run.js'
 import { killAll } from './processes.js'
 
 afterEach(killAll)

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { runOldArchive } from '../oldArchive/run.js'
+import { runOldArchive } from '../harnesses/oldArchive/run.js'
 
 it.each(['bucket', 'directory'] as const)(
   'replicas with the advised heap expire the oldest chain of a week in a %s',

@@ -1,6 +1,6 @@
 import { afterAll, expect, it } from '@jest/globals'
-import { runBookings } from '../web/deploy/bookings.js'
-import { Site } from '../web/deploy/site.js'
+import { runBookings } from '../harnesses/web/deploy/bookings.js'
+import { Site } from '../harnesses/web/deploy/site.js'
 import { freePortBase } from './processes.js'
 
 /* The short variant of `npm run harness -- deploy --kills`. */

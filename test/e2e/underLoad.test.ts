@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { runCluster } from '../cluster/run.js'
+import { runCluster } from '../harnesses/cluster/run.js'
 
 /* The short variants of `npm run harness -- cluster`. */
 

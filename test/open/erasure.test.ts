@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { combineLatest, Subscription } from 'rxjs'
 import { openStore } from '../../streams/node.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
-import { customers, marker } from '../mutations/scenarios/erasure.js'
+import { customers, marker } from '../harnesses/mutations/scenarios/erasure.js'
 import { until } from '../store/serve/cluster.js'
 
 const lifetime = new Subscription()

@@ -11,7 +11,7 @@ import { processText } from '../../streams/recorder/processMetrics.js'
 import { connectStore, query, remoteQueries, slice, table } from '../../streams/store.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { start } from '../cli/replicas/site.js'
-import { brokenLine, shopWith, sumIn } from './monitored.js'
+import { brokenLine, shopWith, sumIn } from './monitor/monitored.js'
 
 /* What an operator sees of one real replica. Its stalls are the scenario, so they are not ignored. */
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { transcript } from '../../streams/testing/transcript.js'
 
-const folder = fileURLToPath(new URL('../transcripts', import.meta.url))
+const folder = fileURLToPath(new URL('./transcripts', import.meta.url))
 const files = readdirSync(folder).filter((name) => name.endsWith('.txt'))
 
 describe('the transcripts on disk match the present results', () => {

@@ -7,7 +7,7 @@ import { peersOverHttp } from '../../streams/kv/former/peers/peersOverHttp.js'
 import { Connector } from '../../streams/base/http/connector.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
-import { type Answer, httpCluster, type HttpCluster } from '../kvService/httpCluster.js'
+import { type Answer, httpCluster, type HttpCluster } from '../api/rest/httpCluster.js'
 
 /* Servers of former releases know no `raft.ask`. They are asked over HTTP. */
 

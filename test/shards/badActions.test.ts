@@ -18,7 +18,7 @@ import { prefixText } from '../../streams/kv/prefix.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
 import { RootReducer, validatePageCommand } from '../../src/store/reduce/rootReducer.js'
 import type { State } from '../../src/store/values/state.js'
-import { last } from '../kvService/cluster.js'
+import { last } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 const three = ['n1', 'n2', 'n3']

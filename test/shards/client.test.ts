@@ -8,7 +8,7 @@ import type { KvChanges } from '../../streams/kv/client/items.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { op } from '../../streams/kv/client/op.js'
 import { type Transport, transportTo } from '../../streams/kv/transport.js'
-import { record } from '../kvService/cluster.js'
+import { record } from '../kv/server/cluster.js'
 import { clientsOf, keysOf } from './clients.js'
 
 const clientOf = (...prefixes: ReadonlyArray<string>) => clientsOf(['n1', 'n2', 'n3'], prefixes)

@@ -5,7 +5,7 @@ import { createShardedServer, type ShardedServer } from '../../streams/shards/sh
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { seededRandom, last } from '../kvService/cluster.js'
+import { seededRandom, last } from '../kv/server/cluster.js'
 
 /** Machines of a sharded store, in virtual time. Their disks survive `crash`. */
 export const machinesOf = (

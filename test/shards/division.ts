@@ -8,7 +8,7 @@ import { shardedTransport } from '../../streams/shards/shardedTransport.js'
 import { checkLinearizability } from '../../streams/testing/linearizability/check.js'
 import { type KeyValueInput, keyValueModel, type KeyValueOutput } from '../../streams/testing/linearizability/keyValueModel.js'
 import type { Operation } from '../../streams/testing/linearizability/operation.js'
-import { last, record } from '../kvService/cluster.js'
+import { last, record } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 /* A division on five machines in virtual time, while clients append, read, watch and renew a lease. */

@@ -10,7 +10,7 @@ import { shardedTransport } from '../../streams/shards/shardedTransport.js'
 import { checkLinearizability } from '../../streams/testing/linearizability/check.js'
 import { type KeyValueInput, keyValueModel, type KeyValueOutput } from '../../streams/testing/linearizability/keyValueModel.js'
 import type { Operation } from '../../streams/testing/linearizability/operation.js'
-import { last } from '../kvService/cluster.js'
+import { last } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 const five = ['n1', 'n2', 'n3', 'n4', 'n5']

@@ -4,7 +4,7 @@ import type { Server } from '../../src/raft/state/server.js'
 import { isComplete } from '../../src/shards/duties.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import { silence } from '../../streams/shards/silence.js'
-import { last, record } from '../kvService/cluster.js'
+import { last, record } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 const five = ['n1', 'n2', 'n3', 'n4', 'n5']

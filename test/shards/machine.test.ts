@@ -4,8 +4,8 @@ import { key } from '../../src/service/key.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap, votersOf } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
-import { put } from '../hashCheck/spoiling.js'
-import { last, record } from '../kvService/cluster.js'
+import { put } from '../service/hashCheck/spoiling.js'
+import { last, record } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 const names = (count: number): ReadonlyArray<string> => Array.from({ length: count }, (_, i) => `n${i + 1}`)

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { SchedulerLike } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { key } from '../../src/service/key.js'
-import { last, record } from '../kvService/cluster.js'
+import { last, record } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 const ids = ['n1', 'n2', 'n3', 'n4', 'n5']

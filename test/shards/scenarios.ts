@@ -9,7 +9,7 @@ import { createClient } from '../../streams/kv/client/createClient.js'
 import type { Outcome } from '../../streams/kv/client/outcome.js'
 import type { KvReply } from '../../streams/kv/reply.js'
 import { shardedTransport } from '../../streams/shards/shardedTransport.js'
-import { last, record } from '../kvService/cluster.js'
+import { last, record } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 const six = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6']

@@ -5,7 +5,7 @@ import { isComplete } from '../../src/shards/duties.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import type { KvReply } from '../../streams/kv/reply.js'
-import { last } from '../kvService/cluster.js'
+import { last } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 const five = ['n1', 'n2', 'n3', 'n4', 'n5']

@@ -4,7 +4,7 @@ import { nodeId } from '../../src/raft/ids.js'
 import { members, votersOnly } from '../../src/raft/state/configuration.js'
 import { keyOfName } from '../../streams/kv/text.js'
 import { mapSlice } from '../../streams/shards/mapSlice.js'
-import { last } from '../kvService/cluster.js'
+import { last } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 import { spoiled, three } from './spoiled.js'
 

@@ -6,7 +6,7 @@ import { key, withPrefix } from '../../src/service/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvReply } from '../../streams/kv/reply.js'
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
-import { record } from '../kvService/cluster.js'
+import { record } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 export const five = ['n1', 'n2', 'n3', 'n4', 'n5']

@@ -4,7 +4,7 @@ import { key } from '../../src/service/key.js'
 import { isComplete } from '../../src/shards/duties.js'
 import type { ShardGroup, ShardMap } from '../../src/shards/map.js'
 import type { KvReply } from '../../streams/kv/reply.js'
-import { last } from '../kvService/cluster.js'
+import { last } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 /* What went wrong in other sharded stores, each as a scenario. Random faults: faults.test.ts. Old maps: map.test.ts. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { asyncScheduler, EMPTY, firstValueFrom, NEVER, of } from 'rxjs'
 import { statusOf } from '../../streams/api/rest/status.js'
 import { isLed } from '../../streams/shards/health.js'
-import { record } from '../kvService/cluster.js'
+import { record } from '../kv/server/cluster.js'
 import { machinesOf } from './cluster.js'
 
 describe('a machine whose map has stopped, while its groups run on,', () => {

@@ -7,7 +7,7 @@ import type { StoreWiring } from '../../streams/store/wiring.js'
 import { reducer } from '../../src/store/reduce/reducer.js'
 import { slice, type StateOf } from '../../streams/store/define/slice.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { seededRandom, last } from '../kvService/cluster.js'
+import { seededRandom, last } from '../kv/server/cluster.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { tampering } from './tampering.js'
 

@@ -7,7 +7,7 @@ import { devTools } from '../../streams/store/devTools.js'
 import { shallow } from '../../streams/store/read/shallow.js'
 import { reducer } from '../../src/store/reduce/reducer.js'
 import { slice } from '../../streams/store/define/slice.js'
-import { record } from '../kvService/cluster.js'
+import { record } from '../kv/server/cluster.js'
 import { counter, storeCluster, todos } from './cluster.js'
 
 describe('an option that cannot work is refused before anything starts', () => {

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import * as testing from '../../streams/testing.js'
 import { faultNames } from '../../streams/testing/simulate/faults/index.js'
 import { run } from './example.js'
-import { text } from './linearizabilityExample.js'
-import { right, wrong } from './searchExample.js'
+import { text } from './linearizability/linearizabilityExample.js'
+import { right, wrong } from './search/searchExample.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 const page = read('docs/simulation.md')
@@ -30,16 +30,16 @@ it('the page names every check of `Seen`, and shows how the example puts them on
   expect(names.filter((name) => typeof testing[name] !== 'function' || !page.includes(`| \`${name}`))).toEqual([])
   const block = /## Beside the steps[\s\S]*?```ts\n([\s\S]*?)```/.exec(page)![1]!
   const shown = block.replace(/^(import .*\n)+\n/, '')
-  expect(read('test/testing/checkersExample.ts').replace(/^ {2}/gm, '')).toContain(shown)
+  expect(read('test/testing/checkers/checkersExample.ts').replace(/^ {2}/gm, '')).toContain(shown)
 })
 
 it('the page shows the example of a bad history, and its output', () => {
-  expect(page).toContain(`\`\`\`ts\n${read('test/testing/linearizabilityExample.ts')}\`\`\``)
+  expect(page).toContain(`\`\`\`ts\n${read('test/testing/linearizability/linearizabilityExample.ts')}\`\`\``)
   expect(page).toContain(`\`\`\`text\n${text}\n\`\`\``)
 })
 
 it('the page shows the example of a search, and the result', () => {
-  expect(page).toContain(`\`\`\`ts\n${read('test/testing/searchExample.ts')}\`\`\``)
+  expect(page).toContain(`\`\`\`ts\n${read('test/testing/search/searchExample.ts')}\`\`\``)
   const { exhausted, states, depth, counterexample } = right
   expect(counterexample).toBeNull()
   expect(exhausted).toBe(true)

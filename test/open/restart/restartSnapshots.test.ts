@@ -6,7 +6,7 @@ import { memorySink } from '../../../streams/open/archive/memorySink.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { table } from '../../../streams/store.js'
-import { erasureAfterRestart, restartInOutage } from '../../mutations/scenarios/restarts.js'
+import { erasureAfterRestart, restartInOutage } from '../../harnesses/mutations/scenarios/restarts.js'
 import { Machine, type Note, notesWith, restartFile } from './virtualReplica.js'
 
 /** A machine whose replica has closed with twenty rows. Raft's snapshot has the first of them, unless `isYoung`. */

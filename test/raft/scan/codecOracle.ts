@@ -1,7 +1,7 @@
 import * as t from 'io-ts'
 import { z } from 'zod'
 import * as library from '../../../streams/index.js'
-import { findings, spread, type Violation } from '../../mutations/scenarios/scenario.js'
+import { findings, spread, type Violation } from '../../harnesses/mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
 import { createOf, ids, type Library, scanCluster } from './cluster.js'
 

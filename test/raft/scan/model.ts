@@ -2,7 +2,7 @@ import * as t from 'io-ts'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import * as library from '../../../streams/index.js'
 import { decline } from '../../../streams/store.js'
-import { findings, spread, type Violation } from '../../mutations/scenarios/scenario.js'
+import { findings, spread, type Violation } from '../../harnesses/mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
 import { asVersion5, type Create, ids, type Library, scanCluster } from './cluster.js'
 

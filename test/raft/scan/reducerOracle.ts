@@ -2,7 +2,7 @@ import { produce } from 'immer'
 import { from, scan, toArray } from 'rxjs'
 import * as library from '../../../streams/index.js'
 import { seeded } from '../../../streams/testing/random.js'
-import { findings, spread, type Violation } from '../../mutations/scenarios/scenario.js'
+import { findings, spread, type Violation } from '../../harnesses/mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
 import { createOf, type Library, scanCluster } from './cluster.js'
 

@@ -8,7 +8,7 @@ import { logIndex } from '../../../src/raft/ids.js'
 import { createRaft, memoryNetwork, memoryStorage, utf8 } from '../../../streams/index.js'
 import type { AppliedCommand, DurableStateMachine } from '../../../streams/raft/stateMachine/durableStateMachine.js'
 import { indexedDbStorage } from '../../../streams/raft/storage/indexedDb/indexedDbStorage.js'
-import { lockAsBrowsersDo } from '../../browser/locks.js'
+import { lockAsBrowsersDo } from '../../base/browser/locks.js'
 import { type Options, shouting } from './cluster.js'
 
 lockAsBrowsersDo()

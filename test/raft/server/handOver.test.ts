@@ -6,7 +6,7 @@ import { drainingFollowers } from '../../../streams/raft/server/draining.js'
 import { reporting, type ReportOptions } from '../../../streams/raft/server/reports.js'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import type { Wiring } from '../../../streams/raft/server/wiring.js'
-import { virtualCluster } from '../../kvService/cluster.js'
+import { virtualCluster } from '../../kv/server/cluster.js'
 import { cluster, leading, now, type Options, seen, story } from './cluster.js'
 
 type Hooked = Partial<Options> & Wiring

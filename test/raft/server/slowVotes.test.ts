@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { lateBytes, lostVotes } from '../../mutations/scenarios/lateOrLost.js'
-import { slowClusters } from '../../mutations/scenarios/slowClusters.js'
+import { lateBytes, lostVotes } from '../../harnesses/mutations/scenarios/lateOrLost.js'
+import { slowClusters } from '../../harnesses/mutations/scenarios/slowClusters.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { cluster, leading, now, seen } from './cluster.js'
 

@@ -14,7 +14,7 @@ import { handlesOn, readWhole } from '../../../streams/raft/storage/disk/handles
 import type { OpenStorage, Storage } from '../../../streams/raft/storage/storage.js'
 import { simulatedPath } from '../../../streams/raft/storage/simulated/simulatedFiles.js'
 import { seededRandom } from './lives.js'
-import { ForgetfulDisk } from './powerLoss.js'
+import { ForgetfulDisk } from './disk/powerLoss.js'
 import {
   bytesOf,
   command,

@@ -6,7 +6,7 @@ import { siteOf } from '../../../streams/raft/tabs/site.js'
 import { NetworkUse } from '../../../streams/testing/conformance/networkTrial.js'
 import { opened } from '../../../streams/testing/conformance/use.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { lockAsBrowsersDo } from '../../browser/locks.js'
+import { lockAsBrowsersDo } from '../../base/browser/locks.js'
 import { seen } from '../server/cluster.js'
 
 /** What a page has, and a worker has not. */

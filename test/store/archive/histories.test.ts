@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { formatName, isSegment, parseListing } from '../../../src/store/archive/names.js'
-import { idleArchive, twoClusters } from '../../mutations/scenarios/archiveWriters.js'
+import { idleArchive, twoClusters } from '../../harnesses/mutations/scenarios/archiveWriters.js'
 import { virtualSink } from '../../open/archive/virtualSink.js'
 import { archivedCluster } from './archivedCluster.js'
 

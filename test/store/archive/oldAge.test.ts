@@ -9,7 +9,7 @@ import { emptyReplica } from '../../../src/store/log/replica.js'
 import { failureOf } from '../../../streams/open/archive/health.js'
 import { Pruner } from '../../../streams/open/archive/prune.js'
 import { writeArchive } from '../../../streams/open/archive/writeArchive.js'
-import { retention } from '../../mutations/scenarios/retention.js'
+import { retention } from '../../harnesses/mutations/scenarios/retention.js'
 import { filler, steadyNames } from '../../open/archive/sortedObjects.js'
 import { virtualSink } from '../../open/archive/virtualSink.js'
 

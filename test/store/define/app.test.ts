@@ -4,7 +4,7 @@ import { backupStream } from '../../../streams/open/backup/format.js'
 import { tryMigration } from '../../../streams/open/backup/migrate.js'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { type AppCommand, type AppStore, createStore, mapRows, migration, type Table, tableFrom } from '../../../streams/store.js'
-import { former, formerTill, present } from '../../app/till.js'
+import { former, formerTill, present } from '../../testing/app/till.js'
 
 it('a migration is tried on a backup', async () => {
   const store: AppStore<typeof former> = createStore({

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { answer, createStore, decline, reducer, slice, type Store } from '../../../streams/store.js'
 import { RootReducer, validatePageCommand, validateAtPage } from '../../../src/store/reduce/rootReducer.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
 
 const names = slice({

@@ -2,7 +2,7 @@ import { describe, expect, it, jest } from '@jest/globals'
 import { applyPatches } from 'immer'
 import { map, merge } from 'rxjs'
 import { refuse } from '../../../streams/raft/storage/refuse.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { counter, ids, storeCluster, todos } from '../cluster.js'
 
 const slices = { todos, counter }

@@ -12,7 +12,7 @@ import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { createClock } from '../../../streams/base/time/clock.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 
 const list = slice({
   name: 'list',

@@ -1,6 +1,6 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { getEventListeners } from 'node:events'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { counter, ids, storeCluster } from '../cluster.js'
 
 /** A cluster in which a follower has a session, and the sum is 1. */

@@ -6,7 +6,7 @@ import { prometheusText } from '../../../streams/raft/server/prometheusText.js'
 import type { DueEvent, DueRun } from '../../../streams/store.js'
 import { dueFamilies } from '../../../streams/store/jobs/due/metrics.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { alarms, ofAlarms } from './alarms.js'
 import { storeCluster } from '../cluster.js'
 

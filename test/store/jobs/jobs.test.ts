@@ -5,7 +5,7 @@ import { applyJob, maxSchedules, noJobs } from '../../../src/store/log/jobs.js'
 import type { Holder, ScheduleEvent, ScheduleOptions, Tick } from '../../../streams/store.js'
 import { jobLog } from '../../../streams/store/jobs/log.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { last, record } from '../../kvService/cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
 import { counter, ids, storeCluster } from '../cluster.js'
 
 afterEach(() => void jest.restoreAllMocks())

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { concatMap, map, of, timer } from 'rxjs'
-import { last } from '../../kvService/cluster.js'
+import { last } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
 import { alarms, ofAlarms } from './alarms.js'

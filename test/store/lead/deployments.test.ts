@@ -2,7 +2,7 @@ import { describe, expect, it, jest } from '@jest/globals'
 import * as t from 'io-ts'
 import { decline, slice, type Table, table } from '../../../streams/store.js'
 import type { StoreOptions } from '../../../streams/store/options.js'
-import { last, record } from '../../kvService/cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { current, original } from 'immer'
 

@@ -7,13 +7,13 @@ import { applyMarker, gracesOf, poisonProblem } from '../../../src/store/log/att
 import { noJobs } from '../../../src/store/log/jobs.js'
 import { slice } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
-import { last, record } from '../../kvService/cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { handedOverTerms } from '../../../streams/store/lead/handOvers.js'
-import { handOvers } from '../../mutations/scenarios/handOvers.js'
+import { handOvers } from '../../harnesses/mutations/scenarios/handOvers.js'
 
 /** `strike` is called with the server at which the reducer `bad` runs. */
 const running = (strike: (id: string) => void, options: { readonly maxCommandBytes?: number } = {}) => {

@@ -17,7 +17,7 @@ import { proposeSweeps } from '../../../streams/store/lead/sweeping.js'
 import { performDuties, timeWarnings, type UpkeepOptions } from '../../../streams/store/lead/upkeep.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { counter, ids, storeCluster } from '../cluster.js'
 
 const rootReducer = new RootReducer({ counter })

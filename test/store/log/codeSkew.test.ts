@@ -9,7 +9,7 @@ import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { slice, table } from '../../../streams/store.js'
 import { codeSkewWarnings } from '../../../streams/store/log/warnings.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 
 interface Bank {
   total: number

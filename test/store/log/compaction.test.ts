@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 import { present } from '../../../streams/base/rx/present.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
 

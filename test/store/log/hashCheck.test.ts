@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 import type { StoreOptions } from '../../../streams/store/options.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
-import { last, record, text } from '../../kvService/cluster.js'
+import { last, record, text } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 
 const stamps = slice({

@@ -4,7 +4,7 @@ import * as t from 'io-ts'
 import { fromJson, stateToJson } from '../../../src/store/values/json.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { applyPatches, decline, slice, table, tableFrom } from '../../../streams/store.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 
 /* The same edits run on plain objects and in a store. Each way to a state must give the plain one, to its key order. */

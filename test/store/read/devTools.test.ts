@@ -5,7 +5,7 @@ import { devTools, type DevToolsExtension, type DevToolsMessage, type DevToolsOp
 import type { ConnectedStore } from '../../../streams/store/page/connectStore.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
-import { last, record } from '../../kvService/cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
 import { counter, storeCluster, todos } from '../cluster.js'
 
 /** A value without a JSON of its own. */

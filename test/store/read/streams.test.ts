@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { type Observable, tap } from 'rxjs'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { connectStore } from '../../../streams/store.js'
-import { last, record } from '../../kvService/cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
 
 /** Records a stream whose subscriber acts at its value number `at`. */

@@ -6,7 +6,7 @@ import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { fromJson, stateToJson, toJson } from '../../../src/store/values/json.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
 import { withPatches } from './patches.js'
 

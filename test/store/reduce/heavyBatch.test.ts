@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice } from '../../../streams/store.js'
 import { storeCluster } from '../cluster.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 
 it('a batch of heavy reducers lets other work run between its commands, and is shown as a whole', () => {
   const order: string[] = []

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
-import { checkSeed, findDifference, inCluster, inPureStore } from './oracle/oracle.js'
-import { differences } from './oracle/program.js'
+import { checkSeed, findDifference, inCluster, inPureStore } from '../../harnesses/reducers/oracle.js'
+import { differences } from '../../harnesses/reducers/program.js'
 
 const first = Number(process.env['SEED'] ?? 1)
 

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { offlineStorage } from '../../../streams/store.js'
-import { lockAsBrowsersDo } from '../../browser/locks.js'
+import { lockAsBrowsersDo } from '../../base/browser/locks.js'
 import { app, endApps, notes, textsOf } from './app.js'
 import { until } from './cluster.js'
 import { emptyDatabases } from './databases.js'

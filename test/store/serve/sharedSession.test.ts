@@ -4,7 +4,7 @@ import { internalsOfStore } from '../../../streams/store/internals.js'
 import { answerProposal } from '../../../streams/store/serve/answers.js'
 import type { PagesContext } from '../../../streams/store/serve/context.js'
 import { proofOf } from '../../../streams/store/serve/signing.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { storeCluster } from '../cluster.js'
 import { notes } from './app.js'
 

@@ -1,6 +1,6 @@
 import type { StoreOptions } from '../../../streams/store/options.js'
 import type { Command } from '../../../streams/store/define/slice.js'
-import { record } from '../../kvService/cluster.js'
+import { record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 

@@ -14,7 +14,7 @@ import {
   tableFrom,
 } from '../../../streams/store.js'
 import { checkSlices } from '../../../streams/testing/store/checkSlices.js'
-import { last, record } from '../../kvService/cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
 import { ids } from '../cluster.js'
 import { type Booking, booking, box } from './box.js'
 import { running } from './cluster.js'

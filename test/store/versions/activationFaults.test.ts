@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { type Deployment, nextMove, type Stage } from '../../../src/store/versions/rollout.js'
-import { inCents } from '../../app/till.js'
-import { record, seededRandom } from '../../kvService/cluster.js'
+import { inCents } from '../../testing/app/till.js'
+import { record, seededRandom } from '../../kv/server/cluster.js'
 import { counter, ids } from '../cluster.js'
 import { mended, running } from './deployment.js'
 

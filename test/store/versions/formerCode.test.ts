@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { applySaved, ofFormerFormat, withMigrations } from '../../../src/store/versions/formerCode.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-import { last } from '../../kvService/cluster.js'
+import { last } from '../../kv/server/cluster.js'
 import { ids } from '../cluster.js'
 import { mended, running, withMigration } from './deployment.js'
 

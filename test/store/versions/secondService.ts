@@ -10,7 +10,7 @@ import type { Storage } from '../../../streams/raft/storage/storage.js'
 import { storeOf, type Store } from '../../../streams/store/createStore.js'
 import { ServerStates } from '../../../streams/raft/server/milestones.js'
 import { createAbstention } from '../../../streams/store/versions/abstention.js'
-import { last, seededRandom } from '../../kvService/cluster.js'
+import { last, seededRandom } from '../../kv/server/cluster.js'
 import { counter, ids } from '../cluster.js'
 import { mended, slices, withMigration } from './deployment.js'
 

@@ -9,7 +9,7 @@ import { replicaOf } from '../../../streams/store/log/snapshots.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { last, record } from '../../kvService/cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
 

@@ -3,7 +3,7 @@ import { from, NEVER, of } from 'rxjs'
 import { broadcastNetwork } from '../../../../streams/raft/network/tabs/broadcastNetwork.js'
 import { freeName, freeNameIn } from '../../../../streams/raft/network/tabs/freeName.js'
 import { networkConformance } from '../../../../streams/testing/conformance/networkConformance.js'
-import { lockAsBrowsersDo } from '../../../browser/locks.js'
+import { lockAsBrowsersDo } from '../../../base/browser/locks.js'
 
 const locks = lockAsBrowsersDo()
 const cluster = ['n1', 'n2', 'n3']

@@ -17,7 +17,7 @@ import { type WebSocketNetworkOptions, webSocketSettings } from '../../../../str
 import { webSocketNetwork } from '../../../../streams/raft/network/ws/webSocketNetwork.js'
 import { host, incarnationOf } from '../tcp/cluster.js'
 
-/* What test/conformance does not say of the network over WebSockets: strangers, mistakes and bounds. */
+/* What test/testing/conformance does not say of the network over WebSockets: strangers, mistakes and bounds. */
 
 let lifetime = new Subscription()
 afterEach(() => {

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module'
 import { offlineStorage } from '../../../../streams/store/page/offline/offlineStorage.js'
-import { lockAsBrowsersDo } from '../../../browser/locks.js'
+import { lockAsBrowsersDo } from '../../../base/browser/locks.js'
 import { equal } from './equal.js'
 import type { Site, Story } from './site.js'
 

@@ -1,0 +1,99 @@
+# Recorded from real servers by `npm run harness -- record-alerts`. outages.ts says what happened to them.
+rule_files: [../../../../examples/service/alerts.yml]
+evaluation_interval: 30s
+tests:
+  - interval: 5s
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 720s
+        exp_samples: []
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1440s
+        exp_samples: [{ labels: '{alertname="ClockWrong"}', value: 1 }]
+    input_series:
+      - series: 'up{job="app",instance="n1"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_has_leader{job="app",instance="n1"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_leader_changes_total{job="app",instance="n1"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_disk_wait_seconds{job="app",instance="n1"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_rejected_total{job="app",instance="n1"}'
+        values: 10x144 10 10 10 10+0x144
+      - series: 'rxraft_ready{job="app",instance="n1"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_voters{job="app",instance="n1"}'
+        values: 3x144 3 3 3 3+0x144
+      - series: 'rxraft_failure_tolerance{job="app",instance="n1"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_backups_total{job="app",instance="n1"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_state_bytes{job="app",instance="n1"}'
+        values: 84x144 84 84 84 84+0x144
+      - series: 'rxraft_state_max_bytes{job="app",instance="n1"}'
+        values: 10000x144 10000 10000 10000 10000+0x144
+      - series: 'rxraft_hash_alarms{job="app",instance="n1"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_clock_error_seconds{job="app",instance="n1"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'up{job="app",instance="n2"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_has_leader{job="app",instance="n2"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_leader_changes_total{job="app",instance="n2"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_follower_behind_entries{job="app",instance="n2",peer="n1"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_follower_behind_entries{job="app",instance="n2",peer="n3"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_follower_silent_seconds{job="app",instance="n2",peer="n1"}'
+        values: 0.115x144 0.032 0.027 0.002 0.002+0x144
+      - series: 'rxraft_follower_silent_seconds{job="app",instance="n2",peer="n3"}'
+        values: 0.114x144 0.031 0.026 0.002 0.002+0x144
+      - series: 'rxraft_disk_wait_seconds{job="app",instance="n2"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_rejected_total{job="app",instance="n2"}'
+        values: 10x144 10 10 10 10+0x144
+      - series: 'rxraft_ready{job="app",instance="n2"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_voters{job="app",instance="n2"}'
+        values: 3x144 3 3 3 3+0x144
+      - series: 'rxraft_failure_tolerance{job="app",instance="n2"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_backups_total{job="app",instance="n2"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_state_bytes{job="app",instance="n2"}'
+        values: 84x144 84 84 84 84+0x144
+      - series: 'rxraft_state_max_bytes{job="app",instance="n2"}'
+        values: 10000x144 10000 10000 10000 10000+0x144
+      - series: 'rxraft_hash_alarms{job="app",instance="n2"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_clock_error_seconds{job="app",instance="n2"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'up{job="app",instance="n3"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_has_leader{job="app",instance="n3"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_leader_changes_total{job="app",instance="n3"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_disk_wait_seconds{job="app",instance="n3"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_rejected_total{job="app",instance="n3"}'
+        values: 10x144 0 0 0 0+0x144
+      - series: 'rxraft_ready{job="app",instance="n3"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_voters{job="app",instance="n3"}'
+        values: 3x144 3 3 3 3+0x144
+      - series: 'rxraft_failure_tolerance{job="app",instance="n3"}'
+        values: 1x144 1 1 1 1+0x144
+      - series: 'rxraft_backups_total{job="app",instance="n3"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_state_bytes{job="app",instance="n3"}'
+        values: 84x144 84 84 84 84+0x144
+      - series: 'rxraft_state_max_bytes{job="app",instance="n3"}'
+        values: 10000x144 10000 10000 10000 10000+0x144
+      - series: 'rxraft_hash_alarms{job="app",instance="n3"}'
+        values: 0x144 0 0 0 0+0x144
+      - series: 'rxraft_clock_error_seconds{job="app",instance="n3"}'
+        values: 0x144 3599.998 3600.0005 3599.9995 3599.9995+0x144

@@ -1,0 +1,97 @@
+import type { MemoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
+import type { DiskFaults } from '../../../streams/testing/simulate/machineDisk.js'
+import { type Kind, type Release, rightPrice } from './application.js'
+import type { Host } from './host.js'
+
+/* Each row of these tables gets its scenes. A row says what its cause makes impossible, and never asks the product. */
+
+/** A lasting fault of one replica. Its parts take effect in the order in which they stand here. */
+export interface Condition {
+  /** Default: both kinds. */
+  readonly only?: Kind
+  /** `work`: the replica can still lead and serve. `storage`: it only votes and stores the log. */
+  readonly leaves: 'work' | 'storage' | 'nothing'
+  /** The time in which the lead must come to rest, if the manual allows more than the usual time. */
+  readonly settlesInMs?: number
+  /** The replica has these options throughout the scene. */
+  readonly options?: Release
+  /** The replica restarts with this program, and at the end with the usual one. */
+  readonly release?: Release
+  /** A cause that only a working cluster can notice. The other faults of the scene wait until it has. */
+  readonly prepare?: (host: Host) => void
+  readonly isNoticed?: (host: Host) => boolean
+  readonly begin?: (host: Host) => void
+  readonly end?: (host: Host) => void
+  /** True if the replica is gone, and the operator starts it at the end. */
+  readonly stops?: boolean
+  /** True if a write does not return. The replica cannot close before it does, because it must keep its lock. */
+  readonly holdsWrites?: boolean
+}
+
+/** A lasting fault of the link between two replicas. */
+export interface LinkCondition {
+  readonly carriesMessages: boolean
+  readonly begin: (network: MemoryNetwork, a: string, b: string) => void
+}
+
+const hourMs = 3_600_000
+
+/** Each replica is wrong in its own way. Two that were wrong in the same way would be the majority. */
+const numberOf = ({ id }: Host): number => Number(id.slice(1))
+
+const ofDisk = (fault: keyof DiskFaults): Condition => ({
+  leaves: 'nothing',
+  begin: ({ disk }) => disk.setFaults({ [fault]: true }),
+  end: ({ disk }) => disk.setFaults({ [fault]: false }),
+})
+
+const damagedMemory: Omit<Condition, 'leaves'> = {
+  only: 'store',
+  prepare: (host) => host.shop?.memory?.overwritePrice(numberOf(host)),
+  isNoticed: ({ shop }) => shop?.memory?.isDisputed() === true,
+  end: ({ shop }) => shop?.memory?.overwritePrice(rightPrice),
+}
+
+export const conditions: Readonly<Record<string, Condition>> = {
+  fullDisk: ofDisk('full'),
+  noRoomForSnapshot: {
+    leaves: 'work',
+    options: { snapshots: { everyEntries: 40 } },
+    begin: (host) => (host.hasRoomForSnapshots = false),
+    end: (host) => (host.hasRoomForSnapshots = true),
+  },
+  noDescriptors: { leaves: 'nothing', begin: (host) => (host.hasDescriptors = false), end: (host) => (host.hasDescriptors = true) },
+  stalledDisk: { ...ofDisk('hung'), holdsWrites: true },
+  slowDisk: { leaves: 'work', begin: (host) => host.setSyncMs(350), end: (host) => host.setSyncMs(null) },
+  hungMachine: {
+    leaves: 'storage',
+    settlesInMs: 45_000,
+    begin: ({ isApplying$ }) => isApplying$.next(false),
+    end: ({ isApplying$ }) => isApplying$.next(true),
+  },
+  wrongClock: {
+    only: 'store',
+    leaves: 'storage',
+    begin: (host) => (host.clockErrorMs = numberOf(host) * hourMs),
+    end: (host) => (host.clockErrorMs = 0),
+  },
+  outvotedStopped: { ...damagedMemory, leaves: 'storage', options: { stopIfOutvoted: true } },
+  outvotedServing: { ...damagedMemory, leaves: 'work' },
+  unreadable: { only: 'scan', leaves: 'storage', release: { codec: 'unreadable' } },
+  refusingCodec: { only: 'scan', leaves: 'storage', release: { codec: 'refusing' } },
+  erasingCodec: { only: 'scan', leaves: 'work', release: { codec: 'erasing' } },
+  missingSlices: { only: 'store', leaves: 'storage', release: { lacksSlice: true } },
+  closing: { leaves: 'nothing', stops: true, begin: (host) => host.use(({ replica }) => replica.close()) },
+  dead: { leaves: 'nothing', stops: true, begin: (host) => host.kill() },
+}
+
+/** Gives the link a round trip of 400 ms. */
+export const moveApart: LinkCondition['begin'] = (network, a, b) => {
+  network.slow(a, b, { min: 200, max: 200 })
+  network.slow(b, a, { min: 200, max: 200 })
+}
+
+export const linkConditions: Readonly<Record<string, LinkCondition>> = {
+  cut: { carriesMessages: false, begin: (network, a, b) => network.cut(a, b) },
+  far: { carriesMessages: true, begin: moveApart },
+}

@@ -1,0 +1,101 @@
+import { isWarning } from '../../../streams/testing/app/story.js'
+import { isAllWell, type Poll, promisesTolerance, textOf } from './dashboard.js'
+import { judgeCalm, judgeCommits, judgeElections, judgeVerdicts, unless, type Violation } from './rules.js'
+import { type Position, positions, type Scene } from './scenes.js'
+import type { Stage } from './stage.js'
+
+/* The courses that a run can take. All courses of a scene with faults have the same history until `settleMs`. */
+
+/** So long after the faults have begun, the verdict must be true and the lead must rest. */
+const settleMs = 30_000
+/** It is longer than `diskStallMs`, so a leader that steps down again and again is seen. */
+const observeMs = 12_000
+const recoverMs = 60_000
+const calmMs = 70_000
+/** The time that the manual gives the steps of a shutdown, and some more for the last writes to a slow disk. */
+const closeMs = 6_800 + 3_000
+/** By this time, each disk has met its fault. */
+const closeAfterMs = 12_000
+
+export interface Findings {
+  readonly violations: ReadonlyArray<Violation>
+  /** The first poll after `settleMs` that says in any way that a replica may fail. */
+  readonly promise?: Poll | undefined
+}
+
+const restsAfterMs = ({ faults }: Scene): number => Math.max(settleMs, ...faults.map(({ condition }) => condition.settlesInMs ?? 0))
+
+const tolerant = ({ statuses }: Poll) => statuses.filter(({ failureTolerance = 0 }) => failureTolerance > 0)
+
+/** A healthy cluster raises no alarm. */
+export const stayHealthy = async (stage: Stage): Promise<Findings> => {
+  const { lines } = stage.cluster.operator.run.story
+  await stage.watch(5_000, isAllWell)
+  const [since, firstLine] = [stage.cluster.now, lines.length]
+  const polls = await stage.watch(calmMs)
+  const alarms = judgeCalm(polls, lines.slice(firstLine).filter(isWarning))
+  return { violations: [...alarms, ...judgeElections(stage, since), ...judgeCommits(stage, since)], promise: polls[0] }
+}
+
+/** Holds the faults, judges the cluster, and then lets it recover. */
+export const holdFaults = async (stage: Stage): Promise<Findings> => {
+  const { scene, cluster } = stage
+  const restsAt = cluster.now + restsAfterMs(scene)
+  await stage.watch(settleMs)
+  const polls = await stage.watch(restsAt + observeMs - cluster.now)
+  const promise = polls.find(promisesTolerance) ?? polls.find((poll) => tolerant(poll).length > 0)
+  const elections = judgeElections(stage, restsAt)
+  if (!scene.hasReports) return { violations: [...elections, ...(await recover(stage))] }
+  return { violations: [...elections, ...judgeCommits(stage, restsAt), ...judgeVerdicts(stage, polls), ...(await recover(stage))], promise }
+}
+
+export const recover = async (stage: Stage): Promise<ReadonlyArray<Violation>> => {
+  const { cluster, customers, scene } = stage
+  await stage.endFaults()
+  const since = cluster.now
+  const unserved = () => cluster.hosts.filter((host) => !customers.isServed(since, host)).map(({ id }) => `${id} serves no command.`)
+  const isWell = (poll: Poll): boolean => unserved().length === 0 && (isAllWell(poll) || !scene.hasReports)
+  const last = (await stage.watch(recoverMs, isWell)).at(-1)!
+  return unless(isWell(last), 'recovers', [...unserved(), textOf(last)].join(' '))
+}
+
+/** Kills one replica at the moment of the promise. A command must commit afterwards. */
+export const testPromise = async (stage: Stage, promise: Poll, victim: Position): Promise<Findings> => {
+  const { scene, cluster, customers, hosts } = stage
+  await cluster.operator.sleep(promise.at - cluster.now)
+  cluster.tell(`kills ${hosts[victim].id}`)
+  hosts[victim].kill()
+  await stage.watch(1_000)
+  const since = cluster.now
+  customers.orderEverywhere()
+  await stage.watch(restsAfterMs(scene), () => customers.isServed(since))
+  if (customers.isServed(since)) return { violations: [] }
+  const why = `Nothing commits after the kill of ${victim}.`
+  const believers = tolerant(promise).map(({ id, role }) => `${id} (${role})`)
+  return {
+    violations: [
+      ...unless(!promisesTolerance(promise), 'may fail', `${why} The verdict was: ${promise.health}. ${promise.summary}`),
+      ...unless(believers.length === 0, 'failureTolerance', `${why} The tolerance was 1 at ${believers.join(', ')}.`),
+    ],
+  }
+}
+
+/** Closes one replica after the other, while the faults last. */
+export const closeEach = async ({ scene, cluster, hosts }: Stage): Promise<Findings> => {
+  const violations: Violation[] = []
+  await cluster.operator.sleep(closeAfterMs)
+  for (const position of positions.filter((one) => hosts[one].shop !== null)) {
+    const host = hosts[position]
+    const hasStopped = (): Promise<boolean> => cluster.operator.until(() => host.shop === null, closeMs, 100)
+    const holding = scene.faults.find(({ at, condition }) => at === position && condition.holdsWrites === true)
+    cluster.tell(`closes ${host.id}`)
+    host.use(({ replica }) => replica.close())
+    if (!(await hasStopped()) && holding !== undefined) {
+      holding.condition.end?.(host)
+      await hasStopped()
+    }
+    const ending = host.shop === null ? host.lastStop?._tag : 'no end'
+    violations.push(...unless(ending === 'Closed', 'closes', `The close of ${position} has led to ${ending}.`))
+  }
+  return { violations }
+}

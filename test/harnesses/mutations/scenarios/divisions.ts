@@ -1,0 +1,13 @@
+import { checks, runDivision } from '../../../kv/divisionModel.js'
+import { findings, type Scenario } from './scenario.js'
+
+/** The two logs of a division, whose commands are lost, repeated and late while clients write. */
+export const divisions: Scenario = {
+  name: 'divisions',
+  checks: [...checks],
+  run: async (seed) => {
+    const { say, violations } = findings()
+    await runDivision(seed, say)
+    return violations()
+  },
+}

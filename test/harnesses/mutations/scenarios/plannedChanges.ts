@@ -1,0 +1,30 @@
+import { interval, mergeMap } from 'rxjs'
+import { whileLeading } from '../../../../streams/index.js'
+import { scanCluster } from '../../../raft/server/scanCluster.js'
+import { findings, type Scenario } from './scenario.js'
+
+const changes = ['close', 'removal', 'refused removal'] as const
+
+/** The leader of a scan leaves by plan, while it works and a follower reads and proposes. */
+export const plannedChanges: Scenario = {
+  name: 'planned changes',
+  checks: ['reads', 'proposals', 'work'],
+  run: (seed) => {
+    const { say, violations } = findings()
+    const { leader, followers, network, scheduler, run, keepCalling } = scanCluster({ seed })
+    const change = changes[seed % changes.length]!
+    const work$ = interval(5, scheduler).pipe(mergeMap(() => leader.propose(1)))
+    whileLeading(leader.role$, work$).subscribe(({ _tag }) => _tag === 'Stopped' && say('work', 'close() has refused the work'))
+    const reads = keepCalling([followers[0]!], (server) => server.readValue())
+    if (change === 'refused removal') network.isolate(followers[1]!.id)
+    const proposals = keepCalling([followers[0]!])
+
+    if (change === 'close') leader.close()
+    else leader.changeMembership({ remove: [leader.id] })
+    run(3_000)
+
+    if (reads().join() !== 'Read,|') say('reads', `at a ${change}, reads end as ${reads().join()}`)
+    if (proposals().join() !== 'Applied,|') say('proposals', `at a ${change}, proposals end as ${proposals().join()}`)
+    return violations()
+  },
+}

@@ -1,0 +1,69 @@
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { WebSocket } from 'ws'
+import { z } from 'zod'
+import { formatOf, newestLogFormat } from '../../../src/store/format/formats.js'
+import type * as Pages from '../../../streams/store.js'
+import { backMs, ids, rootOf } from '../cluster/replicas.js'
+import { type LoadReport, mixBuilds, underLoad } from './rolling.js'
+import type { UpgradeOptions } from './run.js'
+
+export interface StoreUpgradeReport extends LoadReport {
+  /** The commands of pages. */
+  atPages: number
+}
+
+/**
+ * Replaces real replicas of a store by another build, while clients write and read, and so do pages of the old build.
+ * The leader is killed as the format of the log changes. A second round migrates a record to a table.
+ */
+export const runStoreUpgrade = (options: UpgradeOptions): Promise<StoreUpgradeReport> =>
+  underLoad('test/harnesses/cluster/replica.mjs', options, async (load) => {
+    const { replicas, step, random, signal } = load
+    const { from, to } = options
+    const report = Object.assign(load.report, { atPages: 0 })
+    const formatNow = async (): Promise<number> => Math.max(...(await replicas.until()).map(({ logFormat }) => logFormat))
+    const oldFormat = await formatNow()
+    const pages = ['page1', 'page2'].map((key) => countAtPage(key, rootOf(from), replicas.urls, report, signal))
+    await mixBuilds(load, options)
+    if ((await formatNow()) > oldFormat) report.violations.push('the format rose before the last old replica was replaced')
+    if (oldFormat < formatOf('changes') && (await replicas.until())[0]!.formerCode?.members.length !== ids.length)
+      report.violations.push('n1 does not say that all members still need their reducers')
+    await replicas.lead('n1')
+    // Within these milliseconds, the entry is stored, sent and committed.
+    const revived = oldFormat < newestLogFormat && replicas.killAtFormat('n1', to, Math.floor(20 * random() ** 2))
+    await step('n3 runs the new build', Promise.all([replicas.replace('n3', to), revived]))
+    await replicas.until(({ logFormat, formerCode }) => logFormat === newestLogFormat && (formerCode?.members.length ?? 0) === 0)
+    for (const id of ids) await step(`${id} knows version 2`, replicas.replace(id, to, { version: 2 }))
+    await step(
+      'the record is a table',
+      replicas.until(({ hasTable }) => hasTable),
+    )
+    await Promise.all([load.end(), ...pages])
+    await load.checkCounts()
+    return report
+  })
+
+/** A page with a count of its own. It outlives its servers, so each command has an answer, and counts exactly once. */
+const countAtPage = async (key: string, root: string, url: string[], report: StoreUpgradeReport, signal: AbortSignal): Promise<void> => {
+  const { answer, connectStore, slice } = createRequire(join(root, 'package.json'))('rxraft/store') as typeof Pages
+  const counts = slice({
+    name: 'counts',
+    initial: {} as Record<string, { count: number }>,
+    reducers: (reducer) => ({ raised: reducer(z.string(), (draft, id) => answer(++(draft[id] ??= { count: 0 }).count)) }),
+  })
+  const page = connectStore({ url, slices: { counts }, webSocket: WebSocket, reconnectMs: { min: 50, max: 500 } })
+  for (let expected = 1; !signal.aborted && report.violations.length === 0; expected++) {
+    const outcome = await page
+      .dispatch(counts.raised(key), { signal: AbortSignal.timeout(backMs) })
+      .outcome()
+      .catch(String)
+    const seen = [typeof outcome === 'string' ? outcome : 'answer' in outcome && outcome.answer, page.getState().counts[key]?.count]
+    if (seen.some((count) => count !== expected))
+      report.violations.push(`${key} has the answer and the count ${seen.join(', ')}, not ${expected}`)
+    report.atPages++
+    await pause(20)
+  }
+  page.close()
+}

@@ -1,0 +1,310 @@
+import { afterAll, describe, expect, it } from '@jest/globals'
+import ts from 'typescript'
+import { circlesAmong } from './tidy/circles.js'
+import { commentLinesLongerThan } from './tidy/comments.js'
+import { isNestedConditional, isPacked } from './tidy/density.js'
+import { longProse, pages } from './tidy/prose.js'
+import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
+import { strayEntryWrites } from './tidy/storeEntries.js'
+
+afterAll(forgetSources)
+
+/** `path → target` for each import of a source that offends. */
+const imports =
+  (offends: (imported: Import, path: string) => boolean) =>
+  (source: Source): ReadonlyArray<string> =>
+    importsOf(source)
+      .filter((imported) => offends(imported, source.path))
+      .map(({ target }) => `${source.path} → ${target}`)
+
+const isOurs = ({ written }: Import): boolean => written.startsWith('.')
+const isIn = (path: string, ...folders: ReadonlyArray<string>): boolean =>
+  folders.some((folder) => path === folder || path.startsWith(`${folder}/`))
+
+const ours = ['src', 'streams', 'cli', 'web', 'test', 'marbles', 'bench']
+
+/** Each folder with those that it may import, beside itself. streams/README.md has the picture. */
+const rooms: Record<string, ReadonlyArray<string>> = {}
+const room = (folder: string, ...below: ReadonlyArray<string>): void => {
+  rooms[folder] = [...new Set(below.flatMap((other) => [other, ...rooms[other]!]))]
+}
+room('src/options')
+room('src/raft')
+room('src/service', 'src/raft')
+room('src/kv', 'src/service')
+room('src/store', 'src/service', 'src/options')
+room('src/scan', 'src/store')
+room('src/shards', 'src/kv')
+room('streams/base', 'src/service', 'src/options')
+room('streams/raft', 'streams/base')
+room('streams/lab', 'streams/raft', 'src/shards')
+room('streams/service', 'streams/raft')
+room('streams/kv', 'streams/service', 'src/shards')
+room('streams/store', 'streams/service', 'src/store')
+room('streams/react', 'streams/store')
+room('streams/shards', 'streams/kv', 'streams/store')
+room('streams/recorder', 'streams/shards')
+room('streams/open', 'streams/recorder')
+room('streams/api', 'streams/open')
+room('streams/testing', 'streams/api')
+
+describe('imports go one way', () => {
+  const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
+  const leadsUp = imports((i, path) => {
+    const folder = Object.keys(rooms).find((name) => isIn(path, name))
+    if (isIn(path, 'streams/raft/scan') && isIn(i.target, 'src/scan', 'src/store/reduce/reply.ts')) return false
+    return folder !== undefined && isOurs(i) && !isShared(i.target) && !isIn(i.target, folder, ...rooms[folder]!)
+  })
+
+  it('between the rooms of src and streams, so that no two import each other', () => {
+    expect(sourcesIn('src', 'streams').flatMap(leadsUp)).toEqual([])
+  })
+
+  it('and every folder there is one of the rooms, but for the names of former releases', () => {
+    const folders = sourcesIn('src', 'streams').flatMap(({ path }) => /^\w+\/\w+(?=\/)/.exec(path)?.[0] ?? [])
+    expect([...new Set(folders)].sort()).toEqual([...Object.keys(rooms), 'streams/former'].sort())
+  })
+
+  it.each([
+    ['streams/raft/loop/raft.ts', '../../kv/text.js'],
+    ['streams/kv/text.ts', '../shards/moving.js'],
+    ['streams/api/rest/keys.ts', '../../testing/cluster.js'],
+    ['streams/store/define/slice.ts', '../../kv/text.js'],
+    ['streams/store/define/slice.ts', '../../../src/kv/store.js'],
+    ['streams/kv/text.ts', '../store/slice.js'],
+    ['src/kv/store.ts', '../store/entry.js'],
+    ['streams/base/warn.ts', '../index.js'],
+    ['src/raft/step.ts', '../kv/store.js'],
+    ['src/kv/store.ts', '../../streams/base/warn.js'],
+  ])('a violation is detected: %s imports %s', (path, target) => {
+    expect(leadsUp(parse(path, `import type { A } from '${target}'`))).toHaveLength(1)
+  })
+
+  it.each([
+    { folder: 'streams', may: ['src'] },
+    { folder: 'cli', may: ['src', 'streams'] },
+    { folder: 'web', may: ['src', 'streams'] },
+  ])('$folder imports only $may', ({ folder, may }) => {
+    expect(sourcesIn(folder).flatMap(imports((i) => isOurs(i) && !isIn(i.target, folder, ...may)))).toEqual([])
+  })
+
+  it('a folder that does not exist is an error', () => {
+    expect(() => sourcesIn('streams/moved')).toThrow('ENOENT')
+  })
+})
+
+describe('the rooms of streams/raft', () => {
+  /** Each may import those before it. */
+  const order = ['wire', 'storage', 'network', 'host', 'stateMachine', 'loop', 'sinks', 'server', 'scan', 'autopilot', 'tabs']
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/raft/${name}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+
+  it('hold all its files', () => {
+    expect(new Set(sourcesIn('streams/raft').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
+  })
+
+  it('import one way, so that no two import each other', () => {
+    expect(sourcesIn('streams/raft').flatMap(leadsUp)).toEqual([])
+  })
+
+  it('a violation is detected, also by a type', () => {
+    const text = "import type { A } from '../scan/gate.js'\nimport { b } from '../wire/codec.js'"
+    expect(leadsUp(parse('streams/raft/server/a.ts', text))).toEqual(['streams/raft/server/a.ts → streams/raft/scan/gate.ts'])
+  })
+})
+
+it('the rooms of streams/store import one way', () => {
+  const order = ['define', 'log', 'dispatch', 'lead', 'read', 'versions', 'jobs', 'page', 'serve']
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/store/${name}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+  expect(sourcesIn(...order.map((name) => `streams/store/${name}`)).flatMap(leadsUp)).toEqual([])
+})
+
+describe('the rooms of src/store', () => {
+  /** Each may import those before it. */
+  const order = [
+    'format',
+    'rows',
+    'values',
+    'table',
+    'reduce',
+    'changes',
+    'versions',
+    'log',
+    'dispatch',
+    'lead',
+    'query',
+    'page',
+    'archive',
+  ]
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `src/store/${name}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+
+  it('hold all its files', () => {
+    expect(new Set(sourcesIn('src/store').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
+  })
+
+  it('import one way', () => {
+    expect(sourcesIn('src/store').flatMap(leadsUp)).toEqual([])
+  })
+
+  it('a violation is detected', () => {
+    const text = "import type { A } from '../log/entry.js'\nimport { b } from '../rows/lines.js'"
+    expect(leadsUp(parse('src/store/table/a.ts', text))).toEqual(['src/store/table/a.ts → src/store/log/entry.ts'])
+  })
+})
+
+describe('only one module writes the entries of a store', () => {
+  it('in src, streams and cli', () => {
+    expect(sourcesIn('src', 'streams', 'cli').flatMap(strayEntryWrites)).toEqual([])
+  })
+
+  it.each([
+    ['streams/shards/a.ts', "const entries = [{ _tag: 'Reduce', session, serial: 0, commands }]"],
+    ['streams/shards/a.ts', "import { reduceEntry } from '../../src/store/log/entry.js'"],
+    ['streams/store/a.ts', "propose(encodeUtf8(toJson({ _tag: 'Register' })))"],
+    ['streams/store/a.ts', 'propose(encodeUtf8(JSON.stringify(rolloutEntry(move))))'],
+  ])('a violation is detected: %s has %s', (path, text) => {
+    expect(strayEntryWrites(parse(path, text))).toHaveLength(1)
+  })
+})
+
+describe('the code of the store', () => {
+  const store = (): ReadonlyArray<Source> => sourcesIn('src/store', 'streams/store', 'streams/react')
+
+  it('declares and assigns one thing at a time', () => {
+    expect(store().flatMap((source) => offences(source, isPacked))).toEqual([])
+  })
+
+  it('nests no conditional expressions', () => {
+    expect(store().flatMap((source) => offences(source, isNestedConditional))).toEqual([])
+  })
+
+  it.each([
+    ['const [a, b] = [1, 2]', 1],
+    ['const [a, b] = [1, 2] as const', 1],
+    ['let a = 1, b = 2', 1],
+    ['[a, b] = [1, 2]', 1],
+    ['const [state, effects] = step()', 0],
+    ['a ? b : c ? d : e', 1],
+    ['a ? { b: c ? d : e } : f', 1],
+    ['a ? list.map((b) => (b ? c : d)) : e', 0],
+  ])('`%s` has %d violations', (text, count) => {
+    expect(offences(parse('src/a.ts', text), (node) => isPacked(node) || isNestedConditional(node))).toHaveLength(count)
+  })
+})
+
+describe('no file imports itself over others, neither at run time nor by type', () => {
+  it('in src, streams, cli, web, test, marbles and bench', () => {
+    expect(circlesAmong(sourcesIn(...ours))).toEqual([])
+  })
+
+  it('a violation is detected, once for each circle, also if a type closes it', () => {
+    const sources = [
+      parse('src/a.ts', "import { b } from './b.js'\nimport { d } from './d.js'"),
+      parse('src/b.ts', "export { c } from './c.js'"),
+      parse('src/c.ts', "import type { A } from './a.js'"),
+      parse('src/d.ts', "export type E = import('./e.js').E"),
+      parse('src/e.ts', "import { d } from './d.js'"),
+      parse('src/f.ts', "import { a } from './a.js'\nimport { of } from 'rxjs'"),
+      parse('src/g.ts', "import { g } from './g.js'"),
+    ]
+    expect(circlesAmong(sources)).toEqual([['src/a.ts', 'src/b.ts', 'src/c.ts'], ['src/d.ts', 'src/e.ts'], ['src/g.ts']])
+  })
+})
+
+describe('lines with comments have at most 120 characters', () => {
+  const tooLong = commentLinesLongerThan(120)
+  it('in src, streams, cli, web, test, marbles and bench', () => {
+    expect(sourcesIn(...ours).flatMap(tooLong)).toEqual([])
+  })
+
+  it('a violation is detected, in every kind of comment and only there', () => {
+    const long = 'x'.repeat(120)
+    const text = [
+      `// ${long}`,
+      '/**',
+      ` * ${long}`,
+      ' */',
+      `const a = 1 // ${long}`,
+      `const b = '// ${long}'`,
+      `const c = \`/* ${long} */\``,
+    ]
+    expect(tooLong(parse('src/a.ts', text.join('\n')))).toEqual(['src/a.ts:1', 'src/a.ts:3', 'src/a.ts:5'])
+    expect(tooLong(parse('src/a.ts', `// ${'x'.repeat(117)}`))).toEqual([])
+    expect(tooLong(parse('src/a.ts', `// ${'x'.repeat(118)}`))).toEqual(['src/a.ts:1'])
+  })
+})
+
+describe('the modules that a browser loads', () => {
+  const browser = (): ReadonlyArray<Source> =>
+    reachedFrom(...['index', 'core', 'kv', 'testingInBrowsers', 'lab', 'sinks', 'store', 'react'].map((entry) => `streams/${entry}.ts`))
+  const leaves = imports((i) => i.target.startsWith('node:') || isIn(i.target, 'cli') || i.target === 'commander')
+
+  it('reaches no module of Node and no command', () => {
+    expect(browser().flatMap(leaves)).toEqual([])
+  })
+
+  it('names no global that only Node has', () => {
+    expect(browser().flatMap((source) => offences(source, isNamed(/^(process|Buffer|require|__dirname|__filename|global)$/)))).toEqual([])
+  })
+
+  it('is found by following imports into src', () => {
+    expect(browser().map(({ path }) => path)).toContain('src/raft/step.ts')
+  })
+
+  it('is not what this test loads: there the same search finds modules of Node', () => {
+    expect(reachedFrom('test/project/tidy.test.ts').flatMap(leaves)).toContain('test/project/tidy/source.ts → node:fs')
+  })
+})
+
+describe('the modules behind an entry', () => {
+  /** Without the names of former releases, which bundlers leave out. */
+  const behind = (entry: string): ReadonlyArray<Source> => {
+    const [source] = reachedFrom(entry)
+    const own = importsOf(source!).filter((i) => isOurs(i) && i.target !== 'streams/former/names.ts')
+    return [source!, ...reachedFrom(...own.map(({ target }) => target))]
+  }
+  const packages = (entry: string): ReadonlyArray<string> =>
+    behind(entry).flatMap((source) => importsOf(source).flatMap((i) => (isOurs(i) ? [] : [i.target])))
+
+  it.each(['index', 'core', 'lab', 'sinks', 'testingInBrowsers'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
+    const paths = behind(`streams/${entry}.ts`).map(({ path }) => path)
+    const store = paths.filter((path) => isIn(path, 'src/kv', 'streams/kv', 'streams/kv.ts'))
+    expect(store).toEqual([])
+    expect(packages(`streams/${entry}.ts`)).not.toContain('sorted-btree')
+  })
+
+  it('streams/kv.ts reaches both: the search finds them where they are', () => {
+    expect(packages('streams/kv.ts')).toContain('sorted-btree')
+  })
+
+  it('streams/core.ts needs no rxjs', () => {
+    expect(packages('streams/core.ts')).not.toContain('rxjs')
+  })
+
+  it.each(['index', 'core', 'kv', 'node', 'testingInBrowsers', 'lab', 'sinks', 'etcd', 'store', 'ws', 'react', 'level'])(
+    'streams/%s.ts names each of its exports, but those of former releases',
+    (entry) => {
+      const [source] = reachedFrom(`streams/${entry}.ts`)
+      const isUnnamed = (node: ts.Node): boolean =>
+        ts.isExportDeclaration(node) && node.exportClause === undefined && !node.getText().includes('./former/names.js')
+      expect(offences(source!, isUnnamed)).toEqual([])
+    },
+  )
+})
+
+describe('lines of prose have at most 120 characters', () => {
+  const tooLong = longProse(120)
+
+  it('in the pages at the root and in docs', () => {
+    expect(pages().map(({ path }) => path)).toEqual(expect.arrayContaining(['CHANGELOG.md', 'README.md', 'docs/inside/design.md']))
+    expect(pages().flatMap(tooLong)).toEqual([])
+  })
+
+  it('a violation is detected, outside of tables, code blocks and the targets of links', () => {
+    const long = 'x'.repeat(121)
+    const text = [long, `- ${long}`, `| ${long} |`, '```', long, '```', `[a link](${long})`, `    ${long}`, 'x'.repeat(120), `# ${long}`]
+    expect(tooLong({ path: 'a.md', text: text.join('\n') })).toEqual(['a.md:1', 'a.md:2', 'a.md:10'])
+  })
+})

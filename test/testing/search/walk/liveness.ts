@@ -1,0 +1,123 @@
+import { InvariantViolation } from '../../../../src/raft/error.js'
+import { after, type LogIndex, type NodeId, type Term } from '../../../../src/raft/ids.js'
+import { printConfiguration, printServer } from '../../../../src/raft/print.js'
+import { isQuorum } from '../../../../src/raft/quorum.js'
+import { isUpToDate } from '../../../../src/raft/rules/votes.js'
+import { isVoter, members, voterSets } from '../../../../src/raft/state/configuration.js'
+import type { Server } from '../../../../src/raft/state/server.js'
+import { whole } from '../../../../streams/testing/simulate/random.js'
+import type { Walker } from './walker.js'
+
+export const liveness = 'a majority that runs and is connected elects a leader, which commits a command'
+
+/** The time that it may take, in longest election timeouts. */
+const maxTimeouts = 200
+
+/** All groups of servers that must be able to go on alone. */
+export const majoritiesOf = (walker: Walker): ReadonlyArray<ReadonlyArray<NodeId>> =>
+  subsets(walker.ids).filter((group) => isMajority(walker, group))
+
+/** True if the group holds a majority of each set of voters that one of its servers uses. A newcomer uses none. */
+const isMajority = (walker: Walker, group: ReadonlyArray<NodeId>): boolean => {
+  const used = group.map((id) => voterSets(walker.server(id).log.configuration)).filter(([voters]) => voters!.length > 0)
+  return used.length > 0 && used.every((sets) => isQuorum(sets, (id) => group.includes(id)))
+}
+
+/** True if a server has the best log, and all know it as a voter. That is the common case, and that of the paper. */
+export const hasFavourite = (servers: ReadonlyArray<Server>): boolean =>
+  withBestLog(servers).some((one) => servers.every(({ log }) => isVoter(log.configuration, one)))
+
+const withBestLog = (servers: ReadonlyArray<Server>): ReadonlyArray<Server> =>
+  servers.filter(({ log: { lastIndex: lastLogIndex, lastTerm: lastLogTerm } }) =>
+    servers.every(({ log }) => isUpToDate(log, { lastLogIndex, lastLogTerm })),
+  )
+
+/**
+ * A known limit (docs/guarantees.md): without pre-vote, a server that has missed its removal raises the term for ever,
+ * and no leader calls it.
+ */
+const isDisrupted = (servers: ReadonlyArray<Server>): boolean => {
+  const { log, settings } = withBestLog(servers)[0]!
+  return (
+    !settings.preVote &&
+    servers.some((server) => isVoter(server.log.configuration, server) && !members(log.configuration).includes(server.id))
+  )
+}
+
+const subsets = <A>(all: ReadonlyArray<A>): ReadonlyArray<ReadonlyArray<A>> =>
+  all.reduce<ReadonlyArray<ReadonlyArray<A>>>((found, next) => [...found, ...found.map((subset) => [...subset, next])], [[]])
+
+/**
+ * Ends the faults in a copy of the cluster: only `running` go on, their messages and writes take no time, and their
+ * timers fire. Some get the lowest `electionPriority`, because equal timeouts let luck end what would last for ever.
+ * Each leader gets a command. Throws an `InvariantViolation` if none is committed in time.
+ */
+export const checkLiveness = (reached: Walker, running: ReadonlyArray<NodeId>, random: () => number): void => {
+  const walker = reached.fork()
+  const slow = running.filter(() => random() < 0.5)
+  const timers = running.map((id) => new Timer(id, slow.includes(id), random))
+  /** The index of the command that the leader of each term got. */
+  const proposed = new Map<Term, LogIndex>()
+  const hasCommitted = (id: NodeId): boolean => {
+    const { commitIndex, currentTerm, log } = walker.server(id)
+    const index = proposed.get(currentTerm)
+    return index !== undefined && index <= commitIndex && log.at(index)?.kind === 'command'
+  }
+  const isDone = (): boolean => running.some(hasCommitted)
+  const deadline = walker.now + maxTimeouts * walker.server(running[0]!).settings.electionTimeoutMs.max
+
+  while (walker.now < deadline) {
+    walker.exchange({ among: running, until: isDone })
+    if (isDone()) return
+    walker.drop()
+    const leader = running.find((id) => walker.leads(id) && !proposed.has(walker.server(id).currentTerm))
+    if (leader === undefined) fireNext(walker, timers)
+    else {
+      const { currentTerm, log } = walker.server(leader)
+      proposed.set(currentTerm, after(log.lastIndex))
+      walker.propose(leader)
+    }
+  }
+  // A message that was still in flight may have brought other voters.
+  if (!isMajority(walker, running)) return
+  const servers = running.map((id) => walker.server(id))
+  if (isDisrupted(servers)) return
+  const lines = servers.map((server) => describe(server, slow.includes(server.id)))
+  throw new InvariantViolation(liveness, [`Only ${running.join(' ')} go on. After ${maxTimeouts} election timeouts:`, ...lines].join('\n'))
+}
+
+const describe = (server: Server, isSlow: boolean): string =>
+  `${printServer(server)}, ${printConfiguration(server.log.configuration)}${isSlow ? ', priority 0' : ''}`
+
+const fireNext = (walker: Walker, timers: ReadonlyArray<Timer>): void => {
+  const times = timers.map((timer) => timer.dueAt(walker))
+  const at = Math.min(...times)
+  const { id } = timers[times.indexOf(at)]!
+  walker.wait(Math.max(1, at - walker.now))
+  if (walker.leads(id)) walker.heartbeat(id)
+  else walker.timeout(id)
+}
+
+/** The heartbeat timer of a leader, or the election timer of another server. */
+class Timer {
+  private generation = -1
+  private at = 0
+
+  constructor(
+    readonly id: NodeId,
+    private readonly isSlow: boolean,
+    private readonly random: () => number,
+  ) {}
+
+  /** The timer begins again if the server has armed it since the last call. */
+  dueAt(walker: Walker): number {
+    const { counters, settings } = walker.server(this.id)
+    const generation = counters.electionTimer + counters.heartbeat
+    if (generation !== this.generation) {
+      const { min, max } = settings.electionTimeoutMs
+      this.generation = generation
+      this.at = walker.now + (walker.leads(this.id) ? Math.ceil(min / 3) : whole(this.random, { min, max }) + (this.isSlow ? max : 0))
+    }
+    return this.at
+  }
+}

@@ -1,0 +1,152 @@
+import { InvariantViolation } from '../../../../src/raft/error.js'
+import type { RaftEvent } from '../../../../src/raft/event.js'
+import { logIndex, type NodeId } from '../../../../src/raft/ids.js'
+import type { checkedStep } from '../../../../src/raft/invariants.js'
+import type { Message } from '../../../../src/raft/messages.js'
+import type { Settings } from '../../../../src/raft/settings.js'
+import type { Configuration } from '../../../../src/raft/state/configuration.js'
+import { restart, type Server } from '../../../../src/raft/state/server.js'
+import { emptyDisk } from '../../../../streams/testing/disk.js'
+import { changeOf } from '../../../../streams/testing/transcriptCommands.js'
+import { noHistory, observed } from '../../../../streams/testing/search/history.js'
+import type { Site } from '../../../../streams/testing/search/site.js'
+import { type SiteEvent, takeTurn } from '../../../../streams/testing/search/siteStep.js'
+import { commandOf } from '../../../../streams/testing/search/tables.js'
+
+/** The part of a cluster that moves in an exchange of messages. */
+export interface Exchange {
+  readonly among: ReadonlyArray<NodeId>
+  /** The disk of this server does nothing. */
+  readonly slowDisk?: NodeId | null
+  /** Ends the exchange early. It is asked before each message. */
+  readonly until?: () => boolean
+}
+
+const maxMessagesPerExchange = 100_000
+
+/**
+ * One way through the model of the search, with a clock. Sites are values, so a copy of the cluster costs little. Each
+ * move is named like its command in a transcript, and `tell` gets that command.
+ */
+export class Walker {
+  now = 0
+  private sites = new Map<NodeId, Site>()
+  private inFlight: Message[] = []
+  private history = noHistory
+  private requests = 0
+
+  constructor(
+    private readonly step: typeof checkedStep,
+    private readonly tell?: (command: string) => void,
+  ) {}
+
+  get ids(): ReadonlyArray<NodeId> {
+    return [...this.sites.keys()]
+  }
+
+  server(id: NodeId): Server {
+    return this.sites.get(id)!.server
+  }
+
+  leads(id: NodeId): boolean {
+    return this.server(id).role._tag === 'Leader'
+  }
+
+  /** A copy that goes its own way, and reports no commands. */
+  fork(): Walker {
+    const { now, sites, inFlight, history, requests } = this
+    return Object.assign(new Walker(this.step), { now, sites: new Map(sites), inFlight: [...inFlight], history, requests })
+  }
+
+  /** Throws an `InvariantViolation` if a property of Figure 3 does not hold. */
+  checkSafety(): void {
+    this.history = observed(this.history, [...this.sites.values()])
+  }
+
+  start(id: NodeId, settings: Settings, configuration: Configuration): void {
+    const disk = emptyDisk(configuration, null)
+    this.sites.set(id, { server: restart(id, settings, disk), disk, unsynced: [], waiting: [], flushDue: false })
+    this.happens(id, { _tag: 'Started' })
+  }
+
+  wait(ms: number): void {
+    this.tell?.(`wait ${ms}`)
+    this.now += ms
+  }
+
+  timeout(id: NodeId): void {
+    this.tell?.(`timeout ${id}`)
+    this.happens(id, { _tag: 'ElectionTimedOut', generation: this.server(id).counters.electionTimer })
+  }
+
+  heartbeat(id: NodeId): void {
+    this.tell?.(`heartbeat ${id}`)
+    this.happens(id, { _tag: 'HeartbeatDue', generation: this.server(id).counters.heartbeat })
+  }
+
+  propose(id: NodeId): void {
+    const request = ++this.requests
+    this.tell?.(`propose ${id} ${request}`)
+    this.happens(id, { _tag: 'Proposed', request, commands: [commandOf(request)] })
+  }
+
+  /** `words` are those of a transcript: `promote n4 remove n2`. */
+  change(id: NodeId, words: ReadonlyArray<string>): void {
+    this.tell?.(`change ${id} ${words.join(' ')}`)
+    this.happens(id, { _tag: 'MembershipRequested', request: ++this.requests, change: changeOf(words) })
+  }
+
+  persist(id: NodeId): void {
+    const count = this.server(id).writeProgress.pending.length
+    if (count === 0) return
+    this.tell?.(`persist ${id}`)
+    this.turn(id, { _tag: 'Persists', count })
+  }
+
+  /** The server loses what is not on its disk, and starts again. */
+  crash(id: NodeId): void {
+    this.tell?.(`crash ${id}\nrestart ${id}`)
+    this.turn(id, { _tag: 'Crashes', survive: 0 })
+  }
+
+  /** A crash after which the disk has no commit hint. A torn write may leave the hint behind its entries. */
+  loseHint(id: NodeId): void {
+    const site = this.sites.get(id)!
+    this.tell?.(`crash ${id}\nrestart ${id} commit 0`)
+    this.sites.set(id, { ...site, disk: { ...site.disk, commitIndex: logIndex(0) } })
+    this.turn(id, { _tag: 'Crashes', survive: 0 })
+  }
+
+  /** All messages in flight are lost. */
+  drop(): void {
+    for (const { from, to } of this.inFlight.splice(0)) this.tell?.(`drop ${from} → ${to}`)
+  }
+
+  /** Disks write and messages arrive, until nothing is left to do. Messages from or to other servers stay in flight. */
+  exchange({ among, slowDisk, until }: Exchange): void {
+    for (let count = 0; count < maxMessagesPerExchange; count++) {
+      for (const id of among) while (id !== slowDisk && this.server(id).writeProgress.pending.length > 0) this.persist(id)
+      const next = this.inFlight.findIndex(({ from, to }) => among.includes(from) && among.includes(to))
+      if (next < 0 || until?.() === true) return
+      const message = this.inFlight.splice(next, 1)[0]!
+      this.tell?.(`deliver ${message.from} → ${message.to}`)
+      this.happens(message.to, { _tag: 'Received', message })
+    }
+    throw new InvariantViolation('without timers, a cluster comes to rest', `${maxMessagesPerExchange} messages have arrived`)
+  }
+
+  private happens(id: NodeId, event: RaftEvent): void {
+    this.turn(id, { _tag: 'Happens', event })
+  }
+
+  private turn(id: NodeId, event: SiteEvent): void {
+    const before = this.sites.get(id)!
+    const { site, sent } = takeTurn(before, event, { step: this.step, longTurns: true }, this.now)
+    this.sites.set(id, site)
+    this.inFlight.push(...sent)
+    if (event._tag === 'Crashes' || site.server.lastApplied > before.server.lastApplied) this.tell?.(`apply ${id}`)
+    if (!site.flushDue) return
+    this.tell?.(`flush ${id}`)
+    this.happens(id, { _tag: 'Flush' })
+  }
+}
