@@ -18,7 +18,7 @@ import { imagePieces } from '../../src/kv/packed/imageWriting.js'
 import { decodeSnapshot, digest, encodeSnapshot, snapshotErrorMessage } from '../../src/kv/snapshot.js'
 import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { atOnce } from '../../src/service/timeSlices.js'
-import { seededRandom } from './server/cluster.js'
+import { seededRandom } from '../virtualTime.js'
 
 /*
  * The two logs of a division, without servers. Clients write between all steps. Commands are lost, come twice, and come

@@ -9,8 +9,7 @@ import { firstValueFrom } from 'rxjs'
 import { openStore } from '../../streams/node.js'
 import { answer, slice } from '../../streams/store.js'
 import { internalsOfStore } from '../../streams/store/internals.js'
-import { counter, ids } from '../store/cluster.js'
-import { running } from '../store/table/cluster.js'
+import { counter, ids, running } from '../store/cluster.js'
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as () => void

@@ -1,11 +1,10 @@
 import { EMPTY } from 'rxjs'
 import { createHost } from '../../streams/raft/host/host.js'
-import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { seededRandom, last } from '../kv/server/cluster.js'
+import { last } from '../kv/server/cluster.js'
+import { seededRandom, virtualTime } from '../virtualTime.js'
 
 /** Machines of a sharded store, in virtual time. Their disks survive `crash`. */
 export const machinesOf = (
@@ -14,9 +13,7 @@ export const machinesOf = (
   seed = 1,
   { writeMs = 0, tellsEnds = false } = {},
 ) => {
-  const scheduler = new VirtualScheduler()
-  const random = seededRandom(seed)
-  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 }, tellsEnds })
+  const { scheduler, random, network, run } = virtualTime(seededRandom(seed), { tellsEnds })
   const disks = new Map<string, ReturnType<typeof memoryStorage>>()
   const servers = new Map<string, ShardedServer>()
 
@@ -70,7 +67,6 @@ export const machinesOf = (
     /** The machine that leads a group. */
     leaderOf: (group: number): string | undefined =>
       [...servers].find(([, server]) => last(server.server(group)?.raft.role$ ?? EMPTY) === 'Leader')?.[0],
-    /** Lets time pass. */
-    run: (ms: number): void => scheduler.runUntil(scheduler.now() + ms),
+    run,
   }
 }

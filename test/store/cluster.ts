@@ -1,13 +1,12 @@
 import * as t from 'io-ts'
-import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { type Store, storeOf } from '../../streams/store/createStore.js'
 import type { StoreOptions } from '../../streams/store/options.js'
 import type { StoreWiring } from '../../streams/store/wiring.js'
 import { reducer } from '../../src/store/reduce/reducer.js'
-import { slice, type StateOf } from '../../streams/store/define/slice.js'
-import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { seededRandom, last } from '../kv/server/cluster.js'
+import { type Command, slice, type StateOf } from '../../streams/store/define/slice.js'
+import { last, record } from '../kv/server/cluster.js'
+import { seededRandom, virtualTime } from '../virtualTime.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { tampering } from './tampering.js'
 
@@ -44,9 +43,7 @@ type Slices = Readonly<Record<string, AnySlice>>
 
 /** Three servers of a store in virtual time. Their disks survive `crash`. */
 export const storeCluster = <S extends Slices>(slices: S, options: Partial<StoreOptions<S>> = {}, seed = 1) => {
-  const scheduler = new VirtualScheduler()
-  const random = seededRandom(seed)
-  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
+  const { scheduler, random, network, run } = virtualTime(seededRandom(seed))
   const disks = new Map(ids.map((id) => [id, memoryStorage(ids)]))
   const stores = new Map<string, Store<StateOf<S>>>()
   /** By the server: changes the entries that it receives, from its next start on. */
@@ -80,7 +77,32 @@ export const storeCluster = <S extends Slices>(slices: S, options: Partial<Store
       store(id).kill()
       stores.delete(id)
     },
-    /** Lets time pass. */
-    run: (ms: number): void => scheduler.runUntil(scheduler.now() + ms),
+    run,
+  }
+}
+
+/** Three servers that have a leader, in virtual time. */
+export const running = <S extends Slices>(slices: S, options: Partial<StoreOptions<S>> = {}) => {
+  const warnings: string[] = []
+  const cluster = storeCluster(slices, { onTrouble: (warning) => void warnings.push(warning), ...options })
+  cluster.startAll()
+  cluster.run(2_000)
+  return {
+    ...cluster,
+    warnings,
+    /** Dispatches a command, and waits for its end. */
+    endOf: (command: Command) => {
+      const { values } = record(cluster.store('n1').dispatch(command))
+      cluster.run(300)
+      return values[0]!
+    },
+    /** Starts a server again, perhaps with other code. */
+    restart: (id: string, own: Partial<StoreOptions<Slices>> = {}): void => {
+      cluster.crash(id)
+      cluster.start(id, own as typeof options)
+      cluster.run(2_000)
+    },
+    /** The different sizes that the servers have. */
+    sizes: () => [...new Set(ids.map((id) => cluster.store(id).size().bytes))],
   }
 }

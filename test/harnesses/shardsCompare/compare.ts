@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lastValueFrom, Subscription, takeUntil, timer } from 'rxjs'
 import { present } from '../../../streams/base/rx/present.js'
-import { seededRandom } from '../../kv/server/cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 import { clientDoor, commandDoor, type Entrance, httpDoor } from './doors.js'
 import { crossesShards, type Operation, operationOf, picker, shardPrefixes } from './operations.js'
 import { plainStore, shardedStore } from './stores.js'

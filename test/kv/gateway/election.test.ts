@@ -8,7 +8,8 @@ import { createKvServer } from '../../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { seededRandom, ids, last, record } from '../server/cluster.js'
+import { ids, last, record } from '../server/cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 import { put } from './scripted.js'
 
 const bounds = { leaderWaitMs: 4_000, maxRequests: 10, maxWatches: 1, maxWatchBehind: 1, watchHeartbeatMs: 1_000 }

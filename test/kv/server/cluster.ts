@@ -1,23 +1,11 @@
 import { type Observable } from 'rxjs'
-import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import type { Client } from '../../../streams/kv/client/client.js'
 import { createClient } from '../../../streams/kv/client/createClient.js'
 import type { ClientOptions } from '../../../streams/kv/client/options.js'
 import { createKvServer, type KvServer, type KvServerOptions } from '../../../streams/kv/server/kvServer.js'
 import { memoryTransport } from '../../../streams/kv/memoryTransport.js'
-import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-
-/** Mulberry32: the same seed gives the same run. */
-export const seededRandom = (seed: number) => {
-  let state = seed
-  return (): number => {
-    state = (state + 0x6d2b79f5) | 0
-    let t = Math.imul(state ^ (state >>> 15), 1 | state)
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32
-  }
-}
+import { seededRandom, virtualTime } from '../../virtualTime.js'
 
 export const ids = ['n1', 'n2', 'n3'] as const
 
@@ -31,9 +19,7 @@ export const virtualCluster = (
   built: (server: KvServer) => void = () => undefined,
   optionsOf: (id: string) => Partial<KvServerOptions> = () => ({}),
 ) => {
-  const scheduler = new VirtualScheduler()
-  const random = seededRandom(seed)
-  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
+  const { scheduler, random, network, run } = virtualTime(seededRandom(seed))
   const disks = new Map(ids.map((id) => [id as string, memoryStorage(ids)]))
   const servers = new Map<string, KvServer>()
 
@@ -78,8 +64,7 @@ export const virtualCluster = (
       for (const id of ids) disks.set(id, memoryStorage(ids))
       ids.forEach(start)
     },
-    /** Lets virtual time pass. */
-    run: (forMs: number): void => scheduler.runUntil(scheduler.now() + forMs),
+    run,
     leader: (): KvServer => {
       const leading = running().filter(({ raft }) => last(raft.role$) === 'Leader')
       const newest = leading.sort((a, b) => last(b.raft.state$)!.currentTerm - last(a.raft.state$)!.currentTerm)[0]

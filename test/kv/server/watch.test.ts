@@ -9,7 +9,8 @@ import { emptyStore } from '../../../src/kv/store.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { type Changes, type WatchOptions, watchStore } from '../../../streams/kv/server/watch.js'
 import { WatchError } from '../../../streams/kv/watchError.js'
-import { bytes, seededRandom, ids, record, text, type VirtualCluster, virtualCluster } from './cluster.js'
+import { bytes, ids, record, text, type VirtualCluster, virtualCluster } from './cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 
 /** A store in virtual time, with writes and watches. */
 const written = () => {

@@ -7,7 +7,7 @@ import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorag
 import type { Founders } from '../../../streams/raft/storage/hostStorage.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { seededRandom } from '../server/cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 
 const ids = ['n1', 'n2', 'n3']
 

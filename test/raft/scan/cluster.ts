@@ -1,7 +1,7 @@
 import { map, mergeMap, of, timer } from 'rxjs'
 import { nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
-import { createRaft, memoryNetwork, memoryStorage, type scanMachine, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
+import { createRaft, memoryStorage, type scanMachine, type ScanRaft } from '../../../streams/index.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import { reporting } from '../../../streams/raft/server/reports.js'
@@ -11,6 +11,7 @@ import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/
 import { carryingAsk, type Network } from '../../../streams/raft/network/network.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { Gate } from '../../../streams/testing/simulate/gate.js'
+import { virtualTime } from '../../virtualTime.js'
 import { now } from '../server/cluster.js'
 
 export type Server = ScanRaft<unknown, unknown, unknown, unknown, unknown>
@@ -50,9 +51,7 @@ export const scanCluster = ({
   version = newestVersion,
   ...faults
 }: { seed?: number; version?: number } & MemoryNetworkOptions = {}) => {
-  const scheduler = new VirtualScheduler()
-  const random = seeded(seed)
-  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 }, tellsEnds: true, ...faults })
+  const { scheduler, random, network, run } = virtualTime(seeded(seed), { delayMs: { min: 1, max: 5 }, tellsEnds: true, ...faults })
   const warnings: string[] = []
   const stops: string[] = []
   const servers: Server[] = []
@@ -66,7 +65,6 @@ export const scanCluster = ({
   const gates = ids.map(() => new Gate(scheduler))
   const blockedUntil = ids.map(() => 0)
   const wallNow = (i: number) => Math.max(scheduler.now(), blockedUntil[i]!)
-  const run = (ms: number) => scheduler.runUntil(scheduler.now() + ms)
 
   const block = (i: number, ms: number) => {
     gates[i]!.stopUntil((blockedUntil[i] = wallNow(i) + ms))

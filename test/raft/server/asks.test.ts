@@ -6,7 +6,7 @@ import type { Answering } from '../../../streams/raft/server/asks.js'
 import { createRaft } from '../../../streams/raft/server/createRaft.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { seededRandom } from './cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 
 const ids = ['n1', 'n2', 'n3']
 const doubled: Answering = (question) => of(question.map((n) => n * 2))

@@ -1,14 +1,14 @@
 import { map, type Observable } from 'rxjs'
-import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
+import type { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import type { ApplyMsg, StateMachine } from '../../../streams/raft/stateMachine/stateMachine.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { createWiredRaft, type Raft } from '../../../streams/raft/server/createRaft.js'
-import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
 import type { RaftOptions } from '../../../streams/raft/server/options.js'
 import type { Wiring } from '../../../streams/raft/server/wiring.js'
 import type { ProposalEvent } from '../../../streams/raft/sinks/proposal.js'
 import { memoryStorage, type MemoryStorage, type MemoryStorageOptions } from '../../../streams/raft/storage/memory/memoryStorage.js'
+import { seededRandom, virtualTime } from '../../virtualTime.js'
 
 export type Options = RaftOptions<string, string>
 export type Server = Raft<string, string>
@@ -18,14 +18,6 @@ export const shouting: StateMachine<string, string> = map(({ index, command }: A
   index,
   result: command.toUpperCase(),
 }))
-
-/** The same seed gives the same numbers. */
-export const seededRandom = (seed: number) => (): number => {
-  seed = (seed + 0x6d2b79f5) | 0
-  let t = Math.imul(seed ^ (seed >>> 15), 1 | seed)
-  t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t
-  return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32
-}
 
 /** The scheduler and the disk of a server in a test. */
 export interface Given {
@@ -52,9 +44,7 @@ export const cluster = ({
   server: different,
   wiring: shared = {},
 }: ClusterOptions = {}) => {
-  const scheduler = new VirtualScheduler()
-  const random = seededRandom(seed)
-  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 }, ...faults })
+  const { scheduler, random, network, run } = virtualTime(seededRandom(seed), { delayMs: { min: 1, max: 5 }, ...faults })
   const disks = new Map<string, MemoryStorage>(ids.map((id) => [id, memoryStorage(ids, { scheduler, random, ...disk })]))
   const create = (id: string, options: Partial<Options> = {}, wiring = shared): Server => {
     const disk = disks.get(id)!
@@ -74,7 +64,6 @@ export const cluster = ({
     )
   }
   const servers = ids.map((id) => create(id))
-  const run = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)
   return {
     scheduler,
     network,

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { filter, from, map, NEVER, timer } from 'rxjs'
 import { present } from '../../../streams/base/rx/present.js'
 import { carryingAsk } from '../../../streams/raft/network/network.js'
-import { hangingCluster } from './hangingCluster.js'
+import { withSlowMachines } from './hungMachines.js'
 
 const hangsAt =
   (...ids: string[]) =>
@@ -17,7 +17,7 @@ describe('a state machine that has stopped answering', () => {
     { hung: ['n1', 'n2', 'n3'], led: ['n1'] },
     { hung: ['n2'], led: ['n1'] },
   ])('is reported once at $hung, and only a server that has applied the entry takes over', ({ hung, led }) => {
-    const { propose, pass, warnings, leaders, servers } = hangingCluster(hangsAt(...hung))
+    const { propose, pass, warnings, leaders, servers } = withSlowMachines(hangsAt(...hung))
     propose('work')
     pass(100)
     propose('hang')
@@ -31,7 +31,7 @@ describe('a state machine that has stopped answering', () => {
   })
 
   it('is reported each time, also by a single server', () => {
-    const { propose, pass, warnings } = hangingCluster(() => 50_000, undefined, ['n1'])
+    const { propose, pass, warnings } = withSlowMachines(() => 50_000, undefined, ['n1'])
     propose('one')
     propose('two')
     pass(200_000)
@@ -44,7 +44,7 @@ describe('a state machine that has stopped answering', () => {
     ['n2', 'TimeoutNow', 'n3'],
     ['n3', 'TimeoutNow', 'n2'],
   ])('finds a successor if %s drops each %s', (deaf, tag, successor) => {
-    const { propose, pass, leaders } = hangingCluster(hangsAt('n1'), ({ id, network }) => ({
+    const { propose, pass, leaders } = withSlowMachines(hangsAt('n1'), ({ id, network }) => ({
       network: carryingAsk((message$, user) =>
         from(network(message$, user)).pipe(filter((event) => id !== deaf || event._tag !== 'Received' || event.message._tag !== tag)),
       ),
@@ -56,7 +56,7 @@ describe('a state machine that has stopped answering', () => {
 
   it('loses no time with learners, which cannot take over', () => {
     const learners = ['n3', 'n4', 'n5', 'n6', 'n7', 'n8']
-    const { propose, pass, leaders, servers } = hangingCluster(hangsAt('n1'), undefined, ['n1', 'n2', 'n9', ...learners])
+    const { propose, pass, leaders, servers } = withSlowMachines(hangsAt('n1'), undefined, ['n1', 'n2', 'n9', ...learners])
     for (const learner of learners) {
       servers[0]!.changeMembership({ demote: [learner] })
       pass(1_000)
@@ -67,7 +67,7 @@ describe('a state machine that has stopped answering', () => {
   })
 
   it('sends no notice over a network that does not carry it', () => {
-    const { propose, pass, leaders, warnings } = hangingCluster(hangsAt('n1'), ({ network }) => ({
+    const { propose, pass, leaders, warnings } = withSlowMachines(hangsAt('n1'), ({ network }) => ({
       network: (...args) => network(...args),
     }))
     propose('hang')
@@ -76,7 +76,7 @@ describe('a state machine that has stopped answering', () => {
   })
 
   it('keeps its lead if it answers while its notice is in flight', () => {
-    const { propose, pass, leaders, warnings } = hangingCluster((id) => (id === 'n1' ? 30_001 : 0))
+    const { propose, pass, leaders, warnings } = withSlowMachines((id) => (id === 'n1' ? 30_001 : 0))
     propose('slow')
     pass(60_000)
     expect([leaders, warnings.length]).toEqual([['n1'], 1])
@@ -84,14 +84,14 @@ describe('a state machine that has stopped answering', () => {
 })
 
 it('a slow state machine that makes progress keeps its lead, and so does an idle one', () => {
-  const { propose, pass, warnings, leaders } = hangingCluster((id) => (id === 'n1' ? 25_000 : 0))
+  const { propose, pass, warnings, leaders } = withSlowMachines((id) => (id === 'n1' ? 25_000 : 0))
   for (let i = 0; i < 5; i++) propose('slow')
   pass(200_000)
   expect({ warnings, leaders }).toEqual({ warnings: [], leaders: ['n1'] })
 })
 
 it('a `take` that never ends is reported once, and causes no hand-over', () => {
-  const { propose, pass, warnings, leaders } = hangingCluster(hangsAt(), ({ id, scheduler }) => ({
+  const { propose, pass, warnings, leaders } = withSlowMachines(hangsAt(), ({ id, scheduler }) => ({
     snapshots: {
       everyEntries: 2,
       take: (index) => (id === 'n1' ? NEVER : timer(50_000, scheduler).pipe(map(() => ({ index, data: Uint8Array.of(1) })))),

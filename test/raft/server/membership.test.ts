@@ -10,7 +10,7 @@ import { MembershipError, type MembershipStage } from '../../../streams/raft/sin
 import { memoryStorage, type MemoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { seededRandom } from './cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 
 const disk = (digit: number): string => String(digit).repeat(32)
 

@@ -2,7 +2,8 @@ import { expect, it } from '@jest/globals'
 import { distinctUntilChanged, map, type Observable, withLatestFrom } from 'rxjs'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { currentServer, milestonesOf } from '../../../streams/raft/server/milestones.js'
-import { alone, cluster, now, seededRandom, seen } from './cluster.js'
+import { alone, cluster, now, seen } from './cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 
 /** Everything that background work reads of a state, beside the index of the step's commit. */
 const concernsIn = (state$: Observable<Server>) =>

@@ -4,7 +4,7 @@ import { whileLeading } from '../../../streams/index.js'
 import { duringLead } from '../../../streams/raft/server/whileLeading.js'
 import { counter, storeCluster } from '../../store/cluster.js'
 import { now, seen } from './cluster.js'
-import { scanCluster, tagOf } from './scanCluster.js'
+import { scanWithLeader, tagOf } from './plannedChanges.js'
 
 const seeds = [1, 2, 3, 4, 5]
 
@@ -12,7 +12,7 @@ describe('readValue', () => {
   it.each(seeds.flatMap((seed) => (['close', 'kill', 'transferLeadership'] as const).map((end) => [end, seed] as const)))(
     'asks the next leader after %s(), with seed %i',
     (end, seed) => {
-      const { leader, followers, run, keepCalling } = scanCluster({ seed })
+      const { leader, followers, run, keepCalling } = scanWithLeader({ seed })
       const ends = keepCalling(end === 'transferLeadership' ? [leader, ...followers] : followers, (server) => server.readValue())
       leader[end]()
       run(2_000)
@@ -21,7 +21,7 @@ describe('readValue', () => {
   )
 
   it('at a replaced leader sees what the next leader has acknowledged', () => {
-    const { leader, followers, network, run } = scanCluster()
+    const { leader, followers, network, run } = scanWithLeader()
     network.isolate(leader.id)
     const read = seen(leader.readValue())
     run(2_000)
@@ -33,7 +33,7 @@ describe('readValue', () => {
   })
 
   it('gives up leaderWaitMs after its call, and other reads fail with their leader', () => {
-    const { leader, network, run } = scanCluster({ leaderWaitMs: 3_000 })
+    const { leader, network, run } = scanWithLeader({ leaderWaitMs: 3_000 })
     network.isolate(leader.id)
     const ends = [seen(leader.readValue(), tagOf), seen(leader.readIndex(), tagOf)]
     run(2_999)
@@ -47,7 +47,7 @@ describe('readValue', () => {
     [100, 'NotLeader'],
     [10_000, 'Stopped'],
   ])('that has lost its leader, with leaderWaitMs %i, is %s when its server stops', (leaderWaitMs, tag) => {
-    const { leader, network, run } = scanCluster({ leaderWaitMs })
+    const { leader, network, run } = scanWithLeader({ leaderWaitMs })
     network.isolate(leader.id)
     const read = seen(leader.readValue(), tagOf)
     run(2_000)
@@ -60,7 +60,7 @@ describe('a leader that gives up its vote', () => {
   it.each(seeds.flatMap((seed) => ['remove', 'demote'].map((how) => [how, seed] as const)))(
     'by %s hides no outcome, with seed %i',
     (how, seed) => {
-      const { leader, followers, run, keepCalling } = scanCluster({ seed, size: seed % 2 === 0 ? 5 : 3 })
+      const { leader, followers, run, keepCalling } = scanWithLeader({ seed, size: seed % 2 === 0 ? 5 : 3 })
       const [forwarded, own] = [keepCalling(followers), keepCalling([leader])]
       const change = seen(leader.changeMembership({ [how]: [leader.id] }), tagOf)
       run(400)
@@ -72,7 +72,7 @@ describe('a leader that gives up its vote', () => {
   )
 
   it.each([true, false])('refuses its own new proposals when it steps down, with forwardProposals %s', (forwardProposals) => {
-    const { leader, run } = scanCluster({ forwardProposals })
+    const { leader, run } = scanWithLeader({ forwardProposals })
     const before = seen(leader.propose(1), tagOf)
     leader.changeMembership({ demote: [leader.id] })
     run(1)
@@ -82,7 +82,7 @@ describe('a leader that gives up its vote', () => {
   })
 
   it('disturbs nothing if the change is refused at once', () => {
-    const { leader, servers, run, keepCalling } = scanCluster()
+    const { leader, servers, run, keepCalling } = scanWithLeader()
     const ends = keepCalling(servers)
     const change = seen(leader.changeMembership({ remove: [leader.id, 'n9'] }), tagOf)
     run(1_000)
@@ -90,7 +90,7 @@ describe('a leader that gives up its vote', () => {
   })
 
   it('hands over if the change is refused after its followers have begun to wait', () => {
-    const { leader, followers, network, run, keepCalling } = scanCluster()
+    const { leader, followers, network, run, keepCalling } = scanWithLeader()
     network.isolate(followers[1]!.id)
     const forwarded = keepCalling([followers[0]!])
     const change = seen(leader.changeMembership({ remove: [leader.id] }), tagOf)
@@ -101,7 +101,7 @@ describe('a leader that gives up its vote', () => {
   })
 
   it('serves again after it was cut off meanwhile, and settles again in a later term', () => {
-    const { leader, followers, network, run, keepCalling } = scanCluster()
+    const { leader, followers, network, run, keepCalling } = scanWithLeader()
     const change = seen(leader.changeMembership({ remove: [leader.id] }), tagOf)
     run(5)
     network.isolate(leader.id)
@@ -122,7 +122,7 @@ describe('a leader that gives up its vote', () => {
   })
 
   it.each(['aborts the wait', 'closes the server'])('is removed although its caller %s', (act) => {
-    const { leader, followers, run, keepCalling } = scanCluster()
+    const { leader, followers, run, keepCalling } = scanWithLeader()
     const forwarded = keepCalling(followers)
     const controller = new AbortController()
     leader.changeMembership({ remove: [leader.id] }, { signal: controller.signal })
@@ -134,7 +134,7 @@ describe('a leader that gives up its vote', () => {
   })
 
   it('lets no later change overtake', () => {
-    const { leader, followers, run } = scanCluster()
+    const { leader, followers, run } = scanWithLeader()
     const changes = [leader, followers[0]!].map(({ id }) => seen(leader.changeMembership({ remove: [id] }), tagOf))
     run(1_000)
     expect(changes.map((stages) => stages.at(-2))).toEqual(['Committed', 'ChangeInFlight'])
@@ -143,7 +143,7 @@ describe('a leader that gives up its vote', () => {
 
 describe('the work in whileLeading', () => {
   it.each([false, true])('ends before close() refuses a proposal, with a piped role$: %s', (isPiped) => {
-    const { leader, run, scheduler } = scanCluster()
+    const { leader, run, scheduler } = scanWithLeader()
     const work$ = interval(1, scheduler).pipe(mergeMap(() => leader.propose(1).pipe(last())))
     const ends = seen(whileLeading(isPiped ? leader.role$.pipe(tap(() => undefined)) : leader.role$, work$), tagOf)
     run(100)
@@ -154,7 +154,7 @@ describe('the work in whileLeading', () => {
   })
 
   it('may propose in its teardown', () => {
-    const { leader, followers, run } = scanCluster()
+    const { leader, followers, run } = scanWithLeader()
     whileLeading(leader.role$, NEVER.pipe(finalize(() => leader.propose(7)))).subscribe()
     leader.close()
     run(1_000)
@@ -162,7 +162,7 @@ describe('the work in whileLeading', () => {
   })
 
   it('does not begin after close(), unlike that of the library', () => {
-    const { leader } = scanCluster()
+    const { leader } = scanWithLeader()
     leader.close()
     expect([whileLeading, duringLead].map((operator) => seen(operator(leader.role$, () => ['begun'])))).toEqual([[], ['begun']])
   })

@@ -4,7 +4,7 @@ import { noMembers } from '../../../src/raft/state/configuration.js'
 import { createRaft, memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import type { AppliedCommand, OpenStateMachine } from '../../../streams/raft/stateMachine/durableStateMachine.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { seededRandom } from './cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 
 it('a new server that reads its snapshot for long gets no second one, and becomes a voter', async () => {
   const scheduler = new VirtualScheduler()

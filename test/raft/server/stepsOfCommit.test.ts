@@ -3,7 +3,8 @@ import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwor
 import { createRaft } from '../../../streams/raft/server/createRaft.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { seededRandom, now } from './cluster.js'
+import { now } from './cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 import { eventLoop } from './eventLoop.js'
 
 it('a client that awaits each result needs twelve steps for a commit: its next command carries the news of the commit', async () => {

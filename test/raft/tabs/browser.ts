@@ -8,7 +8,8 @@ import { joinSite, type TabServer } from '../../../streams/raft/tabs/joinTabs.js
 import { founder, type Site } from '../../../streams/raft/tabs/site.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { seededRandom, now, type Options, type Server, shouting } from '../server/cluster.js'
+import { now, type Options, type Server, shouting } from '../server/cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 
 /** The locks of a site. A test may also take or free some of them by hand. */
 export const tabLocks = (...taken: ReadonlyArray<string>) => {

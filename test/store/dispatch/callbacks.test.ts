@@ -1,6 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { running } from '../table/cluster.js'
-import { counter } from '../cluster.js'
+import { counter, running } from '../cluster.js'
 
 it('a command that is dispatched at the end of another one is in the optimistic state at once', () => {
   const { store, run } = running({ counter })

@@ -2,8 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice } from '../../../streams/store/define/slice.js'
 import { checkSlices } from '../../../streams/testing/store/checkSlices.js'
-import { counter } from '../cluster.js'
-import { running } from '../table/cluster.js'
+import { counter, running } from '../cluster.js'
 
 const visits = slice({
   name: 'visits',

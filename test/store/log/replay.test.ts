@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice } from '../../../streams/store.js'
 import { last, record } from '../../kv/server/cluster.js'
-import { running } from '../table/cluster.js'
+import { running } from '../cluster.js'
 
 /** Three servers whose wall clock moves only in a reducer, and so only at the leader. */
 const working = (options = {}) => {

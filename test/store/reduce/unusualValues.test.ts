@@ -5,8 +5,7 @@ import { newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { record } from '../../kv/server/cluster.js'
 import { restored } from '../table/box.js'
-import { running } from '../table/cluster.js'
-import { counter } from '../cluster.js'
+import { counter, running } from '../cluster.js'
 
 const initial: { users: Record<string, { name?: string }>; nested: unknown } = { users: {}, nested: null }
 const odd = slice({

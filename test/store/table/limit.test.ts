@@ -3,9 +3,8 @@ import * as t from 'io-ts'
 import { slice, type Table, table, tableFrom } from '../../../streams/store.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { last } from '../../kv/server/cluster.js'
-import { ids, todos } from '../cluster.js'
+import { ids, running, todos } from '../cluster.js'
 import { Booking, booking, box } from './box.js'
-import { running } from './cluster.js'
 import { heapOf } from '../../../src/store/log/heap.js'
 
 const full = { _tag: 'Overloaded', limit: 'maxStateBytes' }

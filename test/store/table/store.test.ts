@@ -15,9 +15,8 @@ import {
 } from '../../../streams/store.js'
 import { checkSlices } from '../../../streams/testing/store/checkSlices.js'
 import { last, record } from '../../kv/server/cluster.js'
-import { ids } from '../cluster.js'
+import { ids, running } from '../cluster.js'
 import { type Booking, booking, box } from './box.js'
-import { running } from './cluster.js'
 
 /* Tables wherever a server has a state. */
 

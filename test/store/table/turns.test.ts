@@ -4,10 +4,10 @@ import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { storeContents } from '../../../streams/open/backup/contents.js'
 import { createStore, mapRows, type Migration, slice, type StoreOptions, type Table, table } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
-import { last, record, seededRandom } from '../../kv/server/cluster.js'
-import { running } from './cluster.js'
+import { last, record } from '../../kv/server/cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 import { heapOf } from '../../../src/store/log/heap.js'
-import { counter } from '../cluster.js'
+import { counter, running } from '../cluster.js'
 
 /* Nothing walks a whole table in one turn. Work is counted in the characters that are parsed, written or decoded. */
 

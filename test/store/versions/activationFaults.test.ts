@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { type Deployment, nextMove, type Stage } from '../../../src/store/versions/rollout.js'
 import { inCents } from '../../testing/app/till.js'
-import { record, seededRandom } from '../../kv/server/cluster.js'
+import { record } from '../../kv/server/cluster.js'
+import { seededRandom } from '../../virtualTime.js'
 import { counter, ids } from '../cluster.js'
 import { mended, running } from './deployment.js'
 

@@ -1,6 +1,6 @@
 import { interval, mergeMap } from 'rxjs'
 import { whileLeading } from '../../../../streams/index.js'
-import { scanCluster } from '../../../raft/server/scanCluster.js'
+import { scanWithLeader } from '../../../raft/server/plannedChanges.js'
 import { findings, type Scenario } from './scenario.js'
 
 const changes = ['close', 'removal', 'refused removal'] as const
@@ -11,7 +11,7 @@ export const plannedChanges: Scenario = {
   checks: ['reads', 'proposals', 'work'],
   run: (seed) => {
     const { say, violations } = findings()
-    const { leader, followers, network, scheduler, run, keepCalling } = scanCluster({ seed })
+    const { leader, followers, network, scheduler, run, keepCalling } = scanWithLeader({ seed })
     const change = changes[seed % changes.length]!
     const work$ = interval(5, scheduler).pipe(mergeMap(() => leader.propose(1)))
     whileLeading(leader.role$, work$).subscribe(({ _tag }) => _tag === 'Stopped' && say('work', 'close() has refused the work'))

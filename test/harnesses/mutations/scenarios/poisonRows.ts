@@ -1,4 +1,4 @@
-import { seededRandom } from '../../../kv/server/cluster.js'
+import { seededRandom } from '../../../virtualTime.js'
 import { poisoned } from '../../../store/jobs/poison.js'
 import { findings, type Scenario } from './scenario.js'
 

@@ -1,4 +1,4 @@
-import { seededRandom } from '../../../kv/server/cluster.js'
+import { seededRandom } from '../../../virtualTime.js'
 import { findDifference, inPureStore } from '../../reducers/oracle.js'
 import { randomProgram } from '../../reducers/program.js'
 import type { Scenario } from './scenario.js'

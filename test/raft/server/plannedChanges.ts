@@ -1,9 +1,8 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
-import { memoryNetwork, memoryStorage, scanMachine, type ScanRaft, VirtualScheduler } from '../../../streams/index.js'
-import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
+import { scanMachine, type ScanRaft } from '../../../streams/index.js'
 import { drainingFollowers } from '../../../streams/raft/server/draining.js'
 import { withResigning } from '../../../streams/raft/server/resigning.js'
-import { now, seededRandom, seen } from './cluster.js'
+import { cluster, now, seen } from './cluster.js'
 
 type Sum = ScanRaft<number, number>
 type Tagged = Readonly<Record<'_tag', string>>
@@ -15,18 +14,17 @@ const sum = scanMachine((total: number, n: number) => total + n, 0)
 /**
  * The servers of a scan in virtual time, with the wiring of `openRaft` and with a leader. Messages keep their order.
  */
-export const scanCluster = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forwardProposals = true } = {}) => {
-  const scheduler = new VirtualScheduler()
-  const random = seededRandom(seed)
+export const scanWithLeader = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forwardProposals = true } = {}) => {
   const delayMs = 1 + (seed % 5)
-  const network = memoryNetwork({ scheduler, random, delayMs: { min: delayMs, max: delayMs } })
-  const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`)
-  const servers = ids.map((id): Sum => {
-    const storage = memoryStorage(ids, { scheduler, random, writeMs: 3 })
-    const options = { leaderWaitMs, id, network: network.join(id), storage, stateMachine: sum, forwardProposals, scheduler, random }
-    return createWiredRaft(options as never, { draining: withResigning(drainingFollowers) }) as Sum
+  const { scheduler, network, run, ...plain } = cluster({
+    ids: Array.from({ length: size }, (_, i) => `n${i + 1}`),
+    seed,
+    network: { delayMs: { min: delayMs, max: delayMs } },
+    storage: { writeMs: 3 },
+    server: { stateMachine: sum, codec: undefined, leaderWaitMs, forwardProposals } as never,
+    wiring: { draining: withResigning(drainingFollowers) },
   })
-  const run = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)
+  const servers = plain.servers as unknown as ReadonlyArray<Sum>
 
   /** Makes a call every millisecond for 500 ms, of which 50 pass now. The result lists the ways in which calls end. */
   const keepCalling = (callers: ReadonlyArray<Sum>, call = (server: Sum): Observable<Tagged> => server.propose(1)): (() => string[]) => {

@@ -1,16 +1,16 @@
 import { concatMap, map, NEVER, of, timer } from 'rxjs'
 import { present } from '../../../streams/base/rx/present.js'
-import { memoryNetwork, memoryStorage, type RaftOptions, type StateMachine, utf8, VirtualScheduler } from '../../../streams/index.js'
+import { memoryStorage, type RaftOptions, type StateMachine, utf8 } from '../../../streams/index.js'
 import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
+import { virtualTime } from '../../virtualTime.js'
 
 /** Three servers, of which n1 leads. `delayMs` is the time that a state machine takes for a command. */
-export const hangingCluster = (
+export const withSlowMachines = (
   delayMs: (id: string, command: string) => number,
   optionsOf: (given: RaftOptions<string, null>) => Partial<RaftOptions<string, null>> = () => ({}),
   ids = ['n1', 'n2', 'n3'],
 ) => {
-  const scheduler = new VirtualScheduler()
-  const network = memoryNetwork({ scheduler, delayMs: { min: 1, max: 1 } })
+  const { scheduler, network, run: pass } = virtualTime(() => 0, { delayMs: { min: 1, max: 1 } })
   const warnings: string[] = []
   const leaders: string[] = []
   const after = (ms: number) => (ms === Infinity ? NEVER : ms === 0 ? of(0) : timer(ms, scheduler))
@@ -27,7 +27,6 @@ export const hangingCluster = (
     server.start()
     return server
   })
-  const pass = (ms: number): void => scheduler.runUntil(scheduler.now() + ms)
   const propose = (command: string) => servers.find(({ role$ }) => present(role$) === 'Leader')!.propose(command)
   pass(2_000)
   return { scheduler, network, servers, warnings, leaders, pass, propose }
