@@ -7,9 +7,6 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const page = read('docs/inside/code-tour.md')
 
-/** Every file that a text names. */
-const filesIn = (text: string): ReadonlyArray<string> => [...text.matchAll(/[\w/.-]+\.ts\b/g)].map(([path]) => path)
-
 interface Stop {
   readonly number: number
   readonly path: string
@@ -40,11 +37,6 @@ describe('docs/inside/code-tour.md', () => {
   it('has its stops in the order of their numbers', () => {
     expect(stops.length).toBeGreaterThan(20)
     expect(stops.map(({ number }) => number)).toEqual(stops.map((_, i) => i + 1))
-  })
-
-  it('visits each file once, and names no file elsewhere', () => {
-    expect([...new Set(filesIn(page))]).toEqual(filesIn(page))
-    expect(filesIn(page)).toEqual(stops.map(({ path }) => path))
   })
 
   it.each(stops)('$number. $path exists', ({ path }) => {

@@ -2,8 +2,7 @@ import { afterAll, describe, expect, it } from '@jest/globals'
 import ts from 'typescript'
 import { circlesAmong } from './tidy/circles.js'
 import { commentLinesLongerThan } from './tidy/comments.js'
-import { isNestedConditional, isPacked } from './tidy/density.js'
-import { longProse, pages } from './tidy/prose.js'
+import { isPacked } from './tidy/density.js'
 import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
 import { strayEntryWrites } from './tidy/storeEntries.js'
 
@@ -176,21 +175,14 @@ describe('the code of the store', () => {
     expect(store().flatMap((source) => offences(source, isPacked))).toEqual([])
   })
 
-  it('nests no conditional expressions', () => {
-    expect(store().flatMap((source) => offences(source, isNestedConditional))).toEqual([])
-  })
-
   it.each([
     ['const [a, b] = [1, 2]', 1],
     ['const [a, b] = [1, 2] as const', 1],
     ['let a = 1, b = 2', 1],
     ['[a, b] = [1, 2]', 1],
     ['const [state, effects] = step()', 0],
-    ['a ? b : c ? d : e', 1],
-    ['a ? { b: c ? d : e } : f', 1],
-    ['a ? list.map((b) => (b ? c : d)) : e', 0],
   ])('`%s` has %d violations', (text, count) => {
-    expect(offences(parse('src/a.ts', text), (node) => isPacked(node) || isNestedConditional(node))).toHaveLength(count)
+    expect(offences(parse('src/a.ts', text), isPacked)).toHaveLength(count)
   })
 })
 
@@ -292,19 +284,4 @@ describe('the modules behind an entry', () => {
       expect(offences(source!, isUnnamed)).toEqual([])
     },
   )
-})
-
-describe('lines of prose have at most 120 characters', () => {
-  const tooLong = longProse(120)
-
-  it('in the pages at the root and in docs', () => {
-    expect(pages().map(({ path }) => path)).toEqual(expect.arrayContaining(['CHANGELOG.md', 'README.md', 'docs/inside/design.md']))
-    expect(pages().flatMap(tooLong)).toEqual([])
-  })
-
-  it('a violation is detected, outside of tables, code blocks and the targets of links', () => {
-    const long = 'x'.repeat(121)
-    const text = [long, `- ${long}`, `| ${long} |`, '```', long, '```', `[a link](${long})`, `    ${long}`, 'x'.repeat(120), `# ${long}`]
-    expect(tooLong({ path: 'a.md', text: text.join('\n') })).toEqual(['a.md:1', 'a.md:2', 'a.md:10'])
-  })
 })

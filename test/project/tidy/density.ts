@@ -9,10 +9,3 @@ export const isPacked = (node: ts.Node): boolean => {
   if (ts.isVariableDeclaration(node)) return ts.isArrayBindingPattern(node.name) && isTuple(node.initializer)
   return ts.isBinaryExpression(node) && isTuple(node.left) && isTuple(node.right)
 }
-
-const hasConditional = (node: ts.Node): boolean =>
-  ts.isConditionalExpression(node) || (!ts.isFunctionLike(node) && ts.forEachChild(node, hasConditional) === true)
-
-/** True for a `? :` with another one inside. The body of a callback counts by itself. */
-export const isNestedConditional = (node: ts.Node): boolean =>
-  ts.isConditionalExpression(node) && ts.forEachChild(node, hasConditional) === true

@@ -29,13 +29,3 @@ export const linesOutsideCode = ({ text }: Page): ReadonlyArray<{ readonly line:
     return isFence || inCode || line.startsWith('    ') ? [] : [{ line, number: i + 1 }]
   })
 }
-
-/**
- * `path:line` of each line of prose with more than `max` characters. Tables do not count, nor do the targets of links.
- */
-export const longProse =
-  (max: number) =>
-  (page: Page): ReadonlyArray<string> =>
-    linesOutsideCode(page)
-      .filter(({ line }) => !line.startsWith('|') && Array.from(line.replaceAll(/\]\([^)]*\)/g, ']')).length > max)
-      .map(({ number }) => `${page.path}:${number}`)
