@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { CommandSpec } from '../../cli/command.js'
 import { described, flagOf, settingNames, variableOf } from '../../cli/config/names.js'
 import { specs } from '../../cli/specs/all.js'
-import { pages } from '../project/tidy/prose.js'
+import { pages } from './pages.js'
 
 const nameOf = ({ usage }: CommandSpec): string => usage.split(' ')[0]!
 const flagsIn = (text: string): ReadonlyArray<string> => text.match(/(?<=^|[\s[])--[a-z][\w-]*/g) ?? []

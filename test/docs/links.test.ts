@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from '@jest/globals'
-import { linesOutsideCode, type Page, pages } from '../project/tidy/prose.js'
+import { linesOutsideCode, type Page, pages } from './pages.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
