@@ -256,8 +256,10 @@ try {
   const tarball = await pack()
   const inTurn = async (checks) => {
     for (const [sentence, check] of Object.entries(checks)) {
+      const began = Date.now()
       const { leftOut } = (await check(tarball)) ?? {}
-      console.log(leftOut === undefined ? `✓ ${sentence}` : `– ${sentence}: ${leftOut}`)
+      const seconds = Math.round((Date.now() - began) / 1_000)
+      console.log(leftOut === undefined ? `✓ ${sentence} (${seconds} s)` : `– ${sentence}: ${leftOut}`)
     }
   }
   await inTurn(installing)

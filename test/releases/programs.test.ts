@@ -48,8 +48,8 @@ import {
   type Tick,
 } from 'rxraft/store'
 import type { ServeStoreOptions } from 'rxraft/ws'
-import { listen } from '../../api/rest/httpCluster.js'
-import { counter, storeCluster } from '../../store/cluster.js'
+import { listen } from '../api/rest/httpCluster.js'
+import { counter, storeCluster } from '../store/cluster.js'
 import { surprisesIn } from './differences.js'
 
 /* Programs as they were written for a release, with its names, entries and shapes. They are never changed. */
