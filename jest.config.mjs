@@ -46,6 +46,9 @@ const computing = listed('computing')
 
 const quickReal = quick.filter((path) => !computing.includes(path))
 
+/** The files that only the release check runs. */
+const long = listed('release')
+
 const project = (displayName, testMatch, without, testEnvironment = unit.testEnvironment) => ({
   ...unit,
   displayName,
@@ -57,20 +60,32 @@ const project = (displayName, testMatch, without, testEnvironment = unit.testEnv
 const checked = '<rootDir>/tools/computingEnvironment.js'
 
 /** Each of these files keeps several cores busy for minutes, and would starve the processes of the others. */
-const loads = ['cluster', 'heap', 'incident', 'sim', 'ticketsDeployed', 'underLoad'].map((name) => `<rootDir>/test/e2e/${name}.test.ts`)
+const loads = ['cluster', 'etcdUnderLoad', 'heap', 'incident', 'sim', 'ticketsDeployed', 'underLoad'].map(
+  (name) => `<rootDir>/test/e2e/${name}.test.ts`,
+)
 
 /** Jest runs a project's global setup only when it runs one of its tests. */
 const built = { ...shared, globalSetup: '<rootDir>/tools/buildOnce.js' }
+
+/** Two projects for one kind of test: `NAME` for the gate, and `long-NAME` for the release check. */
+const split = (whole, isOfKind) => [
+  { ...whole, testPathIgnorePatterns: [...whole.testPathIgnorePatterns, ...long] },
+  { ...whole, displayName: `long-${whole.displayName}`, testMatch: long.filter(isOfKind) },
+]
+const hasProcesses = (path) => path.includes('/e2e/')
 
 export default {
   // Each project has the name of its phase in `.ci/run`. The quick tests take two, because they have two environments.
   projects: [
     project('quick', quick, quickReal, checked),
     project('quick', quick, computing),
-    project('computing', computing, quick, checked),
-    project('waiting', unit.testMatch, [...computing, ...quick]),
-    { ...built, displayName: 'loads', testMatch: loads },
-    { ...built, displayName: 'processes', testMatch: ['<rootDir>/test/e2e/**/*.test.ts'], testPathIgnorePatterns: loads },
+    ...split(project('computing', computing, quick, checked), (path) => computing.includes(path)),
+    ...split(project('waiting', unit.testMatch, [...computing, ...quick]), (path) => !hasProcesses(path)),
+    ...split({ ...built, displayName: 'loads', testMatch: loads, testPathIgnorePatterns: [] }, (path) => loads.includes(path)),
+    ...split(
+      { ...built, displayName: 'processes', testMatch: ['<rootDir>/test/e2e/**/*.test.ts'], testPathIgnorePatterns: loads },
+      hasProcesses,
+    ),
   ],
   // One more than there are cores: many tests wait for processes, disks and clocks.
   maxWorkers: Math.min(availableParallelism() + 1, 8),

@@ -1,11 +1,19 @@
-# What `.ci/run` and `.ci/release` share: a scratch folder, Node 24, and ways to get programs and to run steps.
+# What `.ci/run` and `.ci/release` share: a scratch folder, Node 24, and ways to get programs and to run phases.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 scratch=$(mktemp -d)
 
-# A script may define `report` anew. It is called last, with the exit status.
-report() { :; }
+# The last words of a run, with its exit status: the times of its test files and phases, and the numbers of its tests.
+report() {
+  [ -f "$scratch/phases" ] || return 0
+  node tools/testSummary.js "$1" "$scratch"/tests-*.json > "$scratch/summary"
+  sed '$d' "$scratch/summary"
+  echo "The phases:"
+  cat "$scratch/phases"
+  echo "In all: $SECONDS s"
+  tail -n 1 "$scratch/summary"
+}
 finish() {
   local status=$?
   [ -z "$(jobs -pr)" ] || kill $(jobs -pr) || true
@@ -25,6 +33,18 @@ both() {
   wait "$second" || status=$?
   cat "$scratch/$2"
   return "$status"
+}
+
+# Real clocks have real timeouts, so nothing may take a core from the first row of steps. But those steps often wait.
+# Linux gives the second row only that idle time, so it must have no short time limit, and must change no file that
+# tests read. Without an idle priority, the second row runs first.
+with_idle_time() {
+  idle_row=$2
+  if chrt --idle 0 true 2> /dev/null; then both "$1" in_idle_time; else "$2"; "$1"; fi
+}
+in_idle_time() {
+  chrt --idle --pid 0 "$BASHPID"
+  "$idle_row"
 }
 
 # A time limit ends a hang, so it is at least twice the usual time. A failed test may leave something that never ends.
@@ -55,4 +75,47 @@ use_node_24() {
   [ "$(node -p 'parseInt(process.versions.node)')" = 24 ] && return
   from_conda node24 nodejs=24
   PATH=$scratch/node24/bin:$PATH
+}
+
+install_test_programs() {
+  from_debian curl curl
+  command -v rclone > /dev/null || keep_rclone
+}
+
+# The tests of the archive start `rclone serve s3`, which Debian's version lacks. Later runs find it.
+keep_rclone() {
+  from_conda rclone rclone
+  mkdir -p "$kept"
+  cp "$scratch/rclone/bin/rclone" "$kept/rclone.$$"
+  mv "$kept/rclone.$$" "$kept/rclone"
+}
+
+run_tests() { within "$1" npm run "$2" -- --json --outputFile="$(mktemp -u "$scratch/tests-XXXXXX").json" "${@:3}"; }
+
+# Runs phases one after another, also after one has failed. Each is a job, because `set -e` has no effect before `||`.
+run_phases() {
+  local phase began result
+  for phase in "$@"; do
+    began=$SECONDS
+    result=passed
+    "phase_$phase" &
+    wait $! || result=FAILED
+    printf 'Phase %-10s %s in %4d s\n' "$phase" "$result" "$((SECONDS - began))" | tee -a "$scratch/phases"
+  done
+}
+stop_if_failed() { if grep -q FAILED "$scratch/phases"; then exit 1; fi; }
+
+# Checks that its arguments are among the script's `phases`, and prepares them.
+begin() {
+  local phase
+  for phase in "$@"; do
+    declare -F "phase_$phase" > /dev/null || { echo "\"$phase\" is not a phase. Choose from: ${phases[*]}" >&2 && exit 2; }
+  done
+  touch "$scratch/phases"
+  use_node_24
+  cores=$(count_cores)
+  kept=${XDG_CACHE_HOME:-${HOME:-$scratch}/.cache}/rxraft
+  PATH=$PATH:$kept
+  # The tests start the same programs many times.
+  export NODE_COMPILE_CACHE=$scratch/compiled
 }

@@ -3,6 +3,7 @@
  * modules, as CommonJS, from TypeScript, bundled for a browser and in one, and as a command. It needs a build;
  * test/harnesses/package holds the programs. Its arguments are paths of `node`, `bun` or `deno`, which run the README too.
  * `--only declarations` runs the checks that need no clock, and `--only programs` runs the others.
+ * `--quick` leaves out the slow checks, as the gate does.
  */
 import { execFile } from 'node:child_process'
 import { copyFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -20,12 +21,15 @@ import { changedOverloads, unexportable, unhelpfulErrors } from './userTypes.js'
 import { checkStarter } from './starter.js'
 import { typeMatrix } from './typeMatrix.js'
 
-const { values, positionals } = parseArgs({ options: { only: { type: 'string' } }, allowPositionals: true })
+const { values, positionals } = parseArgs({ options: { only: { type: 'string' }, quick: { type: 'boolean' } }, allowPositionals: true })
 const [hasDeclarations, hasPrograms] = ['declarations', 'programs'].map((part) => part === (values.only ?? part))
 if (!hasDeclarations && !hasPrograms) throw new Error('--only takes `declarations` or `programs`.')
 
 /** The gate checks the declarations in idle time, where a command can wait for minutes. It limits that phase as a whole. */
 const limit = (timeout) => (hasPrograms ? { timeout } : {})
+
+/** Checks that only the release check runs. */
+const slow = (checks) => (values.quick ? {} : checks)
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const consumer = mkdtempSync(join(tmpdir(), 'rxraft-package-'))
@@ -142,7 +146,9 @@ const installing = {
 
 const compiling = {
   'publint finds nothing': (tarball) => tool('publint', '--strict', tarball),
-  'attw resolves the types of every entry': (tarball) => tool('attw', tarball, '--exclude-entrypoints', 'internal/lmdb'),
+  ...slow({
+    'attw resolves the types of every entry': (tarball) => tool('attw', tarball, '--exclude-entrypoints', 'internal/lmdb'),
+  }),
   'TypeScript knows it in Node': async () => {
     for (const extension of ['mts', 'cts']) copyFileSync(join(consumer, 'typed.ts'), join(consumer, `typed.${extension}`))
     const files = Object.keys(entries).flatMap((entry) => [writeTypes(entry, 'mts'), writeTypes(entry, 'cts')])
@@ -152,9 +158,11 @@ const compiling = {
     const files = ['index', 'core', 'kv', 'testing', 'lab', 'sinks'].map((entry) => writeTypes(entry, 'ts'))
     await typeCheck(['typed.ts', ...files], { module: 'esnext', moduleResolution: 'bundler', lib: ['ES2023', 'DOM'], types: [] })
   },
-  'TypeScript 5.4, 5.9 and 7 know it, with and without the types of a browser and of Node': async () => {
-    for (const { files, options, compiler } of typeMatrix(entries, write)) await typeCheck(files, options, compiler)
-  },
+  ...slow({
+    'TypeScript 5.4, 5.9 and 7 know it, with and without the types of a browser and of Node': async () => {
+      for (const { files, options, compiler } of typeMatrix(entries, write)) await typeCheck(files, options, compiler)
+    },
+  }),
 }
 
 const runIn = (runtime, file) => run(runtime, ...(basename(runtime) === 'deno' ? ['run', '--allow-all'] : []), file)
@@ -184,10 +192,12 @@ const using = {
     const printed = await run('bash', '-ec', seats.script)
     if (printed !== seats.prints) throw new Error(`The README says:\n${seats.prints}It is:\n${printed}`)
   },
-  'three processes of the tutorial count on through a kill, a wiped disk and a stop of all': async () => {
-    write('likes.mjs', likes)
-    await run('node', 'durable.mjs', String((await freeBase()) + 1))
-  },
+  ...slow({
+    'three processes of the tutorial count on through a kill, a wiped disk and a stop of all': async () => {
+      write('likes.mjs', likes)
+      await run('node', 'durable.mjs', String((await freeBase()) + 1))
+    },
+  }),
   'a store on disk works in each Node': async () => {
     for (const node of runtimes.filter((runtime) => basename(runtime) === 'node')) {
       const printed = await run(node, 'disk.mjs')
@@ -208,9 +218,11 @@ const using = {
     const printed = await run('bash', '-c', script)
     if (prints.some((said) => !printed.includes(said))) throw new Error(`The README says: ${prints.join(', ')}. It is:\n${printed}`)
   },
-  'its examples/tracker takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>
-    checkStarter('tracker', tarball, freeBase, Running),
-  'so does a copy of examples/tickets': (tarball) => checkStarter('tickets', tarball, freeBase, Running),
+  ...slow({
+    'its examples/tracker takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>
+      checkStarter('tracker', tarball, freeBase, Running),
+    'so does a copy of examples/tickets': (tarball) => checkStarter('tickets', tarball, freeBase, Running),
+  }),
   'it has each example that its manual names': () => refuseAny(missingExamples(packed)),
   'its links lead to files in it': () => refuseAny(brokenLinks(packed)),
   'its source maps name files in it': () => refuseAny(lostSources(packed)),
@@ -219,7 +231,7 @@ const using = {
     await bundle('browser.js')
     expectNames(await run('node', 'page.cjs'), onlyInNode)
   },
-  ...frameworks(root, consumer, run, freeBase),
+  ...slow(frameworks(root, consumer, run, freeBase)),
   'a browser’s bundle of rxraft/node fails, and names the module of Node': async () => {
     write('server.js', "export * from 'rxraft/node'\n")
     const failure = await failureOf(() => bundle('server.js'))
@@ -268,7 +280,7 @@ try {
   const failed = rows.filter(({ status }) => status === 'rejected')
   if (failed.length > 0) throw new Error(failed.map(({ reason }) => textOf(reason)).join('\n'))
   if (hasDeclarations) await inTurn(compilingHere)
-  if (hasPrograms) await inTurn(alone)
+  if (hasPrograms) await inTurn(slow(alone))
 } catch (error) {
   console.error(textOf(error))
   process.exitCode = 1

@@ -6,9 +6,15 @@ const slow = [
   'harnesses/mutations/mutations',
   'testing/app/simulateStore',
   'harnesses/lasting/lasting',
-  'shards/faults',
-  'testing/search/walkMistakes',
-  'raft/server/random',
+  'raft/storage/recoverCluster',
+  'raft/autopilot/autopilot',
+  'examples/ticketsSimulated',
+  'harnesses/mutations/patches',
+  'project/tidy',
+  'testing/search/search',
+  'lab/kv',
+  'e2e/ledger',
+  'e2e/divide',
 ].map((name) => join('test', `${name}.test.ts`))
 
 /** In a fresh clone, Jest starts the smallest files last. A slow one would then run alone, and leave the other cores idle. */

@@ -12,7 +12,7 @@ const budgetSeconds = 100
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-measure-'))
 const MEASURED = join(folder, 'files.jsonl')
 try {
-  const flags = ['--ignoreProjects', 'e2e', '--env=./tools/measuringEnvironment.js']
+  const flags = ['--env=./tools/measuringEnvironment.js', '--ignoreProjects', 'loads', 'long-loads', 'processes', 'long-processes']
   execFileSync('npm', ['run', 'jest', '--', ...flags], { stdio: 'inherit', env: { ...process.env, MEASURED } })
   const files = readFileSync(MEASURED, 'utf8')
     .trim()

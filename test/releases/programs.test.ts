@@ -50,7 +50,7 @@ import {
 import type { ServeStoreOptions } from 'rxraft/ws'
 import { listen } from '../api/rest/httpCluster.js'
 import { counter, storeCluster } from '../store/cluster.js'
-import { surprisesIn } from './differences.js'
+import { surprisesIn } from '../harnesses/formerPrograms/differences.js'
 
 /* Programs as they were written for a release, with its names, entries and shapes. They are never changed. */
 

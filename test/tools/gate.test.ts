@@ -36,21 +36,38 @@ it('a step that fails, or a run that leaves no result, counts as one failure', (
   expect(summary('124', run('a', 0, [1]), join(folder, 'missing')).at(-1)).toBe('5 passed, 1 failed')
 })
 
-describe('.ci/run', () => {
-  /** Runs the gate with stand-ins that print their calls. Those that contain `failing` fail. */
-  const gate = (failing: string, ...phases: ReadonlyArray<string>) => {
+/** Runs a script with stand-ins that print their calls. Those that contain `failing` fail. */
+const withStandIns =
+  (script: string) =>
+  (failing: string, ...phases: ReadonlyArray<string>) => {
     const bin = mkdtempSync(join(folder, 'bin-'))
     const standIn = `#!/bin/sh
       case "$1" in -p) echo 24; exit ;; tools/testSummary.js) exec "${process.execPath}" "$@" ;; esac
       echo "called $*"
       case "$*" in *"${failing}"*) exit 1 ;; esac`
-    for (const name of ['node', 'npm', 'chromium', 'chrt', 'curl', 'promtool', 'rclone'])
+    for (const name of [
+      'node',
+      'npm',
+      'chromium',
+      'chrt',
+      'curl',
+      'promtool',
+      'rclone',
+      'micromamba',
+      'etcd',
+      'etcdctl',
+      'firefox-esr',
+      'wine',
+    ])
       writeFileSync(join(bin, name), standIn, { mode: 0o755 })
-    const env = { PATH: `${bin}:${process.env['PATH']}` }
-    const { status, stdout, stderr } = spawnSync('bash', ['.ci/run', ...phases], { encoding: 'utf8', env })
+    const env = { PATH: `${bin}:${process.env['PATH']}`, SINCE: 'abc' }
+    const { status, stdout, stderr } = spawnSync('bash', [script, ...phases], { encoding: 'utf8', env })
     const results = [...stdout.matchAll(/^Phase (\w+) +(\w+) in +\d+ s$/gm)].map(([, phase, result]) => [phase!, result] as const)
     return { status, stdout, stderr, results: Object.fromEntries(results) }
   }
+
+describe('.ci/run', () => {
+  const gate = withStandIns('.ci/run')
 
   it('runs the same phases as the workflow, and the commands of the README', () => {
     const workflow = readFileSync('.github/workflows/gate.yml', 'utf8')
@@ -69,13 +86,30 @@ describe('.ci/run', () => {
     expect(gate('--idle')).toMatchObject({ status: 0, results: gate('nothing').results })
   })
 
-  it('runs only the given phases, and fails one whose first step fails', () => {
-    const { status, results } = gate('--seeds 12', 'simulation', 'types')
+  it('runs only the given phases', () => {
+    const { status, results } = gate('--twice', 'simulation', 'types')
     expect([status, results]).toEqual([1, { simulation: 'FAILED', types: 'passed' }])
   })
 
   it('names the phases after a typo', () => {
     expect(gate('nothing', 'lnit')).toMatchObject({ status: 2, stderr: expect.stringContaining('install lint types') })
+  })
+})
+
+describe('.ci/release', () => {
+  const release = withStandIns('.ci/release')
+
+  it('runs each of its parts, and the manual names them all', () => {
+    const parts = [...readFileSync('.ci/release', 'utf8').matchAll(/^phase_(\w+)\(\)/gm)].map(([, name]) => name!)
+    const { status, results } = release('nothing')
+    expect([status, Object.keys(results).sort()]).toEqual([0, parts.toSorted()])
+    expect(parts.filter((part) => !readFileSync('docs/inside/release.md', 'utf8').includes(`| \`${part}\` |`))).toEqual([])
+  })
+
+  it('runs only the given parts, and fails one whose first step fails', () => {
+    const { status, results, stdout } = release('--seeds 12', 'simulation', 'mistakes')
+    expect([status, results]).toEqual([1, { simulation: 'FAILED', mistakes: 'passed' }])
+    expect(stdout).toContain('--since abc')
   })
 })
 

@@ -1,10 +1,15 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { dirname, relative } from 'node:path'
 import { expect, it } from '@jest/globals'
 
-it.each(['test/quick.txt', 'test/computing.txt'])('every file of %s exists, since jest would skip a missing one without a word', (list) => {
-  const listed = readFileSync(list, 'utf8').trim().split(/\s+/)
-  expect(listed.filter((path) => !existsSync(path))).toEqual([])
-})
+it.each(['test/quick.txt', 'test/computing.txt', 'test/release.txt'])(
+  'every file of %s exists, since jest would skip a missing one without a word',
+  (list) => {
+    const listed = readFileSync(list, 'utf8').trim().split(/\s+/)
+    expect(listed.filter((path) => !existsSync(path))).toEqual([])
+  },
+)
 
 const quick = readFileSync('test/quick.txt', 'utf8').trim().split(/\s+/)
 
@@ -22,4 +27,23 @@ it.each([
 
 it('npm test has at most 80 files, because each loads its modules anew', () => {
   expect(quick.length).toBeLessThanOrEqual(80)
+})
+
+const testFiles = ['test', 'marbles']
+  .flatMap((top) => readdirSync(top, { recursive: true, encoding: 'utf8' }).map((name) => `${top}/${name.replaceAll('\\', '/')}`))
+  .filter((path) => /\.test\.tsx?$/.test(path))
+
+it('each test file runs in the gate or in the release check', () => {
+  const scripts = ['.ci/run', '.ci/release'].map((path) => readFileSync(path, 'utf8')).join('\n')
+  // The gate runs `quick` through `npm test`. A run that names files does not count for its project.
+  const projects = ['quick', ...[...scripts.matchAll(/--maxWorkers=.* --selectProjects ([\w-]+)/g)].map(([, name]) => name!)]
+  const jest = ['node_modules/jest/bin/jest.js', '--listTests', '--json', '--selectProjects', ...projects]
+  const listed = JSON.parse(execFileSync(process.execPath, jest, { encoding: 'utf8', stdio: 'pipe' })) as ReadonlyArray<string>
+  expect(listed.map((path) => relative('.', path).replaceAll('\\', '/')).sort()).toEqual(testFiles.toSorted())
+})
+
+it('each folder of tests has the name of the folder that it tests', () => {
+  const mirrored = testFiles.filter((path) => !/^marbles|^test\/(e2e|harnesses|project|releases)\//.test(path))
+  const folders = new Set(mirrored.map((path) => dirname(path).slice('test/'.length)))
+  expect([...folders].filter((folder) => !['src', 'streams', '.'].some((top) => existsSync(`${top}/${folder}`)))).toEqual([])
 })

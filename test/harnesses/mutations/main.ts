@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { amount, count, tool } from '../../../bench/tool.js'
+import { changedSince } from './changedSince.js'
 import { mutationsIn } from './mutation.js'
 import { isGood, runAll } from './runAll.js'
 
@@ -17,24 +18,30 @@ const program = tool('mutations', 'Puts known mistakes back, one by one, and rep
   .option('--seeds <N>', 'the most histories of each scenario', count, 20_000)
   .option('--jobs <N>', 'the mistakes that run at a time; each needs a core', count, 1)
   .option('--quick', 'end each mistake at its first find, and run only as many histories without one', false)
+  .option('--since <COMMIT>', 'only mistakes that are new since that commit, or that patch a file which has changed since')
   .option('--list', 'only list the mistakes, with their origins and the scenarios in which they show')
   .option('--json', 'the report as one line of JSON, last, on stdout; everything else on stderr')
   .parse()
-const { seconds, seeds, jobs, quick, list, json } = program.opts<{
+const { seconds, seeds, jobs, quick, since, list, json } = program.opts<{
   jobs: number
   seconds: number
   seeds: number
   quick: boolean
+  since?: string
   list?: true
   json?: true
 }>()
 const positionals = program.args
 const root = process.cwd()
-const chosen = [...mutationsIn(join(root, 'test/harnesses/mutations'))].filter(
-  ([name]) => positionals.length === 0 || positionals.some((part) => name.includes(part)),
-)
+const folder = 'test/harnesses/mutations'
+const changed = since === undefined ? null : changedSince(root, since)
+const chosen = [...mutationsIn(join(root, folder))]
+  .filter(([name]) => positionals.length === 0 || positionals.some((part) => name.includes(part)))
+  .filter(([name, { patch }]) => changed === null || changed.has(`${folder}/${name}.json`) || patch.some(({ file }) => changed.has(file)))
 if (list === true) {
   for (const [file, { name, source, scenarios }] of chosen) console.log(`${file}: ${name} (${source}). Shows in: ${scenarios.join(', ')}`)
+} else if (since !== undefined && chosen.length === 0 && positionals.length === 0) {
+  console.error(`No known mistake concerns a file that has changed since ${since}.`)
 } else {
   const limits = { root, seconds, seeds, quick, timeoutMs: Math.max(150_000, 4_000 * seconds) }
   const report = await runAll(new Map(chosen), limits, (line) => console.error(line), jobs)
