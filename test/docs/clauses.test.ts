@@ -9,7 +9,7 @@ const rows = page.split('\n').filter((line) => line.startsWith('| '))
 
 /** The page shortens the names of rules and of their tests. */
 const pathOf = (name: string): string =>
-  name.startsWith('rules/') ? `src/raft/${name}` : /^(section|thesis)-/.test(name) ? `test/raft/${name}.test.ts` : name
+  name.startsWith('rules/') ? `src/raft/${name}` : /^(section|thesis)-/.test(name) ? `test/raft/rules/${name}.test.ts` : name
 
 const named = rows.flatMap((row) =>
   [...row.matchAll(/`((?:[\w.-]+\/[\w./-]*)|(?:(?:section|thesis)-[\w.-]+))`/g)].map(([, name = '']) => pathOf(name)),
