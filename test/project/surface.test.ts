@@ -18,7 +18,7 @@ const entries = ['index', 'core', 'kv', 'node', 'testing', 'lab', 'sinks', 'etcd
 const fileOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url))
 const linesOf = (relative: string): ReadonlyArray<string> => readFileSync(fileOf(relative), 'utf8').trimEnd().split('\n')
 
-const api = apiOf(fileOf('..'))
+const api = apiOf(fileOf('../..'))
 
 /** The types that an entry exports, those of a namespace by their path: `type kv.Store`. */
 const typesOf = (entry: string): ReadonlyArray<string> =>

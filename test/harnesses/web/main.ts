@@ -79,4 +79,5 @@ await browser.close()
 rmSync(folder, { recursive: true })
 console.error(`${count} checks, ${failed} failed`)
 if (json === true) console.log(JSON.stringify({ checks: count, failed }))
-process.exitCode = failed === 0 ? 0 : 1
+// A part that names no check must not pass as a success.
+process.exitCode = failed === 0 && (count > 0 || draws || speed) ? 0 : 1

@@ -3,7 +3,9 @@ import { createClient, createKvServer, memoryTransport } from 'rxraft/kv'
 
 const cluster = ['n1', 'n2', 'n3']
 const network = memoryNetwork()
-const servers = cluster.map((id) => createKvServer({ id, network: network.join(id), storage: memoryStorage(cluster) }))
+const servers = cluster.map((id) =>
+  createKvServer({ id, network: network.join(id), storage: memoryStorage(cluster) }),
+)
 for (const server of servers) server.start()
 
 const client = createClient({ transport: memoryTransport(servers), endpoints: cluster })

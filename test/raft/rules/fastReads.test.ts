@@ -31,7 +31,7 @@ import {
   send,
 } from '../servers.js'
 
-/* test/harnesses/mutations/scenarios/fastReadScenes.ts has the scenes of a whole cluster in which a read could be stale. */
+/* test/harnesses/mutations/scenarios/fastReadScenes.ts has the scenes of a cluster in which a read could be stale. */
 
 const settings = { fastReads: true, tolerateSlowness: true, leaderNoop: true, oneWayCommits: true }
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1)

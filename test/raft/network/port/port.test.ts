@@ -9,7 +9,7 @@ import { numbered } from '../../../../streams/testing/conformance/everyMessage.j
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'
 import { encodeMessage } from '../../../../streams/raft/wire/message.js'
 
-/* What test/testing/conformance does not say of the network over ports: its bounds, and ends that do not fit together. */
+/* What the conformance suite does not say of the network over ports: its bounds, and ends that do not fit together. */
 
 type Listener = (event: object) => void
 
