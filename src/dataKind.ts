@@ -4,7 +4,7 @@ import * as Kind from './raft/annotatedKinds.js'
 
 /*
  * The data of a server says by its first bytes what has written it. So no marker is needed, which the directories and
- * backups of former releases would lack. The signatures below are those of all releases (docs/inside/formats.md).
+ * backups of former releases would lack. These signatures must fit every release (docs/inside/formats.md).
  */
 
 /** `Durable` is a state machine that keeps its state in its own files, and `Plain` is any other one of a user. */

@@ -1,8 +1,8 @@
 import type { Code } from './code.js'
 
 /**
- * What a reducer has written to its command. Each changed field of the top level is there as a whole, so the edit also
- * fits at a server whose codec decodes other fields, as during a deployment.
+ * An edit holds the top-level fields that a reducer has changed in its command. Each field is there as a whole. So the
+ * edit also fits at a server whose codec decodes other fields, as during a deployment.
  */
 export interface Edit {
   readonly set: Readonly<Record<string, unknown>>
@@ -11,7 +11,8 @@ export interface Edit {
 
 /** A reducer can write only to an object, so both commands are objects. */
 export const editOf = ({ compare }: Pick<Code, 'compare'>, before: unknown, after: unknown): Edit => {
-  const [proposed, reduced] = [before as Edit['set'], after as Edit['set']]
+  const proposed = before as Edit['set']
+  const reduced = after as Edit['set']
   const changed = Object.entries(reduced).filter(([field, value]) => compare(proposed[field], value) !== 'identical')
   const deleted = Object.keys(proposed).filter((field) => !Object.hasOwn(reduced, field))
   return { set: Object.fromEntries(changed), ...(deleted.length > 0 && { deleted }) }

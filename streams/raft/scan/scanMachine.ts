@@ -50,7 +50,7 @@ type IfRedux<P, T, Seed> = unknown extends T ? never : undefined extends Seed ? 
 /** The state of such a reducer. `combineReducers` also takes a partial state, but never returns one. */
 type ReduxState<P, T, Seed> = Exclude<[T | Seed] extends [Extract<P, T>] ? Extract<P, T> : P, undefined>
 
-/** Without type arguments, `Parameters` gives those of a state that begins as null. */
+/** Without type arguments, `Parameters` describes a reducer whose seed is null. */
 type NullIfUnknown<S> = unknown extends S ? null : unknown
 
 /** The result of a reducer that returns `T`: its answer, or `R` where it gives none. */

@@ -12,7 +12,7 @@ export interface DataOwner {
   readonly kind: DataKind
   /** True for a command that a server of this kind has probably written. */
   readonly isOwn: (command: Uint8Array) => boolean
-  /** True if it can take over the data of that other kind, as a scan does with that of a plain state machine. */
+  /** True if the server can continue the data of another kind. A scan can continue a plain state machine's data. */
   readonly takesOver: (other: DataKind, stateMachineVersion: number) => boolean
 }
 
@@ -32,7 +32,7 @@ export const refusingForeignData = <Opened extends OpenStorage>(
     ),
 })
 
-/** So many commands are looked at, at each end of the log. */
+/** The number of commands that are examined at each end of the log. */
 const sampleSize = 16
 
 /**

@@ -39,7 +39,7 @@ export interface Wiring extends SharedWiring {
   readonly linger?: Linger | undefined
   /** True while the leader may block for longer than an election timeout. */
   readonly isPatient?: () => boolean
-  /** Says which data the server refuses. `createRaft` gives that of a plain state machine. */
+  /** Says which data the server refuses. `createRaft` uses `plainOwner`. */
   readonly dataOwner?: DataOwner
   readonly scan?: ScanWiring
   readonly store?: {

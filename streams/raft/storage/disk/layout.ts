@@ -44,8 +44,8 @@ export const removedReplica = (directory: string, group: number, replica: number
   `${replicaDirectory(directory, group, replica)}.removed`
 
 /**
- * True for a name in a data directory that is no part of its server: that of a new disk, of files that were set aside,
- * or of the socket of a lock.
+ * True for a name in a data directory that does not belong to the server's data: the `lost+found` of a new disk, a
+ * folder of files that were set aside, or the socket of a lock.
  */
 export const isBesideData = (name: string): boolean => /^(lost\+found|(damaged|unfinished)-[\w-]+)$/.test(name) || isLockSocket(name)
 

@@ -51,7 +51,7 @@ export const parseHolder = (text: string): Holder | null => {
   return either.isRight(holder) && holder.right.pid > 0 && /^[0-9a-f]{16}$/.test(holder.right.token) ? holder.right : null
 }
 
-/** True if the holder is among the processes that this one can see. Those of another container are not. */
+/** True if this process can see the holder running. It cannot see the processes of another container. */
 export const runsHere = (holder: Holder): boolean => {
   if (differ(holder.boot, boot()) || differ(holder.namespace ?? null, ownNamespace().namespace ?? null)) return false
   const asked = attempt(() => kill(holder.pid, 0)) // Signal 0 only asks whether the process exists.

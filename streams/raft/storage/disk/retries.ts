@@ -5,7 +5,7 @@ import { isFull } from './errors.js'
 /** Ends the retries of an open disk: those that wait for space, and those that wait for a file descriptor. */
 export interface Retries {
   readonly stop: () => void
-  /** Stops them too. A write that is given up was not acknowledged, so it is no failure of a server that closes. */
+  /** Also stops the retries. Such a write was not acknowledged, so giving it up does not fail the closing server. */
   readonly givingUp: MonoTypeOperatorFunction<unknown>
 }
 
