@@ -8,7 +8,8 @@
 export { createRaft, type Raft } from './raft/server/createRaft.js'
 export { LogCompacted } from './raft/server/applyFrom.js'
 export type { Answering } from './raft/server/asks.js'
-export { type Change, ChangesError } from './raft/server/changes.js'
+export type { Change } from './raft/server/changes.js'
+export { ChangesError } from './raft/server/changesError.js'
 export { leaderAmong } from './raft/server/leaderAmong.js'
 export type { Durations } from './raft/server/durations.js'
 export type { Counts, FollowerMetrics, Metrics } from './raft/server/metrics.js'
@@ -22,7 +23,22 @@ export type { StopReason } from './raft/server/stopReason.js'
 export type { ScanMachine } from './raft/stateMachine/scanDefinition.js'
 export { scanMachine } from './raft/scan/scanMachine.js'
 export { ReducerError } from './raft/scan/scanProposal.js'
-export type { Declined, ScanCall, ScanChangesOptions, ScanFeed, ScanMembers, ScanRaft, Threw } from './raft/server/scanRaft.js'
+export { IdempotencyError } from './raft/scan/idempotencyError.js'
+export type {
+  AppliedEarlier,
+  Declined,
+  KeyedCall,
+  KeyRefused,
+  ScanCall,
+  ScanChangesOptions,
+  ScanFeed,
+  ScanMembers,
+  ScanOutcome,
+  ScanOutcomes,
+  ScanRaft,
+  ScanServer,
+  Threw,
+} from './raft/server/scanRaft.js'
 export { concatMapWithBackpressure } from './base/rx/concatMapWithBackpressure.js'
 export { whileLeading } from './raft/server/whileLeading.js'
 

@@ -25,8 +25,8 @@ const wrap = (content: Uint8Array, room = 0): Uint8Array => {
   return bytes
 }
 
-export const annotate = (kind: number, content: Uint8Array, annotation = noBytes): Uint8Array => {
-  const { length } = annotation
+/** An annotation with a greater `length` ends with room, which the caller fills. */
+export const annotate = (kind: number, content: Uint8Array, annotation = noBytes, length = annotation.length): Uint8Array => {
   const bytes = wrap(content, length)
   bytes.set([kind, length >>> 24, length >>> 16, length >>> 8, length], mark.length)
   bytes.set(annotation, headerBytes + content.length)

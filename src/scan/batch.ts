@@ -1,7 +1,8 @@
-import { annotate, contentIn, hasAnnotation, kindIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, hasAnnotation, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { RaftEvent } from '../raft/event.js'
 import type { Propose } from '../raft/messages.js'
+import { hasKey } from './keys/request.js'
 
 export type Proposed = Extract<RaftEvent, { readonly _tag: 'Proposed' }>
 export type Forwarded = Extract<RaftEvent, { readonly _tag: 'Received' }> & { readonly message: Propose }
@@ -12,6 +13,9 @@ export type Batch = Proposed | Forwarded
 /** The batch for entries that no client has proposed. Clients count their requests from 1. */
 export const upkeep: Proposed = { _tag: 'Proposed', request: 0, commands: [] }
 
+/** The batch for an entry that lets the time of the idempotency keys pass. */
+export const expiry: Proposed = { ...upkeep }
+
 export const commandsOf = (batch: Batch): ReadonlyArray<Uint8Array> => (batch._tag === 'Proposed' ? batch : batch.message).commands
 
 export const withCommands = (batch: Batch, commands: ReadonlyArray<Uint8Array>): Batch =>
@@ -19,20 +23,27 @@ export const withCommands = (batch: Batch, commands: ReadonlyArray<Uint8Array>):
 
 export const isResent = (batch: Batch): boolean => {
   const [first] = commandsOf(batch)
-  return first !== undefined && kindIn(first) === Kind.Resent
+  return first !== undefined && (kindIn(first) === Kind.Resent || kindIn(first) === Kind.KeyedResent)
 }
+
+/** The first command of a batch that goes to a second leader. */
+export const asResent = (command: Uint8Array): Uint8Array =>
+  hasKey(command) ? annotate(Kind.KeyedResent, contentIn(command), annotationIn(command)) : annotate(Kind.Resent, contentIn(command))
 
 /*
  * A follower of 0.7.0 or before ignores the `edit` of an entry, and would compute a wrong result. Only the proposer's
  * server needs that result. So a later follower gives the first command of its batch an annotation, which no codec
- * ever sees. It travels with the batch, and so it cannot outlive a rollback of that follower.
+ * ever sees. It travels with the batch, and so it cannot outlive a rollback of that follower. A command with an
+ * idempotency key has an annotation already.
  */
 
 const emptyJson = /* @__PURE__ */ Uint8Array.of(0x7b, 0x7d)
 
 export const acceptingEdits = <B extends Pick<Proposed, 'commands'>>(batch: B): B => ({
   ...batch,
-  commands: batch.commands.map((command, i) => (i === 0 ? annotate(kindIn(command), contentIn(command), emptyJson) : command)),
+  commands: batch.commands.map((command, i) =>
+    i === 0 && !hasKey(command) ? annotate(kindIn(command), contentIn(command), emptyJson) : command,
+  ),
 })
 
 /** True if the server that waits for the results of this batch reads the `edit` of an entry. */

@@ -4,13 +4,13 @@ import { annotate, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
 import { isRecord } from '../store/values/state.js'
-import { type Annotation, writeJson } from './annotation.js'
+import { type Annotation, type KeyChange, type Verdict, writeJson } from './annotation.js'
 import { type Code, InvalidState } from './code.js'
 import type { CodecFit } from './codecFit.js'
 import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
 import type { Followed } from './follow.js'
 import { isOversized } from './oversized.js'
-import { dataOf, noPieces, type Replica, storedOf, verdictOf } from './replica.js'
+import { dataOf, noPieces, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
 import { logResult } from './result.js'
 import { gapsInPlace } from './sharing.js'
 
@@ -33,11 +33,13 @@ export interface Offered {
   /** It goes into the annotation. */
   readonly re: number | undefined
   readonly acceptsEdit: boolean
+  /** It is there if the command has an idempotency key. */
+  readonly keys?: KeyChange | undefined
 }
 
 /** Reduces a command. Whatever the user's code throws becomes its outcome. */
 export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offered: Offered): Decided<S> => {
-  const { command, re, acceptsEdit } = offered
+  const { command, re, acceptsEdit, keys } = offered
   if (fit._tag === 'Erases' && fit.unstripped !== undefined) {
     // This run succeeds only if the command itself converts or deletes all that `encode` would strip.
     const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, offered)
@@ -50,24 +52,27 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     const decoded = code.decodeCommand(command)
     const { state, result, isAnswer } = code.reduce(previous, decoded, (returned) => keepLaterFields(code, tip, previous, returned))
     const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
-    const answer = { value: result }
-    const logged = isAnswer ? { answer } : logResult(code, { previous, state, command, reduced: decoded, result, acceptsEdit })
-    const annotation = writeJson({ ...change, ...logged, re })
+    const computed = { value: result }
+    const run = { previous, state, command, reduced: decoded, result, acceptsEdit, hasKey: keys !== undefined }
+    const logged = isAnswer ? { answer: computed } : logResult(code, run)
+    const annotation = writeJson({ ...change, ...logged, re, keys })
     warnOfLoss(code, fit)
     // The first change of a leader may rewrite the whole state for a good reason, such as a new encoding.
     if (tip.isOwn === true && isOversized(annotation.length, [previous], [state, logged.answer?.value ?? logged.edit]))
       code.warnOnce(oversizedChange(annotation.length), 'oversized')
-    return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { answer } }
+    return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { ...logged, keys }, computed }
   } catch (thrown) {
-    const verdict = verdictOf(code, thrown)
-    return {
-      entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })),
-      replica: { ...tip, pieces: noPieces, isAnnotated: true },
-      verdict,
-      thrown,
-    }
+    const verdict = { ...verdictOf(code, thrown), keys }
+    return { entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })), replica: unchanged(tip), verdict, thrown }
   }
 }
+
+/** The entry for a verdict that the table of idempotency keys has given. */
+export const decideByKeys = <S>(tip: Replica<S>, verdict: Verdict, re?: number): Decided<S> => ({
+  entry: annotate(Kind.Keys, noBytes, writeJson({ ...verdict, re })),
+  replica: unchanged(tip),
+  verdict,
+})
 
 /** The leader's whole state as an entry. Throws if the codec refuses the state. */
 export const decideWholeState = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>): Decided<S> => {

@@ -6,13 +6,17 @@ import { applyDelta } from '../store/values/delta.js'
 import { type Annotation, readAnnotation, type Verdict } from './annotation.js'
 import type { Code } from './code.js'
 import { compareSeed } from './fields.js'
-import { noPieces, readState, type Replica, storedOf, verdictOf } from './replica.js'
+import { hasKey } from './keys/request.js'
+import { noPieces, readState, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
 import { shareParts, sharePatch } from './sharing.js'
 
 /** A replica after an entry, and the outcome of that entry's command. */
 export interface Followed<S> {
   readonly replica: Replica<S>
+  /** The outcome as the log holds it, or would hold it. */
   readonly verdict: Verdict
+  /** The reducer's result, if the reducer ran at this server. */
+  readonly computed?: { readonly value: unknown }
   /** The reducer's error, if the reducer ran at this server. */
   readonly thrown?: unknown
 }
@@ -23,13 +27,15 @@ export interface Followed<S> {
  */
 export const follow = <S>(code: Code<S>, before: Replica<S>, entry: Uint8Array): Followed<S> => {
   if (lacksOutcome(entry)) return reduceHere(code, before, contentIn(entry))
+  // Only a leader without the `scanMachine` appends such a command as it came.
+  if (hasKey(entry)) return { replica: unchanged(before), verdict: { refused: 'NotInForce' } }
   const kind = kindIn(entry)
   const own = annotationIn(entry)
   if (kind === Kind.FirstPiece || kind === Kind.Piece)
     return { replica: { ...before, pieces: kind === Kind.Piece ? [...before.pieces, own] : [own], isAnnotated: true }, verdict: {} }
   // Each other entry drops the pieces, also those that a lost leader has left.
   const annotation = readAnnotation(own.length > 0 ? own : concatBytes(before.pieces))
-  const replica = kind === Kind.Failed ? { ...before, pieces: noPieces, isAnnotated: true } : applyChange(code, before, annotation)
+  const replica = kind === Kind.Failed || kind === Kind.Keys ? unchanged(before) : applyChange(code, before, annotation)
   return { replica, verdict: annotation }
 }
 
@@ -61,8 +67,9 @@ const reduceHere = <S>(code: Code<S>, before: Replica<S>, bytes: Uint8Array): Fo
   if (either.isLeft(before.value)) return { replica, verdict: {} }
   const command = code.decodeCommand(bytes)
   try {
-    const { state, result } = code.reduce(before.value.right, command)
-    return { replica: { ...replica, value: either.right(state) }, verdict: { answer: { value: result } } }
+    const { state, result, isAnswer } = code.reduce(before.value.right, command)
+    const computed = { value: result }
+    return { replica: { ...replica, value: either.right(state) }, verdict: isAnswer ? { answer: computed } : {}, computed }
   } catch (thrown) {
     return { replica, verdict: verdictOf(code, thrown), thrown }
   }

@@ -132,7 +132,7 @@ const takeEvent = (lead: Lead, event: LeadEvent, context: LeadContext): Step => 
 const deposed = ({ term, batches, phase }: Lead): LeadEffect => ({
   _tag: 'Deposed',
   term,
-  own: batches.find((batch): batch is Proposed => batch._tag === 'Proposed' && batch !== upkeep),
+  own: batches.find((batch): batch is Proposed => batch._tag === 'Proposed' && batch.request !== upkeep.request),
   hasBlocked: phase._tag === 'Blocked' || phase._tag === 'Confirming',
 })
 

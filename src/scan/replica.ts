@@ -42,6 +42,9 @@ export const firstReplica = <S>({ seed }: Code<S>): Replica<S> => ({
   isAnnotated: false,
 })
 
+/** The replica after an entry that leaves the state alone. */
+export const unchanged = <S>(replica: Replica<S>): Replica<S> => ({ ...replica, pieces: noPieces, isAnnotated: true })
+
 export const storedOf = <S>({ isJson, encode }: Code<S>, state: S): unknown => (isJson ? state : encode(state))
 
 const bytesOf = (stored: unknown): Uint8Array => (isBytes(stored) ? stored : encodeUtf8(JSON.stringify(stored)))

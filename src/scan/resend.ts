@@ -1,5 +1,5 @@
 import { absurd } from '../absurd.js'
-import { annotate, annotationIn, contentIn, hasCommand, lacksOutcome } from '../raft/annotated.js'
+import { annotationIn, contentIn, hasCommand, kindIn, lacksOutcome } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
@@ -7,7 +7,8 @@ import type { Propose, ProposeReply } from '../raft/messages.js'
 import { leaderOf, type Server } from '../raft/state/server.js'
 import type { Transition } from '../transition.js'
 import { readAnnotation } from './annotation.js'
-import { isResent, type Proposed } from './batch.js'
+import { asResent, isResent, type Proposed } from './batch.js'
+import { hasKey } from './keys/request.js'
 import { areEqual } from './replica.js'
 
 /*
@@ -108,7 +109,7 @@ const awaited = (sent: Sent, context: ResendContext): Resend => {
 type Returned = Extract<Resend, { readonly _tag: 'Returned' }>
 
 const returned = (batch: Proposed, context: ResendContext): Returned => {
-  const commands = batch.commands.map((command, i) => (i === 0 ? annotate(Kind.Resent, contentIn(command)) : command))
+  const commands = batch.commands.map((command, i) => (i === 0 ? asResent(command) : command))
   return { _tag: 'Returned', batch: { ...batch, commands, isResent: true }, until: afterElection(context) }
 }
 
@@ -148,9 +149,13 @@ const mayBeIn = (log: Server['log'], sent: Sent): boolean => {
 
 /** An entry without an annotation of its own does not say which message has brought it, so any equal one counts. */
 const mayBegin = ({ batch, seq }: Sent, entry: Uint8Array): boolean => {
-  if (!hasCommand(entry) || !areEqual(contentIn(entry), contentIn(batch.commands[0]!))) return false
-  return lacksOutcome(entry) || annotationIn(entry).length === 0 || readAnnotation(annotationIn(entry)).re === seq
+  if (!mayStandFor(entry, batch.commands[0]!)) return false
+  return lacksOutcome(entry) || hasKey(entry) || annotationIn(entry).length === 0 || readAnnotation(annotationIn(entry)).re === seq
 }
+
+/** The entry for a repeat lacks its command. If it were overlooked, the commands behind it would be sent twice. */
+const mayStandFor = (entry: Uint8Array, command: Uint8Array): boolean =>
+  kindIn(entry) === Kind.Keys ? hasKey(command) : (hasCommand(entry) || hasKey(entry)) && areEqual(contentIn(entry), contentIn(command))
 
 const send = (state: Returned, { server, now }: ResendContext): Step =>
   leaderOf(server) === null && now < state.until ? [state, []] : [noResend, [state.batch]]

@@ -2,7 +2,8 @@ import { either } from 'fp-ts'
 import { readJson, type Verdict, writeJson } from './annotation.js'
 import type { Code } from './code.js'
 import { type Edit, editedCommand, editOf } from './edit.js'
-import { isShortJson } from './shortJson.js'
+import { maxAnswerBytes } from './keys/table.js'
+import { isShortJson, mayFitAsJson } from './shortJson.js'
 
 /*
  * The value that the option `result` selects may be as large as the state. So only a short one goes into the log, and
@@ -19,6 +20,8 @@ interface Run<S> {
   readonly reduced: unknown
   readonly result: unknown
   readonly acceptsEdit: boolean
+  /** True if the command has an idempotency key. A repeat can get only a result that the log holds. */
+  readonly hasKey: boolean
 }
 
 /** The least that an entry needs, so that the proposer's server gets the leader's result. */
@@ -26,7 +29,7 @@ export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer'
   const { result: select, compare } = code
   const { previous, state, command, reduced, result: value } = run
   if (select === undefined) return {}
-  if (isShortJson(value)) return { answer: { value } }
+  if (isShortJson(value) || (run.hasKey && mayFitAsJson(value, maxAnswerBytes))) return { answer: { value } }
   const proposed = code.decodeCommand(command)
   if (compare(reduced, proposed) !== 'different') return {}
 

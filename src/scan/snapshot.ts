@@ -1,12 +1,16 @@
 import { either } from 'fp-ts'
 import { parseJson } from '../escapedKeys.js'
 import { decodeUtf8 } from '../platform.js'
-import { annotate, annotationIn, contentIn, escapeMark, kindIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, escapeMark, kindIn, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
+import type { TimeSliced } from '../service/timeSlices.js'
+import { lineFeed } from '../store/rows/byteLines.js'
 import { isBytes } from '../store/values/plain.js'
 import { readJson, writeJson } from './annotation.js'
 import type { Code } from './code.js'
 import { compareSeed, type SeedHistory } from './fields.js'
+import { type Outline, outlineOf, readTable, writeLines } from './keys/stored.js'
+import { bytesOf, type KeyTable, noKeys } from './keys/table.js'
 import { dataOf, firstReplica, readState, type Replica, withNewFields } from './replica.js'
 
 /** The annotation of a snapshot, which stands beside the state. */
@@ -14,22 +18,40 @@ interface SnapshotAnnotation extends Pick<Replica, 'origin' | 'pieces' | 'delete
   readonly seeds: SeedHistory | null
   /** True if the deltas apply to the state as a JSON value, and not to its bytes. */
   readonly isJson: boolean
+  /** The lines of the idempotency keys follow this JSON after a line feed, so that readers need not parse them. */
+  readonly keys?: Outline
 }
 
-/** Null if only this server's reducer could have computed the state, and its codec has prevented that. */
-export const snapshotOf = <S>(code: Code<S>, replica: Replica<S>): Uint8Array | null => {
-  const { origin, stored, value, fields, deleted, pieces, isAnnotated } = replica
-  if (stored === undefined && either.isLeft(value)) return null
+/** False if only this server's reducer could have computed the state, and its codec has prevented that. */
+export const canSnapshot = ({ stored, value }: Replica): boolean => stored !== undefined || either.isRight(value)
+
+/** A snapshot without idempotency keys. */
+export const snapshotOf = <S>(code: Code<S>, replica: Replica<S>): Uint8Array => {
   const data = dataOf(code, replica)
-  if (!isAnnotated) return escapeMark(data)
-  const annotation: SnapshotAnnotation = {
-    origin,
-    pieces,
-    deleted,
-    seeds: fields.history,
-    isJson: stored !== undefined && !isBytes(stored),
-  }
-  return annotate(Kind.Snapshot, data, writeJson(annotation))
+  return replica.isAnnotated ? annotate(Kind.Snapshot, data, writeJson(describe(replica))) : escapeMark(data)
+}
+
+/** A snapshot with idempotency keys, which may be far larger than the state. */
+export function* snapshotWithKeys<S>(code: Code<S>, replica: Replica<S>, keys: KeyTable): TimeSliced<Uint8Array> {
+  const json = writeJson({ ...describe(replica), keys: outlineOf(keys) })
+  const room = 1 + bytesOf(keys)
+  const snapshot = annotate(Kind.Snapshot, dataOf(code, replica), json, json.length + room)
+  snapshot[snapshot.length - room] = lineFeed
+  yield* writeLines(keys, partsOf(snapshot).lines)
+  return snapshot
+}
+
+const describe = ({ origin, stored, fields, deleted, pieces }: Replica): SnapshotAnnotation => ({
+  origin,
+  pieces,
+  deleted,
+  seeds: fields.history,
+  isJson: stored !== undefined && !isBytes(stored),
+})
+
+export const restoreKeys = (snapshot: Uint8Array): KeyTable => {
+  const { keys } = kindIn(snapshot) === Kind.Snapshot ? annotationOf(snapshot) : {}
+  return keys === undefined ? noKeys : readTable(keys, partsOf(snapshot).lines)
 }
 
 export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<S> => {
@@ -57,4 +79,10 @@ export const stateIn = <S>(code: Code<S>, snapshot: Uint8Array): Uint8Array => {
   return origin === 'Seed' ? code.encode(code.seed) : withNewFields(code, contentIn(snapshot), compareSeed(code.seed, seeds))
 }
 
-const annotationOf = (snapshot: Uint8Array): SnapshotAnnotation => readJson(annotationIn(snapshot)) as SnapshotAnnotation
+const annotationOf = (snapshot: Uint8Array): SnapshotAnnotation => readJson(partsOf(snapshot).json) as SnapshotAnnotation
+
+const partsOf = (snapshot: Uint8Array): { readonly json: Uint8Array; readonly lines: Uint8Array } => {
+  const annotation = annotationIn(snapshot)
+  const end = annotation.indexOf(lineFeed)
+  return end === -1 ? { json: annotation, lines: noBytes } : { json: annotation.subarray(0, end), lines: annotation.subarray(end + 1) }
+}

@@ -1,6 +1,7 @@
 import { defaultTuning, type RaftOptions, type Tuning } from '../raft/server/options.js'
 import type { Warn } from '../raft/server/warnings.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
+import { isScanMachine } from '../raft/stateMachine/scanDefinition.js'
 import type { StoreOptions } from '../store/options.js'
 import { othersIn } from './options.js'
 
@@ -67,7 +68,7 @@ const ofSnapshots: Record<keyof SnapshotOptions, true> = {
   isAnnotated: true,
 }
 
-type Options = object & { readonly snapshots?: object | undefined }
+type Options = object & { readonly snapshots?: object | undefined; readonly stateMachine?: unknown }
 type IsRead = Readonly<Record<string, boolean>>
 
 const unreadIn = (options: object, isRead: IsRead): ReadonlyArray<string> =>
@@ -85,7 +86,7 @@ export const warnOfIgnoredStoreOptions = (options: Options, warn: Warn): void =>
 }
 
 export const warnOfIgnoredRaftOptions = (options: Options, warn: Warn): void => {
-  const ignored = ignoredIn(options, { ...ofTuning, ...ofServer }, ofSnapshots)
+  const ignored = ignoredIn(options, { ...ofTuning, ...ofServer, idempotencyKeys: isScanMachine(options.stateMachine) }, ofSnapshots)
   const advice = ignored.includes('archive') ? ' Only openStore saves an archive: save this server with backup().' : ''
   if (ignored.length > 0) warn(`openRaft ignores these options, so leave them out: ${ignored.join(', ')}.${advice}`)
 }

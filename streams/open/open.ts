@@ -11,7 +11,7 @@ import { linger } from '../raft/server/lingering.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { reporting } from '../raft/server/reports.js'
 import { withResigning } from '../raft/server/resigning.js'
-import type { InputOf, ScanRaft, ScanRaftOptions } from '../raft/server/scanRaft.js'
+import type { InputOf, ScanRaftOptions, ScanServer } from '../raft/server/scanRaft.js'
 import { type Store, storeOf } from '../store/createStore.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { internalsOfStore, missingSlicesOf } from '../store/internals.js'
@@ -121,7 +121,7 @@ type OpenRaftOptions = ReplicaOptions & {
  */
 export function openRaft<C, S, R, Input, E = never>(
   options: OpenRaftOptions & Omit<ScanRaftOptions<C, S, R, Input, E>, Own>,
-): Promise<ScanRaft<C, S, R, InputOf<C, Input>, E> & Replica>
+): Promise<ScanServer<C, S, R, InputOf<C, Input>, E> & Replica>
 /**
  * Opens a Raft server with your own state machine on this machine, with a disk and TCP. It resolves without waiting for
  * a leader, and proposals wait for one. Followers forward proposals, unless `forwardProposals` is false.

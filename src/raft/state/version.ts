@@ -7,7 +7,7 @@ import * as t from 'io-ts'
  */
 
 /** The newest cluster version that this build knows. */
-export const newestVersion = 7
+export const newestVersion = 8
 
 /** The version of a cluster, from 1. A configuration that was written before there were versions is of version 1. */
 export const ClusterVersion = new t.Type<number, number>(
@@ -62,6 +62,9 @@ export const allows = (version: ClusterVersion, feature: Feature): boolean => ve
  * the last one, which delays the answer. This is not a `Feature`, because programs may switch over that union.
  */
 export const allowsOverlappingReads = (version: ClusterVersion): boolean => version >= 7
+
+/** True if the commands of a scan may have idempotency keys. An older member would neither honour nor keep them. */
+export const allowsIdempotencyKeys = (version: ClusterVersion): boolean => version >= 8
 
 /**
  * The version of a cluster whose members know these versions: the lowest of them. Without members it is this build's

@@ -1,6 +1,6 @@
 import { defer, first, map, type Observable, repeat, type SchedulerLike, timer } from 'rxjs'
-import { snapshotOf } from '../../../src/scan/snapshot.js'
-import type { Raft } from '../server/raftServer.js'
+import { canSnapshot, snapshotOf } from '../../../src/scan/snapshot.js'
+import type { LogSources } from '../server/logCursor.js'
 import type { Snapshot } from '../storage/storage.js'
 import { whyUnreadable } from './readability.js'
 import type { RunningScan } from './runningScan.js'
@@ -8,16 +8,20 @@ import type { RunningScan } from './runningScan.js'
 const retryMs = 100
 
 /**
- * The first state of `changes({ fromNow: true })`. It follows a linearizable read, because a server that has just
- * started would else give an old state, and then its whole log.
+ * Emits once, when this server has every command that was acknowledged before. `fromNow` waits for that, because a
+ * server that has just started would else give an old state, and then its whole log.
  */
-export const presentState = (server: Pick<Raft, 'read$'>, scan: RunningScan, scheduler: SchedulerLike): Observable<Snapshot> =>
-  defer(() => server.read$(() => null)).pipe(
+export const whenCurrent = (readIndex: LogSources['readIndex'], scheduler: SchedulerLike): Observable<unknown> =>
+  defer(readIndex).pipe(
     repeat({ delay: () => timer(retryMs, scheduler) }),
     first(({ _tag }) => _tag === 'Read'),
+  )
+
+/** The first state of `changes({ fromNow: true })`. */
+export const presentState = (scan: RunningScan, { readIndex, scheduler }: LogSources): Observable<Snapshot> =>
+  whenCurrent(readIndex, scheduler).pipe(
     map(() => {
-      const data = snapshotOf(scan.code, scan.replica)
-      if (data === null) throw new Error(whyUnreadable(scan)!)
-      return { index: scan.index, data }
+      if (!canSnapshot(scan.replica)) throw new Error(whyUnreadable(scan)!)
+      return { index: scan.index, data: snapshotOf(scan.code, scan.replica) }
     }),
   )

@@ -1,8 +1,9 @@
 import { filter, Observable, Subject, type Subscriber, type Subscription } from 'rxjs'
-import type { RaftEvent } from '../../../src/raft/event.js'
+import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { acceptingEdits, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
+import { hasKey } from '../../../src/scan/keys/request.js'
 import { hasOutcomes } from '../../../src/scan/lead.js'
 import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
 import { isWorkDone } from '../../../src/scan/slowWork.js'
@@ -11,6 +12,7 @@ import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
 import { CodecWatch, type CodecWatchOptions } from './codecWatch.js'
+import { expiryDue } from './keyUpkeep.js'
 import { Leading, type LeadingOptions } from './leading.js'
 import { SlowNotices } from './slowNotices.js'
 
@@ -34,6 +36,8 @@ export class Gate implements Beside {
   private resend = noResend
   /** The number of commands from the clients' batch that Raft has got. */
   private submitted = 0
+  /** The last resent batch with an idempotency key. Its refusal would let the call retry a command that blocks leaders. */
+  private suspect: RequestId | null = null
   private out: Subscriber<RaftEvent> | null = null
   private turn: Subscription | undefined
   private timer: Subscription | undefined
@@ -58,6 +62,8 @@ export class Gate implements Beside {
           subscriber.add(() => this.stop())
           subscriber.add(state$.subscribe((server) => this.moved(server)))
           subscriber.add(this.codecWatch.run())
+          const { scan, keyLimits, scheduler } = this.options
+          subscriber.add(expiryDue(scan, keyLimits, scheduler).subscribe(() => this.attempt(() => this.leading.expireKeys())))
           subscriber.add(effect$.subscribe((answer) => this.answered(answer)))
           const batch$ = clients(this.answer$, state$).pipe(filter((event) => event._tag === 'Proposed'))
           subscriber.add(batch$.subscribe((batch) => this.attempt(() => this.propose(batch))))
@@ -81,6 +87,7 @@ export class Gate implements Beside {
   private propose(batch: Proposed): void {
     const { server } = this
     if (server === null) return
+    if (batch.isResent === true && batch.commands.some(hasKey)) this.suspect = batch.request
     if (this.leading.isInOffice) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
     this.submit(this.forLeader(server, sent))
@@ -109,7 +116,10 @@ export class Gate implements Beside {
     this.resend = resend
     for (const effect of effects)
       if (effect._tag === 'Proposed') this.propose(effect)
-      else this.answer$.next(effect)
+      else
+        this.answer$.next(
+          effect._tag === 'Refused' && effect.request === this.suspect ? { _tag: 'Unanswered', request: effect.request } : effect,
+        )
     if (event._tag !== 'Woken' && this.isResending) this.wake()
   }
 

@@ -3,17 +3,20 @@ import { contentIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
-import { acceptsEdits, type Batch, commandsOf, upkeep } from '../../../src/scan/batch.js'
+import { acceptsEdits, type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.js'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
-import { decide, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
+import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
+import { hasKey } from '../../../src/scan/keys/request.js'
+import { type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
 import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import type { Conditions } from '../server/conditions.js'
 import type { CodecWatch } from './codecWatch.js'
+import { LeaderKeys, type LeaderKeysOptions } from './leaderKeys.js'
 import type { RunningScan } from './runningScan.js'
 
-export interface LeaderReducerOptions {
+export interface LeaderReducerOptions extends LeaderKeysOptions {
   /** A clock that also moves within a turn. */
   readonly now: () => number
   readonly heartbeatMs: number
@@ -28,6 +31,7 @@ export interface LeaderReducerOptions {
 interface Tip {
   readonly index: LogIndex
   readonly replica: Replica
+  readonly keys: KeyTable
 }
 
 /** Performs the effect `Reduce` for the leader of one term, on the state at the end of its log. */
@@ -35,27 +39,32 @@ export class LeaderReducer {
   finding: Finding = 'Unseen'
   private tip: Tip | null = null
   /** The last entry that was reduced, until Raft has had it. */
-  private last: Decided<unknown> | null = null
+  private last: (Pick<Decided<unknown>, 'entry'> & Omit<Tip, 'index'>) | null = null
+  private readonly leaderKeys: LeaderKeys
 
   constructor(
     private readonly scan: RunningScan,
     private readonly codecWatch: CodecWatch,
     private readonly options: LeaderReducerOptions,
-  ) {}
+  ) {
+    this.leaderKeys = new LeaderKeys(scan, options)
+  }
 
   /** `Busy`: the turn is used up, so call again. `Waiting`: call again when the server has moved. */
   reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | 'Busy' | 'Waiting' {
     const { now, heartbeatMs, conditions } = this.options
     const begunAt = now()
     const deadline = begunAt + heartbeatMs / 4
-    const replica = this.followLog(server, deadline)
-    if (typeof replica === 'string') return replica
+    const tip = this.followLog(server, deadline)
+    if (typeof tip === 'string') return tip
+    if (batch === expiry) return { _tag: 'Reduced', run: this.runOf(this.expireKeys(tip)), tookMs: 0 }
+    const { replica } = tip
     if (this.look(replica) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
     // Another voter gets the lead soon. If there is none, each command fails with a sentence.
     if (this.finding === 'Unreadable' && nextVoter(server) !== null && conditions?.has('NoSuccessor') !== true) return 'Waiting'
     if (!this.codecWatch.holdsCommands(server)) this.codecWatch.repeatRefusedCheck(replica)
     if (this.codecWatch.holdsCommands(server)) return 'Waiting'
-    const entries = batch === upkeep ? this.reduceUpkeep(replica) : this.reduceCommands(replica, batch, roomBytes, deadline)
+    const entries = batch === upkeep ? this.reduceUpkeep(tip) : this.reduceCommands(server, tip, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
   }
 
@@ -70,14 +79,14 @@ export class LeaderReducer {
   /** Raft has had entries. If it has refused any, the next batch finds its state by following the log. */
   submitted({ log }: Server): void {
     if (this.last === null || log.at(log.lastIndex)?.command !== this.last.entry) return
-    this.tip = { index: log.lastIndex, replica: this.last.replica }
+    this.tip = { index: log.lastIndex, replica: this.last.replica, keys: this.last.keys }
     this.last = null
   }
 
-  private followLog({ log }: Server, deadline: number): Replica | 'Busy' | 'Waiting' {
+  private followLog({ log }: Server, deadline: number): Tip | 'Busy' | 'Waiting' {
     const { scan, options } = this
     if (this.tip === null || this.tip.index <= scan.index) {
-      this.tip = { index: scan.index, replica: scan.replica }
+      this.tip = { index: scan.index, replica: scan.replica, keys: scan.keys }
       scan.decisions.reset()
     }
     if (this.tip.index < log.base.index) return 'Waiting' // The snapshot is being read.
@@ -86,16 +95,23 @@ export class LeaderReducer {
       if (kind !== 'command') continue
       // Such a command may be slow. It must not block the leader before it is committed.
       if (options.hasUpkeep && lacksOutcome(command)) return 'Waiting'
-      this.tip = { index, replica: scan.follow(this.tip.replica, index, command).replica }
+      const { replica, verdict } = scan.follow(this.tip.replica, index, command)
+      this.tip = { index, replica, keys: tableAfter(this.tip.keys, verdict) }
       if (options.now() >= deadline) return 'Busy'
     }
-    return this.tip.replica
+    return this.tip
   }
 
-  private reduceUpkeep(replica: Replica): ReadonlyArray<Uint8Array> {
+  private expireKeys({ replica, keys }: Tip): ReadonlyArray<Uint8Array> {
+    const verdict = { keys: { at: this.leaderKeys.logTime(keys) } }
+    this.last = { ...decideByKeys(replica, verdict), keys: tableAfter(keys, verdict) }
+    return [this.last.entry]
+  }
+
+  private reduceUpkeep({ replica, keys }: Tip): ReadonlyArray<Uint8Array> {
     const { code } = this.scan
     try {
-      this.last = decideWholeState(code, replica, this.codecWatch.look(replica))
+      this.last = { ...decideWholeState(code, replica, this.codecWatch.look(replica)), keys }
       return [this.last.entry]
     } catch (thrown) {
       code.warnOnce(`The leader cannot write its state to the log: deploy a codec that accepts it. ${code.describe(thrown).text}`, 'upkeep')
@@ -103,29 +119,35 @@ export class LeaderReducer {
     }
   }
 
-  private reduceCommands(first: Replica, batch: Batch, roomBytes: number, deadline: number): ReadonlyArray<Uint8Array> {
+  private reduceCommands(server: Server, tip: Tip, batch: Batch, roomBytes: number, deadline: number): ReadonlyArray<Uint8Array> {
     const { now, heartbeatMs, maxEntryBytes } = this.options
     const { code, decisions } = this.scan
     const entries: Uint8Array[] = []
     const acceptsEdit = acceptsEdits(batch)
-    let replica = first
+    const first = tip.replica
+    let { replica, keys } = tip
     let room = roomBytes
     let time = now()
     for (const command of commandsOf(batch)) {
       const begunAt = time
       const re = batch._tag === 'Received' && entries.length === 0 ? batch.message.seq : undefined
       const fit = replica.value === first.value ? this.codecWatch.look(first) : codecFitOf(code, replica)
-      const decided = decide(code, replica, fit, { command: contentIn(command), re, acceptsEdit })
+      const admission = hasKey(command) ? this.leaderKeys.admit(server, keys, command) : undefined
+      const decided =
+        admission?._tag === 'Answered'
+          ? decideByKeys(replica, admission.verdict, re)
+          : decide(code, replica, fit, { command: contentIn(command), re, acceptsEdit, keys: admission?.keys })
       const { entry } = decided
       time = now()
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs), 'slow')
       // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
       if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
+      keys = tableAfter(keys, decided.verdict)
       // With the fields of a later seed, the reducer's state may lack what `decode` gives to readers.
       if (code.isJson || replica.fields.later.length === 0)
-        decisions.keep(entry, { before: replica, followed: decided, tookMs: Math.max(0, time - begunAt) })
+        decisions.keep(entry, { before: replica, followed: decided, keys, tookMs: Math.max(0, time - begunAt) })
       entries.push(entry)
-      this.last = decided
+      this.last = { entry, replica: decided.replica, keys }
       replica = decided.replica
       room -= entry.length
       if (time >= deadline || entry.length > Math.min(room, maxEntryBytes)) break

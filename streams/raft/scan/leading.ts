@@ -4,7 +4,7 @@ import type { RaftEvent } from '../../../src/raft/event.js'
 import { logIndex } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
-import { type Batch, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
+import { type Batch, expiry, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../../src/scan/lead.js'
 import { endOfPast, nextVoter } from '../../../src/scan/newLeader.js'
 import { expectsSlowWork, graceMsOf } from '../../../src/scan/slowWork.js'
@@ -90,6 +90,11 @@ export class Leading {
     this.dispatch({ _tag: 'Offered', batch })
   }
 
+  /** Appends an entry that lets the time of the idempotency keys pass. */
+  expireKeys(): void {
+    if (this.isInOffice && !this.lead.batches.includes(expiry)) this.offer(expiry)
+  }
+
   woken(): void {
     this.dispatch({ _tag: 'Woken' })
     if (!this.isLookDue || this.lead.batches.length > 0) return
@@ -133,6 +138,7 @@ export class Leading {
 
   private readonly graceFor = (batch: Batch): number => {
     const { work } = this.notices
+    if (batch === expiry) return 0
     if (isResent(batch)) return Math.max(resentGraceMs, graceMsOf(work))
     const canBeResent = batch._tag === 'Received' || !this.options.hasWorked(this.office!.term)
     return batch === upkeep || expectsSlowWork(work, canBeResent, this.options.scheduler.now()) ? graceMsOf(work) : 0

@@ -1,23 +1,59 @@
 import { either } from 'fp-ts'
 import { lazy } from '../../../src/lazy.js'
-import { contentIn } from '../../../src/raft/annotated.js'
+import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
+import type { KeyRefusal, Verdict } from '../../../src/scan/annotation.js'
 import type { Code, Failure } from '../../../src/scan/code.js'
 import { editedCommand } from '../../../src/scan/edit.js'
 import type { Followed } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
+import type { AppliedEarlier } from '../server/scanRaft.js'
 
 /** The result that the state machine of a `scanMachine` gives for a command. */
 export type Outcome<R = unknown> =
+  | CommandOutcome<R>
+  /** The command has the idempotency key of an earlier one, whose outcome this is. */
+  | { readonly _tag: 'Repeat'; readonly first: CommandOutcome<R> | AppliedEarlier }
+  | { readonly _tag: 'KeyRefused'; readonly why: KeyRefusal }
+
+export type CommandOutcome<R = unknown> =
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
   | { readonly _tag: 'Declined'; readonly index: LogIndex; readonly reason: unknown }
   | { readonly _tag: 'Threw'; readonly index: LogIndex; readonly text: string; readonly error: () => unknown }
   /** The command is applied, but the code of this server has thrown `cause` in place of a result. */
   | { readonly _tag: 'NoResult'; readonly index: LogIndex; readonly cause: unknown }
 
-/** The outcome of an entry that has led from `before` to `followed`. */
-export const outcomeOf = <S>(code: Code<S>, index: LogIndex, entry: Uint8Array, before: Replica<S>, followed: Followed<S>): Outcome => {
-  const { answer, edit, declined, threw } = followed.verdict
+/** The outcome of an entry that has led from `before` to `followed`. Undefined if no client has proposed it. */
+export const outcomeOf = <S>(
+  code: Code<S>,
+  index: LogIndex,
+  entry: Uint8Array,
+  before: Replica<S>,
+  followed: Followed<S>,
+): Outcome | undefined => {
+  const { verdict } = followed
+  if (verdict.refused !== undefined) return { _tag: 'KeyRefused', why: verdict.refused }
+  if (verdict.isRepeat === true) return { _tag: 'Repeat', first: rememberedOutcome(index, verdict) }
+  return hasCommand(entry) ? commandOutcome(code, index, entry, before, followed) : undefined
+}
+
+/** No code of the user's runs for a repeat, because it would see a later state. */
+const rememberedOutcome = (index: LogIndex, { answer, declined, threw }: Verdict): CommandOutcome | AppliedEarlier => {
+  if (answer !== undefined) return { _tag: 'Applied', index, result: answer.value }
+  if (declined !== undefined) return { _tag: 'Declined', index, reason: declined.reason }
+  if (threw !== undefined) return { _tag: 'Threw', index, text: threw.text, error: lazy(() => plainErrorOf(threw)) }
+  return { _tag: 'AppliedEarlier', index }
+}
+
+const commandOutcome = <S>(
+  code: Code<S>,
+  index: LogIndex,
+  entry: Uint8Array,
+  before: Replica<S>,
+  followed: Followed<S>,
+): CommandOutcome => {
+  const { edit, declined, threw } = followed.verdict
+  const answer = followed.computed ?? followed.verdict.answer
   if (answer !== undefined) return { _tag: 'Applied', index, result: answer.value }
   if (declined !== undefined) return { _tag: 'Declined', index, reason: declined.reason }
   if (threw !== undefined) return { _tag: 'Threw', index, text: threw.text, error: errorOf(code, entry, before, threw, followed.thrown) }
@@ -39,14 +75,18 @@ const stateOf = <S>({ value }: Replica<S>): S => {
  * The log has only the words of an error. So the proposer's server runs the reducer again, for an error with its class
  * and its fields. If other code gives other words, the log decides.
  */
-const errorOf = <S>(code: Code<S>, entry: Uint8Array, { value }: Replica<S>, { text }: Failure, thrown: unknown): (() => unknown) =>
+const errorOf = <S>(code: Code<S>, entry: Uint8Array, { value }: Replica<S>, failure: Failure, thrown: unknown): (() => unknown) =>
   lazy(() => {
     if (thrown !== undefined) return thrown
     try {
       if (either.isRight(value)) code.reduce(value.right, code.decodeCommand(contentIn(entry)))
     } catch (again) {
-      if (code.describe(again).text === text) return again
+      if (code.describe(again).text === failure.text) return again
     }
-    const [, name = 'Error', message = text] = /^(\w+): (.*)/.exec(text) ?? []
-    return Object.assign(new Error(message), { name })
+    return plainErrorOf(failure)
   })
+
+const plainErrorOf = ({ text }: Failure): Error => {
+  const [, name = 'Error', message = text] = /^(\w+): (.*)/.exec(text) ?? []
+  return Object.assign(new Error(message), { name })
+}

@@ -1,4 +1,5 @@
 import type { Followed } from '../../../src/scan/follow.js'
+import type { KeyTable } from '../../../src/scan/keys/table.js'
 import type { Replica } from '../../../src/scan/replica.js'
 
 /** Each kept state holds copies of what its command has changed. The reducer's time is a measure of their size. */
@@ -7,6 +8,8 @@ const maxKeptMs = 250
 interface Decision<S> {
   readonly before: Replica<S>
   readonly followed: Followed<S>
+  /** The idempotency keys after the entry. */
+  readonly keys: KeyTable
   readonly tookMs: number
 }
 

@@ -1,29 +1,44 @@
 import { either } from 'fp-ts'
-import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject } from 'rxjs'
+import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject, type SchedulerLike } from 'rxjs'
 import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Code, Failure } from '../../../src/scan/code.js'
 import { follow, type Followed } from '../../../src/scan/follow.js'
+import { noKeys, type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import { areEqual, dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
-import { restoreReplica, snapshotOf } from '../../../src/scan/snapshot.js'
+import { canSnapshot, restoreKeys, restoreReplica, snapshotOf, snapshotWithKeys } from '../../../src/scan/snapshot.js'
+import { wallNowOf } from '../../base/time/clock.js'
 import type { ScanChanges } from '../server/changes.js'
 import { statePosition } from '../server/position.js'
+import { inTimeSlices } from '../stateMachine/inTimeSlices.js'
 import { type Applied, type ApplyMsg, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
 import type { Snapshot } from '../storage/storage.js'
+import { History } from './history.js'
 import { type Outcome, outcomeOf } from './outcome.js'
 import { OwnDecisions } from './ownDecisions.js'
 
 const maxLoggedErrors = 16
+
+/** An applied entry, for the simulator. With its judge, each server computes each outcome, so that they can be compared. */
+export interface Judged extends Pick<Followed<unknown>, 'replica' | 'verdict'> {
+  readonly index: LogIndex
+  readonly before: Replica
+  readonly outcome: Outcome | undefined
+}
 
 /** A `scanMachine` at one server: its state, and the options `stateMachine` and `take` that it stands for. */
 export class RunningScan<S = unknown> {
   /** Each new state that this server can decode. Replays the last. */
   readonly value$ = new ReplaySubject<S>(1)
   readonly isReadable$ = new BehaviorSubject(true)
+  readonly hasKeys$ = new BehaviorSubject(false)
   /** The last entry that `replica` has. */
   index = logIndex(0)
   replica: Replica<S>
+  keys = noKeys
+  /** When a leader's snapshot last replaced the state without saying which idempotency keys there are. */
+  keysLostAt = -Infinity
   /** The time that a restart would spend on the entries since the last snapshot. A leader counts its reducer's. */
   replayMs = 0
   readonly decisions = new OwnDecisions<S>()
@@ -31,21 +46,24 @@ export class RunningScan<S = unknown> {
   private readonly failedEntries = new WeakSet<Uint8Array>()
   private readonly wholeStates = new WeakMap<Uint8Array, Uint8Array>()
   private readonly loggedPlaces = new Set<string | undefined>()
+  private readonly now: () => number
+  private history: History | null = null
+  private hasBegun = false
 
   constructor(
     readonly code: Code<S>,
-    private readonly now: () => number,
+    private readonly scheduler: SchedulerLike,
     /** False while no client of this server waits. Then no result is computed. */
     private readonly isAwaited: () => boolean,
+    private readonly judge?: (judged: Judged) => void,
   ) {
     this.replica = firstReplica(code)
+    this.now = wallNowOf(scheduler)
   }
 
   readonly stateMachine: StateMachine<Uint8Array, Outcome | undefined> = (apply$, snapshot) => {
-    if (snapshot !== null) {
-      this.index = snapshot.index
-      this.replica = restoreReplica(this.code, snapshot.data)
-    }
+    if (snapshot !== null) this.restore(snapshot)
+    this.hasBegun = true
     this.show()
     return apply$.pipe(map((msg) => this.apply(msg)))
   }
@@ -53,9 +71,18 @@ export class RunningScan<S = unknown> {
   readonly take = (): Observable<Snapshot> =>
     defer(() => {
       this.replayMs = 0
-      const data = snapshotOf(this.code, this.replica)
-      return data === null ? EMPTY : of({ index: this.index, data })
+      const { code, index, replica, keys } = this
+      if (!canSnapshot(replica)) return EMPTY
+      this.history?.noteSnapshot({ index, replica })
+      const data$ =
+        keys === noKeys ? of(snapshotOf(code, replica)) : inTimeSlices(this.scheduler, () => snapshotWithKeys(code, replica, keys))
+      return data$.pipe(map((data) => ({ index, data })))
     })
+
+  /** From its first call on, the server keeps older states for the readers of `outcomes()`. */
+  keepHistory(): History {
+    return (this.history ??= new History(this.code as Code, { index: this.index, replica: this.replica }))
+  }
 
   readonly changeOf: ScanChanges['changeOf'] = (index, { term, command }) => {
     const data = this.wholeStates.get(command)?.slice()
@@ -78,21 +105,40 @@ export class RunningScan<S = unknown> {
     }
   }
 
+  private restore({ index, data }: Snapshot): void {
+    this.index = index
+    this.replica = restoreReplica(this.code, data)
+    this.setKeys(restoreKeys(data))
+    if (this.hasBegun && !this.replica.isAnnotated) this.keysLostAt = this.scheduler.now()
+    this.history?.noteSnapshot({ index, replica: this.replica })
+  }
+
+  private setKeys(keys: KeyTable): void {
+    this.keys = keys
+    const hasKeys = keys.generations.length > 0
+    if (hasKeys !== this.hasKeys$.value) this.hasKeys$.next(hasKeys)
+  }
+
   private apply({ index, command: entry }: ApplyMsg): Applied<Outcome | undefined> {
     const before = this.replica
     const begunAt = this.now()
     const own = this.decisions.take(entry, before)
     const followed = own?.followed ?? this.follow(before, index, entry)
     const { replica, verdict } = followed
-    this.replayMs += own?.tookMs ?? Math.max(0, this.now() - begunAt)
+    if (verdict.keys !== undefined) this.setKeys(own?.keys ?? tableAfter(this.keys, verdict))
+    const tookMs = own?.tookMs ?? Math.max(0, this.now() - begunAt)
+    this.replayMs += tookMs
     this.index = index
     this.replica = replica
+    this.history?.applied(index, before, followed, tookMs)
     if ('thrown' in followed) this.failedEntries.add(entry)
     if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)
     if (before.origin === 'Log' && replica.origin === 'Reducer') this.code.warnOnce(leaderWithoutScan)
-    if (verdict.threw !== undefined) this.logError(verdict.threw)
+    if (verdict.threw !== undefined && hasCommand(entry)) this.logError(verdict.threw)
     if (either.isLeft(before.value) || either.isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
-    return { index, result: this.isAwaited() && hasCommand(entry) ? outcomeOf(this.code, index, entry, before, followed) : undefined }
+    const outcome = this.judge !== undefined || this.isAwaited() ? outcomeOf(this.code, index, entry, before, followed) : undefined
+    this.judge?.({ index, before, replica, verdict, outcome })
+    return { index, result: outcome }
   }
 
   private show(): void {

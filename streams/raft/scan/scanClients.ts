@@ -8,7 +8,7 @@ import type { Outcome } from './outcome.js'
 export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate): ProposalsSink<R> & { readonly isAwaited: () => boolean } => {
   // With `forwards`, one batch is in flight at a time. The gate needs that also if Raft forwards nothing.
   const clients = proposals({ ...options, forwards: options.forwards ?? { maxCommands: Infinity, maxBytes: Infinity } })
-  const ended = { declined: 0, threw: 0, overloaded: 0 }
+  const ended = { declined: 0, threw: 0, overloaded: 0, repeated: 0, keyRefused: 0 }
   let pendingBytes = 0
 
   /** Raft does not see the commands that wait for the reducer, so their bytes are bounded here. */
@@ -34,13 +34,16 @@ export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate): Propos
         const tag = event._tag === 'Applied' ? (event.result as Outcome | null | undefined)?._tag : undefined
         if (tag === 'Declined') ended.declined++
         if (tag === 'Threw') ended.threw++
+        if (tag === 'Repeat') ended.repeated++
+        if (tag === 'KeyRefused') ended.keyRefused++
       })
       return proposal
     },
     counts: () => {
       const counts = clients.counts()
-      const { declined, threw, overloaded } = ended
-      return { ...counts, applied: counts.applied - declined - threw, refused: counts.refused + overloaded, declined, threw }
+      const { declined, threw, overloaded, repeated, keyRefused } = ended
+      const applied = counts.applied - declined - threw - repeated - keyRefused
+      return { ...counts, applied, refused: counts.refused + overloaded + keyRefused, declined, threw, ...(repeated > 0 && { repeated }) }
     },
     isAwaited: () => clients.counts().pending > 0,
   }

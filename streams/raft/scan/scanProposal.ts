@@ -2,8 +2,9 @@ import { map } from 'rxjs'
 import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
 import { NotAPromise } from '../../base/callHandle.js'
 import { describeThrown } from '../../base/text/thrown.js'
-import type { Declined, ScanCall, Threw } from '../server/scanRaft.js'
+import type { AppliedEarlier, Declined, KeyedCall, KeyRefused, Threw } from '../server/scanRaft.js'
 import { ProposalError, type ProposalEvent, proposalKind } from '../sinks/proposal.js'
+import { IdempotencyError } from './idempotencyError.js'
 import type { Outcome } from './outcome.js'
 
 /**
@@ -32,34 +33,44 @@ const sentence = (end: Threw | Declined<unknown>): string =>
 
 type Progress<R> = ProposalEvent<R> | Aborted
 type AppliedEvent<R> = Extract<Progress<R>, { readonly _tag: 'Applied' }>
-type ScanEvent<R> = Progress<R> | Threw | Declined<unknown>
+type ScanEvent<R> = Progress<R> | Threw | Declined<unknown> | AppliedEarlier | KeyRefused
+type Settled<R> = AppliedEvent<R> | AppliedEarlier | Declined<unknown>
 
-export class ScanProposal<R> extends NotAPromise<ScanEvent<R>> implements ScanCall<R, unknown> {
+/** Only a call with an idempotency key ends as `AppliedEarlier` or `KeyRefused`. The types of `propose` say so. */
+export class ScanProposal<R> extends NotAPromise<ScanEvent<R>> implements KeyedCall<R, unknown> {
   protected readonly kind = proposalKind
 
   constructor(private readonly call$: Call<Progress<Outcome<R>>, Outcome<R>>) {
     super((subscriber) => call$.pipe(map((event) => (event._tag === 'Applied' ? eventOf(event.result) : event))).subscribe(subscriber))
   }
 
-  async outcome(options?: WaitOptions): Promise<AppliedEvent<R> | Declined<unknown>> {
+  async outcome(options?: WaitOptions): Promise<Settled<R>> {
     return verdictOf(await this.call$.result(options))
   }
 
   async result(options?: WaitOptions): Promise<R> {
     const verdict = verdictOf(await this.call$.result(options))
     if (verdict._tag === 'Declined') throw new ReducerError(verdict)
+    if (verdict._tag === 'AppliedEarlier') throw new IdempotencyError(verdict)
     return verdict.result
   }
 }
 
 const threwOf = ({ index, error }: Extract<Outcome, { readonly _tag: 'Threw' }>): Threw => ({ _tag: 'Threw', index, error: error() })
 
-const eventOf = <R>(outcome: Outcome<R>): ScanEvent<R> => {
+/** The call has dealt with the other refusals of a key by itself. */
+const refusalOf = ({ why }: Extract<Outcome, { readonly _tag: 'KeyRefused' }>): KeyRefused => ({ _tag: why as KeyRefused['_tag'] })
+
+const eventOf = <R>(outcome: Outcome<R> | AppliedEarlier): ScanEvent<R> => {
+  if (outcome._tag === 'Repeat') return eventOf(outcome.first)
+  if (outcome._tag === 'KeyRefused') return refusalOf(outcome)
   if (outcome._tag === 'NoResult') return { _tag: 'Indeterminate', index: outcome.index }
   return outcome._tag === 'Threw' ? threwOf(outcome) : outcome
 }
 
-const verdictOf = <R>(outcome: Outcome<R>): AppliedEvent<R> | Declined<unknown> => {
+const verdictOf = <R>(outcome: Outcome<R> | AppliedEarlier): Settled<R> => {
+  if (outcome._tag === 'Repeat') return verdictOf(outcome.first)
+  if (outcome._tag === 'KeyRefused') throw new IdempotencyError(refusalOf(outcome))
   if (outcome._tag === 'Threw') throw new ReducerError(threwOf(outcome))
   if (outcome._tag !== 'NoResult') return outcome
   const { index, cause } = outcome

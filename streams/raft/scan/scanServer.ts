@@ -1,22 +1,21 @@
 import { defer, EMPTY, filter, map, type Observable, startWith, take, tap } from 'rxjs'
 import { isOfScan } from '../../../src/dataKind.js'
-import { flag, fn, optional, record } from '../../../src/options/checks.js'
+import { fn, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { endOfFormerTerms } from '../../../src/scan/newLeader.js'
 import { stateIn } from '../../../src/scan/snapshot.js'
-import { signalIn } from '../../base/abort.js'
+import { signalIn, type WaitOptions } from '../../base/abort.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { completeSafely } from '../../base/rx/watcher.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
-import { warnOfMisspelling } from '../../base/warn.js'
 import { plainSteps } from '../loop/throughImmer.js'
 import type { DataOwner } from '../server/foreignData.js'
 import { handOverFor } from '../server/handOver.js'
 import { tuned, type Tuning } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
-import type { ScanChangesOptions, ScanMembers, ScanRaft, ScanRaftOptions, ScanTestWiring } from '../server/scanRaft.js'
+import type { ScanMembers, ScanRaftOptions, ScanServer, ScanTestWiring } from '../server/scanRaft.js'
 import { consoleOf } from '../server/warnings.js'
 import { caughtUp } from '../server/whileLeading.js'
 import type { MakeRaft, ScanWiring, Wiring } from '../server/wiring.js'
@@ -27,9 +26,12 @@ import type { StateMachine } from '../stateMachine/stateMachine.js'
 import { json } from '../wire/codec.js'
 import { presentState } from './fromNow.js'
 import { Gate } from './gate.js'
+import { KeyedCalls } from './keyedCalls.js'
+import { keyLimitsOf, keyMetricsOf } from './keyUpkeep.js'
 import type { Outcome } from './outcome.js'
+import { outcomesOf } from './outcomes.js'
 import { logReadability, readableState, unreadableCondition, whyUnreadable } from './readability.js'
-import { RunningScan } from './runningScan.js'
+import { type Judged, RunningScan } from './runningScan.js'
 import { scanClients } from './scanClients.js'
 import { ScanProposal } from './scanProposal.js'
 import { userCodeOf } from './userCode.js'
@@ -43,29 +45,31 @@ const dataOwner: DataOwner = { kind: 'Scan', isOwn: isOfScan, takesOver: (other)
 /** Makes the server of a `scanMachine` from a plain one. */
 export const createScanServer = <C, S, R>(
   options: ScanRaftOptions<C, S, R, C, unknown>,
-  wiring: Wiring & ScanTestWiring,
+  wiring: Wiring & ScanTestWiring & { readonly judge?: (judged: Judged) => void },
   makeRaft: MakeRaft<C, Outcome>,
-): ScanRaft<C, S, R> => {
+): ScanServer<C, S, R> => {
   checkSnapshots(options.snapshots)
   const { codec = json<C>() } = options
-  const { conditions, warn = consoleOf(options.id), isJudged = false, keepsIndexes = false } = wiring
+  const { conditions, warn = consoleOf(options.id), judge, keepsIndexes = false } = wiring
   const tuning = tuned(options)
   const { heartbeatMs, maxLogBytes, leaderNoop } = tuning
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const now = wallNowOf(scheduler)
   const maxEntryBytes = maxEntryBytesOf(tuning, options.snapshots)
+  const keyLimits = keyLimitsOf(options.idempotencyKeys)
   let isAwaited = (): boolean => false
   let termOfWork = 0
 
   const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, options.codec, warn)
-  const scan = new RunningScan(code, now, () => isJudged || isAwaited())
+  const scan = new RunningScan(code, scheduler, () => isAwaited(), judge)
   const hasWorked = (term: number): boolean => term === termOfWork
   conditions?.follow(unreadableCondition(scan))
   const openTerm = (): void => void server.readIndex().subscribe()
   const hasUpkeep = leaderNoop && !keepsIndexes
-  const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep, openTerm })
+  const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep, openTerm, keyLimits })
   conditions?.follow(gate.codecWatch.condition$)
   const { handOver = handOverFor(gate.codecWatch.condition$) } = wiring
+  const keyedCalls = new KeyedCalls({ tuning, scheduler, hasWorked, server: () => gate.server, logTime: () => scan.keys.at })
   const ofScan: ScanWiring = {
     message$: gate.message$,
     takes: gate.takes,
@@ -76,11 +80,10 @@ export const createScanServer = <C, S, R>(
     },
     changeOf: scan.changeOf,
     stateIn: (snapshot) => stateIn(code, snapshot),
-    firstState: (how: ScanChangesOptions = {}) => {
-      warnOfMisspelling(how, ['fromNow'])
-      optional(flag)('fromNow', how.fromNow)
-      return how.fromNow === true ? presentState(server, scan, scheduler) : undefined
-    },
+    presentState: (sources) => presentState(scan, sources),
+    views: (sources) => ({ outcomes: outcomesOf(scan, sources) }),
+    proposeOnce: keyedCalls.propose,
+    keyMetrics: () => keyMetricsOf(scan, keyLimits),
     maxApplyMsPerTurn,
   }
   const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > maxLogBytes
@@ -93,15 +96,16 @@ export const createScanServer = <C, S, R>(
   )
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)
+  server.role$.subscribe({ complete: keyedCalls.stop })
   Object.assign(server.role$, { [caughtUp]: whenCaughtUp(server, gate, scan).pipe(tap((term) => (termOfWork = term))) })
   // A `ScanProposal` has all public members of a `Proposal`, so the server can stand where a `Raft` is expected.
-  return { ...server, snapshot: refuseSnapshot, ...membersOf(server, scan) } as unknown as ScanRaft<C, S, R>
+  return { ...server, snapshot: refuseSnapshot, ...membersOf(server, scan) } as unknown as ScanServer<C, S, R>
 }
 
 const membersOf = <C>(
   server: Raft<C, Outcome>,
   scan: RunningScan,
-): ScanMembers<unknown, unknown, C, unknown> & { readonly read$: unknown } => ({
+): Omit<ScanMembers<unknown, unknown, C, unknown>, 'propose'> & Record<'read$' | 'propose', unknown> => ({
   value$: new IterableObservable(scan.value$),
   readValue: (how) => server.read$(() => readableState(scan), { ...how, signal: signalIn(how, 'consistency'), waitsForLeader: true }),
   read$: (read: (index: LogIndex) => unknown, how?: ReadOptions) => {
@@ -111,7 +115,7 @@ const membersOf = <C>(
       return read(index)
     }, how)
   },
-  propose: (command, how) => new ScanProposal(server.propose(command, how)),
+  propose: (command: C, how?: WaitOptions) => new ScanProposal(server.propose(command, how)),
   whyUnreadable: () => whyUnreadable(scan),
 })
 

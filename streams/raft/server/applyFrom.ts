@@ -6,7 +6,8 @@ import { whole } from '../../../src/options/checks.js'
 import type { Latest } from '../../base/rx/hotInternals.js'
 import type { AppliedSink, RefusedCommand } from '../sinks/applied.js'
 import type { ApplyMsg } from '../stateMachine/stateMachine.js'
-import { type ChangesSources, refusedCommand } from './changes.js'
+import type { ChangesSources } from './changes.js'
+import { refusedCommand } from './changesError.js'
 
 /**
  * The error of `applyFrom`: a snapshot has replaced the entries from `index` to `snapshotIndex`, so this server cannot

@@ -15,6 +15,7 @@ import type { Asks } from './asks.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { Closing } from './closing.js'
 import type { ServerConfig } from './config.js'
+import { idempotencyKeyIn, warningOfIgnoredKey } from './idempotencyKey.js'
 import type { Lifecycle } from './lifecycle.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
@@ -31,7 +32,10 @@ interface CallParts<R> {
  * Everything that one can ask a server for. A server that does not run yet refuses as one without a leader: ask again
  * soon. A server that has stopped says so.
  */
-export const callsOf = <C, R>({ codec }: ServerConfig<C, R>, { clients, asks, closer, lifecycle }: CallParts<R>): Calls<R, C> => {
+export const callsOf = <C, R>(
+  { codec, wiring: { scan } }: ServerConfig<C, R>,
+  { clients, asks, closer, lifecycle }: CallParts<R>,
+): Calls<R, C> => {
   const { proposals, reads, membership, transfers } = clients
   const hasStopped = (): boolean => lifecycle.isEnding || closer.refusesCalls()
   const call = <Failure>(
@@ -60,8 +64,11 @@ export const callsOf = <C, R>({ codec }: ServerConfig<C, R>, { clients, asks, cl
   return {
     propose: (command: C, how?: WaitOptions) => {
       const signal = signalIn(how)
-      const bytes = escapeMark(commandBytes(codec, command))
-      return call(signal, proposalKind, propose.bind(null, bytes))
+      if (scan === undefined) warnOfIgnoredKey(how)
+      const key = scan && idempotencyKeyIn(how)
+      const bytes = commandBytes(codec, command)
+      if (scan === undefined || key === undefined) return call(signal, proposalKind, propose.bind(null, escapeMark(bytes)))
+      return call(signal, proposalKind, () => scan.proposeOnce({ key, value: command, bytes, signal }, propose))
     },
     read$,
     readIndex: (how?: ReadOptions & WaitOptions) => read$((index) => index, how),
@@ -88,6 +95,8 @@ export type Calls<R, Input> = Pick<
   Raft<never, R, Input>,
   'propose' | 'read$' | 'readIndex' | 'changeMembership' | 'transferLeadership' | 'ask'
 >
+
+const warnOfIgnoredKey = /* @__PURE__ */ warningOfIgnoredKey('A server without a scanMachine', 'Let your state machine drop duplicates.')
 
 const aConsistency = optional(oneOf('linearizable', 'lease', 'stale'))
 

@@ -7,7 +7,7 @@ import type { Codec } from '../wire/codec.js'
 import type { RaftOptions } from './options.js'
 import { plainOwner } from './plainOwner.js'
 import type { Raft } from './raftServer.js'
-import type { InputOf, ScanRaft, ScanRaftOptions, ScanServerFactory, ScanTestWiring } from './scanRaft.js'
+import type { InputOf, ScanRaftOptions, ScanServer, ScanServerFactory, ScanTestWiring } from './scanRaft.js'
 import { serverOf } from './serverOf.js'
 import { inMemory, inMemoryOrOnDisk } from './stateLocation.js'
 import type { Wiring } from './wiring.js'
@@ -47,7 +47,9 @@ export function createRaft<C = Uint8Array, R = undefined>(
  * const sum = scanMachine((total: number, n: number) => total + n, 0)
  * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
  */
-export function createRaft<C, S, R, Input, E = never>(options: ScanRaftOptions<C, S, R, Input, E>): ScanRaft<C, S, R, InputOf<C, Input>, E>
+export function createRaft<C, S, R, Input, E = never>(
+  options: ScanRaftOptions<C, S, R, Input, E>,
+): ScanServer<C, S, R, InputOf<C, Input>, E>
 /**
  * Creates a Raft server (§5) from options that may or may not have a codec. `propose` checks each command at run time.
  */

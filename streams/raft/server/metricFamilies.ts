@@ -1,6 +1,6 @@
 import type { ProposalCounts } from '../sinks/proposals.js'
 import type { Durations } from './durations.js'
-import type { Metrics } from './metrics.js'
+import type { KeyMetrics, Metrics } from './metrics.js'
 
 /** Metrics of one kind under one name, as Prometheus and OpenTelemetry have them. Times are in seconds. */
 export interface MetricFamily {
@@ -133,14 +133,21 @@ const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
     counter('proposals_total', 'Completed proposals, by outcome.', byLabel('outcome', outcomesOf(proposals))),
     gauge('reads_pending', 'Reads in flight.', reads.pending),
     counter('reads_total', 'Completed reads, by outcome.', byLabel('outcome', { answered: reads.answered, refused: reads.refused })),
+    ...(metrics.idempotencyKeys === undefined ? [] : keyFamilies(metrics.idempotencyKeys)),
   ]
 }
 
-const outcomesOf = ({ applied, refused, indeterminate, declined, threw = 0 }: ProposalCounts): Record<string, number> => ({
+const keyFamilies = ({ count, bytes, maxBytes }: KeyMetrics): ReadonlyArray<MetricFamily> => [
+  gauge('idempotency_keys', 'Idempotency keys that the scan remembers.', count),
+  gauge('idempotency_keys_fill_ratio', 'Their part of idempotencyKeys.maxBytes. At 1, new keys are refused.', bytes / maxBytes),
+]
+
+const outcomesOf = ({ applied, refused, indeterminate, declined, threw = 0, repeated }: ProposalCounts): Record<string, number> => ({
   applied,
   refused,
   indeterminate,
   ...(declined !== undefined && { declined, threw }),
+  ...(repeated !== undefined && { repeated }),
 })
 
 export const hashAlarmFamily = (groups: number): MetricFamily =>

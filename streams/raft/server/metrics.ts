@@ -42,6 +42,15 @@ export interface Metrics extends Counts, Timings {
   readonly reads: ReadCounts
   /** The progress of each other server. It is empty unless this server leads. */
   readonly followers: ReadonlyArray<FollowerMetrics>
+  /** Only for a `scanMachine`. */
+  readonly idempotencyKeys?: KeyMetrics
+}
+
+/** The table of idempotency keys. The leader refuses new keys while `bytes` has reached its `maxBytes`. */
+export interface KeyMetrics {
+  readonly count: number
+  readonly bytes: number
+  readonly maxBytes: number
 }
 
 /** What a leader knows about one of its followers. */
@@ -119,9 +128,13 @@ export interface MetricsParts extends Pick<Metrics, 'copies' | 'group'> {
   readonly storageBytes: number
   /** The present time by the server's clock. */
   readonly nowMs: number
+  readonly idempotencyKeys?: KeyMetrics | undefined
 }
 
-export const metricsOf = (server: Server, { group, proposals, reads, counts, storageBytes, copies, nowMs }: MetricsParts): Metrics => ({
+export const metricsOf = (
+  server: Server,
+  { group, proposals, reads, counts, storageBytes, copies, nowMs, idempotencyKeys }: MetricsParts,
+): Metrics => ({
   id: server.id,
   group,
   role: server.role._tag,
@@ -144,6 +157,7 @@ export const metricsOf = (server: Server, { group, proposals, reads, counts, sto
   reads,
   followers: followersOf(server, nowMs),
   ...counts,
+  ...(idempotencyKeys && { idempotencyKeys }),
 })
 
 const followersOf = ({ role, log }: Server, nowMs: number): ReadonlyArray<FollowerMetrics> =>

@@ -1,5 +1,6 @@
 import { crc32 } from '../../../src/crc32.js'
 import { logIndex, type Term } from '../../../src/raft/ids.js'
+import type { Entry } from '../../../src/raft/state/entry.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { recoveredTerm } from '../storage/recoveredTerm.js'
@@ -31,6 +32,16 @@ export const positionText = ({ index, part, term, checksum }: Position): string 
 
 /** The position of the state after an entry. */
 export const statePosition = (index: number, term: number | null): string => positionText({ index, part: Infinity, term, checksum: null })
+
+export type CommandEntry = Pick<Entry, 'term' | 'command'>
+
+/** The position of a whole entry. */
+export const entryPosition = (index: number, { term, command }: CommandEntry): string =>
+  positionText({ index, part: Infinity, term, checksum: crc32(command) })
+
+/** The first entry that a reader at this position has not finished. */
+export const firstIndexAfter = (position: Position | null): number =>
+  position === null ? 1 : position.index + (position.part === Infinity ? 1 : 0)
 
 /** Reads a position. Throws `InvalidOption`. */
 export const positionIn = (text: unknown): Position => {

@@ -1,3 +1,4 @@
+import type { Patch } from 'immer'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
@@ -22,6 +23,13 @@ export interface ScanRaftOptions<C, S, R = S, Input = C, E = never> extends Omit
   readonly codec?: Codec<NoInfer<C>, Input>
   /** When the log is compacted. By default that also happens when a restart would replay for five seconds. */
   readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
+  /** The limits for the option `idempotencyKey` of `propose`. Those of the leader count. */
+  readonly idempotencyKeys?: {
+    /** The least time for which a key is remembered. Default: ten minutes. */
+    readonly keepMs?: number | undefined
+    /** The room for all keys, with their outcomes. Beyond it, new keys are refused. Default: 64 MiB. */
+    readonly maxBytes?: number | undefined
+  }
 }
 
 /** The members that a `scanMachine` adds to its server. */
@@ -50,6 +58,70 @@ export interface ScanFeed<C> {
   /** Every applied command after a position, once and in order. With `fromNow`, the present state comes first. */
   changes(options?: ScanChangesOptions): IterableObservable<Change<C>>
 }
+
+/** A value of `outcomes`: a committed command, or a `State` that replaces all that came before. */
+export type ScanOutcome<C, S, R = unknown, E = never> = {
+  readonly position: string
+  readonly index: LogIndex
+  /** The state after this change, frozen. */
+  readonly state: S
+} & (
+  | { readonly _tag: 'State'; readonly outcome?: undefined }
+  | ({
+      readonly _tag: 'Command'
+      readonly command: C
+      /** The state before the command. */
+      readonly previous: S
+      /** The patches of immer that lead from `previous` to `state`. They are computed when you first read them. */
+      readonly patches: ReadonlyArray<Patch>
+    } & (
+      | {
+          readonly outcome: 'Applied'
+          /** The reducer's `answer`, or a short value of the option `result`. Otherwise it is undefined. */
+          readonly answer: R | undefined
+        }
+      | { readonly outcome: 'Declined'; readonly reason: E }
+      | { readonly outcome: 'Threw'; readonly message: string }
+    ))
+)
+
+/** The members that say what each command did. They stand apart, so that a program's own `ScanRaft` still compiles. */
+export interface ScanOutcomes<C, S, R = S, Input = C, E = never> {
+  /**
+   * Every committed command after a position, once and in order, with its outcome and the states before and after it.
+   * Its options, positions, errors and backpressure are those of `changes`.
+   */
+  outcomes(options?: ScanChangesOptions): IterableObservable<ScanOutcome<C, S, R, E>>
+  /**
+   * Proposes a command that applies at most once for its key, and retries for up to 30 seconds. A repeat gets the first
+   * outcome. The call emits only its last event. Throws `InvalidOption` unless the key has 1 to 255 characters.
+   */
+  propose(command: Input, options: WaitOptions & { readonly idempotencyKey: string | undefined }): KeyedCall<R, E>
+}
+
+/** The first command with this idempotency key was applied, but its result was the state, or too long to remember. */
+export interface AppliedEarlier {
+  readonly _tag: 'AppliedEarlier'
+  readonly index: LogIndex
+  readonly result?: undefined
+}
+
+/**
+ * The command has not reached the reducer. `DifferentCommand`: another command with this key has run. `TooManyKeys`: the
+ * table of keys is full. `NotInForce`: the cluster cannot honour keys.
+ */
+export interface KeyRefused {
+  readonly _tag: 'DifferentCommand' | 'TooManyKeys' | 'NotInForce'
+}
+
+/** A proposal with an idempotency key. */
+export interface KeyedCall<R, E> extends Call<ProposalEvent<R> | Aborted | Threw | DeclinedIfAny<E> | AppliedEarlier | KeyRefused, R> {
+  /** Resolves with `Applied`, `AppliedEarlier` or `Declined`. Rejects at any other ending. */
+  outcome(options?: WaitOptions): Promise<AppliedEvent<R> | AppliedEarlier | DeclinedIfAny<E>>
+}
+
+/** A server with a `scanMachine`, as `createRaft` and `openRaft` make it. */
+export type ScanServer<C, S, R = S, Input = C, E = never> = ScanOutcomes<C, S, R, Input, E> & ScanRaft<C, S, R, Input, E>
 
 /** A server with a `scanMachine`. */
 export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & ScanFeed<C> & Raft<C, R, Input>
@@ -92,8 +164,6 @@ export interface ScanServerFactory {
 
 /** The wiring that only the tools for tests give to a server with a `scanMachine`. */
 export interface ScanTestWiring {
-  /** True: each server computes the outcome of each command, so that they can be compared. */
-  readonly isJudged?: boolean
   /** True: the leader appends no entry of its own, also if the first log has commands without outcomes. */
   readonly keepsIndexes?: boolean
 }

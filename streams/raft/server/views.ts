@@ -7,7 +7,8 @@ import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { type States, withPlainSteps } from '../loop/throughImmer.js'
 import { applyFrom } from './applyFrom.js'
-import { changes, type ChangesSources, refusedCommand } from './changes.js'
+import { changes, type ChangesSources } from './changes.js'
+import { refusedCommand } from './changesError.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from './config.js'
 import type { Lifecycle } from './lifecycle.js'
@@ -45,6 +46,7 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
       throw refusedCommand(index, entry, cause)
     }
   }
+  const log = { state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }
   const role$ = withEndOfWork(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), observed.endOfWork$)
   const shown$ = replaying(states.state$)
   statesBehind.set(shown$, state$)
@@ -57,8 +59,8 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
       state$.milestone$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
     apply$: iterable(apply$),
-    changes: (how) =>
-      changes({ state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }, how),
+    changes: (how) => changes(log, how),
+    ...scan?.views(log),
     applyFrom: (index) => iterable(applyFrom(index, { state$, machine, refused$, decode })),
     restore$: iterable(restore$),
     rejected$: iterable(observed.rejected$.pipe(filterMap(reword))),
@@ -73,7 +75,10 @@ const iterable = <T>(stream$: Observable<T>): IterableObservable<T> => new Itera
 /** The replayed value comes outside of the server's loop, so a call of its subscriber causes the next one at once. */
 const replaying = <T>(stream$: Observable<T>): IterableObservable<T> => iterable(stream$.pipe(inOrder()))
 
-const metrics = <C, R>({ observed, tuning, scheduler }: ServerConfig<C, R>, { clients, lifecycle }: ViewParts<C, R>): Observable<Metrics> =>
+const metrics = <C, R>(
+  { observed, tuning, scheduler, wiring }: ServerConfig<C, R>,
+  { clients, lifecycle }: ViewParts<C, R>,
+): Observable<Metrics> =>
   timer(0, tuning.metricsMs, scheduler).pipe(
     map(() => observed.state$.value),
     filter((server) => server !== null),
@@ -86,6 +91,7 @@ const metrics = <C, R>({ observed, tuning, scheduler }: ServerConfig<C, R>, { cl
         copies: observed.refusedCopies(),
         storageBytes: observed.openStorage?.sizeBytes() ?? 0,
         nowMs: scheduler.now(),
+        idempotencyKeys: wiring.scan?.keyMetrics(),
       }),
     ),
     takeUntil(lifecycle.stopped$),

@@ -1,15 +1,18 @@
 import type { Observable, SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import type { Signal } from '../../base/abort.js'
 import type { Sink } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { Rejected } from '../network/network.js'
+import type { Proposal } from '../sinks/proposal.js'
 import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
 import type { TransfersSink } from '../sinks/transfer.js'
-import type { ScanChanges } from './changes.js'
+import type { ChangesSources, ScanChanges } from './changes.js'
 import type { Conditions } from './conditions.js'
 import type { DataOwner } from './foreignData.js'
 import type { HungMachineWatch } from './hungMachine.js'
+import type { KeyMetrics } from './metrics.js'
 import type { ServerStates } from './milestones.js'
 import type { RaftOptions, Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
@@ -95,4 +98,17 @@ export interface ScanWiring extends Beside, ScanChanges {
   readonly proposals: <R>(options: ProposalsOptions<R>) => ProposalsSink<R>
   /** The state machine gets no more commands in a turn that has taken this long. */
   readonly maxApplyMsPerTurn: number
+  /** Proposes a command with an idempotency key until it has an outcome. Each attempt goes through `propose`. */
+  readonly proposeOnce: (command: KeyedCommand, propose: (bytes: Uint8Array) => Proposal) => Proposal
+  /** The further members of the server that read its log. */
+  readonly views: (sources: ChangesSources<unknown>) => object
+  readonly keyMetrics: () => KeyMetrics
+}
+
+/** A command with an idempotency key, as the program has given it and as its codec has encoded it. */
+export interface KeyedCommand {
+  readonly key: string
+  readonly value: unknown
+  readonly bytes: Uint8Array
+  readonly signal: Signal | undefined
 }

@@ -57,6 +57,8 @@ export interface ProposalCounts {
   readonly declined?: number
   /** Only for a `scanMachine`: its reducer has thrown. They do not count as applied. */
   readonly threw?: number
+  /** Only for a `scanMachine`, from the first one on: an idempotency key has given an earlier command's outcome. */
+  readonly repeated?: number
 }
 
 /** Clients, as a sink, and the function with which they propose. */

@@ -1,3 +1,4 @@
+import { hasCommand } from '../../../src/raft/annotated.js'
 import type { ClusterRecord } from './record.js'
 
 /** I16: a watcher gets each command in order, without a gap and none twice, also after a change of server. */
@@ -20,7 +21,8 @@ export class WatchInOrder {
   see(index: number): string | null {
     if (index <= this.reached) return `it gets ${index} after ${this.reached}`
     for (let missed = this.reached + 1; missed < index; missed++) {
-      if (this.record.committed.at(missed)?.entry.kind === 'command') return `it gets ${index} and missed ${missed}`
+      const entry = this.record.committed.at(missed)?.entry
+      if (entry?.kind === 'command' && hasCommand(entry.command)) return `it gets ${index} and missed ${missed}`
     }
     this.reached = index
     return null

@@ -1,4 +1,5 @@
-import type { Declined, Threw } from '../../raft/server/scanRaft.js'
+import type { Aborted } from '../../base/abort.js'
+import type { AppliedEarlier, Declined, Threw } from '../../raft/server/scanRaft.js'
 import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import { changeIn } from '../words.js'
 import type { Player } from './player.js'
@@ -18,14 +19,19 @@ export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign
   const refused = (tag: string): void => answer(refusals[tag] ?? 'N')
   if (running === null) return refused('Stopped')
   switch (what.split(' ')[0]) {
-    case 'propose':
-      running.propose(program.commandOf(sign)).subscribe((event: ProposalEvent | Threw | Declined<unknown>) => {
-        if (event._tag === 'Applied') program.answered(event.result)
-        else if (event._tag === 'Threw') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.error } })
-        else if (event._tag === 'Declined') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.reason } })
-        else if (!inFlight.includes(event._tag)) refused(event._tag)
-      })
+    case 'propose': {
+      const command = program.commandOf(sign)
+      running
+        .propose(command, program.optionsOf?.(command))
+        .subscribe((event: ProposalEvent | Aborted | Threw | Declined<unknown> | AppliedEarlier) => {
+          if (event._tag === 'Applied') program.answered(event.result)
+          else if (event._tag === 'AppliedEarlier') answer('=')
+          else if (event._tag === 'Threw') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.error } })
+          else if (event._tag === 'Declined') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.reason } })
+          else if (!inFlight.includes(event._tag)) refused(event._tag)
+        })
       return
+    }
     case 'read':
     case 'lease':
       running

@@ -4,8 +4,8 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Role } from '../../../src/raft/state/role.js'
-import type { ScanRaft } from '../../raft/server/scanRaft.js'
-import type { ScanMachine } from '../../raft/stateMachine/scanDefinition.js'
+import type { ScanServer } from '../../raft/server/scanRaft.js'
+import { isScanMachine, type ScanMachine } from '../../raft/stateMachine/scanDefinition.js'
 import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import type { Codec } from '../../raft/wire/codec.js'
 import type { SnapshotMachine } from '../simulate/workload.js'
@@ -29,10 +29,10 @@ export type MergedRows<Rows> = { readonly [Name in keyof Rows]: Observable<RowVa
 export type MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> = {
   /**
    * A stream for each server: `job` gives the rows `n1 job`, `n2 job` and so on. A crash unsubscribes from it, and a
-   * restart calls the function again. The timers of RxJS use the time of the diagram. `value$` and `readValue` need a
-   * `scanMachine`.
+   * restart calls the function again. The timers of RxJS use the time of the diagram. `value$`, `readValue` and
+   * `outcomes` need a `scanMachine`.
    */
-  readonly rows?: { readonly [Name in keyof Rows]: (server: ScanRaft<C, S, R>) => Observable<Rows[Name]> }
+  readonly rows?: { readonly [Name in keyof Rows]: (server: ScanServer<C, S, R>) => Observable<Rows[Name]> }
   /** A rule, as a stream of its violations: the test fails at its first value or error. */
   readonly never?: (rows: MergedRows<Rows>) => Observable<unknown>
   /** As for `createRaft`. Default, unless there is a `codec`: a `scanMachine` that keeps the last command. */
@@ -46,6 +46,8 @@ export type MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unkno
   readonly codec?: Codec<C>
   /** The commands that the letters of `n1 client` stand for. A search proposes them at random times. */
   readonly commands?: Readonly<Record<string, NoInfer<C>>>
+  /** The `idempotencyKey` with which `n1 client` and a search propose a command. It needs a `scanMachine`. */
+  idempotencyKey?(command: NoInfer<C>): string | undefined
   /** The values that other letters stand for. A string of one character and a digit stand for themselves. */
   readonly values?: Readonly<Record<string, unknown>>
 }
@@ -73,6 +75,7 @@ const checks = {
   snapshotMachine: optional(fn),
   codec: optional(having('encode', 'decode')),
   commands: optional(letters),
+  idempotencyKey: optional(fn),
   values: optional(letters),
 }
 
@@ -87,6 +90,8 @@ export const checkCluster = (options: MarbleCluster): void => {
   const { stateMachine, snapshotMachine, commands = {}, values = {} } = options
   if (stateMachine !== undefined && snapshotMachine !== undefined)
     throw new InvalidOption('snapshotMachine', 'takes the place of stateMachine: leave one out')
+  const hasScan = snapshotMachine === undefined && (stateMachine === undefined ? options.codec === undefined : isScanMachine(stateMachine))
+  if (options.idempotencyKey !== undefined && !hasScan) throw new InvalidOption('idempotencyKey', 'needs a scanMachine as stateMachine')
   const twice = Object.keys(commands).find((letter) => Object.hasOwn(values, letter))
   if (twice !== undefined) throw new InvalidOption(`values.${twice}`, 'is a command too: choose another letter')
 }

@@ -1,5 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
+import type { WaitOptions } from '../../base/abort.js'
 import type { MemoryNetwork } from '../../raft/network/memory/memoryNetwork.js'
 import type { Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions, Tuning } from '../../raft/server/options.js'
@@ -16,6 +17,8 @@ export interface Program {
   /** Makes the server for one run, up to a crash. */
   createServer(parts: ServerParts, snapshotEvery: number | null): Raft<unknown>
   commandOf(sign: string): unknown
+  /** The options with which a client proposes a command. */
+  optionsOf?(command: unknown): WaitOptions & { readonly idempotencyKey: string | undefined }
   /** A function that reads the present state. Throws if there is none. */
   reader(): () => unknown
   /** A client got this result. */

@@ -56,6 +56,10 @@ export class UserProgram implements Program {
     return /\d/.test(sign) ? Number(sign) : sign
   }
 
+  optionsOf(command: unknown): { readonly idempotencyKey: string | undefined } {
+    return { idempotencyKey: this.options.idempotencyKey?.(command) }
+  }
+
   reader(): () => unknown {
     const { value$ } = this.server!
     return () => {

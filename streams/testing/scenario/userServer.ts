@@ -1,15 +1,15 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
 import { scanMachine } from '../../raft/scan/scanMachine.js'
-import type { ScanRaft } from '../../raft/server/scanRaft.js'
+import type { ScanServer } from '../../raft/server/scanRaft.js'
 import { isScanMachine } from '../../raft/stateMachine/scanDefinition.js'
 import { json } from '../../raft/wire/codec.js'
 import { createWiredRaft } from '../../raft/server/createRaft.js'
 import type { MarbleCluster } from './options.js'
 import type { ServerParts } from './player.js'
 
-/** Without a `scanMachine`, its `value$` and `readValue` throw. */
-export type UserServer = ScanRaft<unknown, unknown, unknown>
+/** Without a `scanMachine`, its `value$`, `readValue` and `outcomes` throw. */
+export type UserServer = ScanServer<unknown, unknown, unknown>
 
 const maxWarnings = 16
 const warnings = new WeakMap<MarbleCluster, Set<string>>()
@@ -27,6 +27,10 @@ const needsScan = (): never => {
   throw new InvalidOption('stateMachine', 'must be a scanMachine for value$, readValue and the read `?`')
 }
 
+const needsOutcomes = (): never => {
+  throw new InvalidOption('stateMachine', 'must be a scanMachine for outcomes()')
+}
+
 /** A server with the state machine and the codec of a test. */
 export const createUserServer = (options: MarbleCluster, parts: ServerParts, everyEntries: number | null): UserServer => {
   const made = options.snapshotMachine?.()
@@ -40,5 +44,9 @@ export const createUserServer = (options: MarbleCluster, parts: ServerParts, eve
     throw new Error('snapshot every: this row needs a scanMachine, or the option snapshotMachine')
   const snapshots = everyEntries !== null && made && { snapshots: { everyEntries, take: made.take } }
   const server = createWiredRaft({ ...common, ...(stateMachine && { stateMachine }), ...snapshots }, wiring)
-  return Object.defineProperties(server, { value$: { get: needsScan }, readValue: { value: needsScan } }) as UserServer
+  return Object.defineProperties(server, {
+    value$: { get: needsScan },
+    readValue: { value: needsScan },
+    outcomes: { value: needsOutcomes },
+  }) as UserServer
 }

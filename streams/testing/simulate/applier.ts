@@ -1,4 +1,4 @@
-import { from, Observable, tap } from 'rxjs'
+import { from, identity, Observable, tap } from 'rxjs'
 import { logIndex, type NodeId } from '../../../src/raft/ids.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -12,6 +12,7 @@ import type { Observer } from './observer.js'
 import type { SnapshotMachine } from './workload.js'
 
 type Comparable = (snapshot: Uint8Array) => Uint8Array
+type Plain = (result: unknown) => unknown
 
 /** The state machine of one server. The observer gets its answers and snapshots too, and a fault can make it slow. */
 export class Applier {
@@ -28,10 +29,18 @@ export class Applier {
     private readonly observer: Observer,
   ) {}
 
-  /** Makes the server to which this state machine belongs. `comparable` gives equal bytes for equal states. */
-  createRaft<C, R>(options: RaftOptions<C, R>, wiring: Wiring = {}, comparable: Comparable = (data) => data): Raft<C, R> {
+  /**
+   * Makes the server to which this state machine belongs. `comparable` gives equal bytes for equal states, and `plain`
+   * gives a result as the checks compare it.
+   */
+  createRaft<C, R>(
+    options: RaftOptions<C, R>,
+    wiring: Wiring = {},
+    comparable: Comparable = identity,
+    plain: Plain = identity,
+  ): Raft<C, R> {
     const { stateMachine, snapshots } = options
-    const answering = stateMachine && { stateMachine: this.answering(stateMachine as StateMachine<unknown>) as StateMachine<C, R> }
+    const answering = stateMachine && { stateMachine: this.answering(stateMachine as StateMachine<unknown>, plain) as StateMachine<C, R> }
     const take = snapshots?.take && { snapshots: { ...snapshots, take: this.taking(snapshots.take, comparable) } }
     return createWiredRaft<C, R>({ step: checkedStep, ...options, ...answering, ...take }, wiring)
   }
@@ -49,13 +58,13 @@ export class Applier {
       from(take(lastApplied)).pipe(tap(({ index, data }) => this.observer.snapshotTaken(this.id, index, comparable(data))))
   }
 
-  private answering(machine: StateMachine<unknown>): StateMachine<unknown> {
+  private answering(machine: StateMachine<unknown>, plain: Plain): StateMachine<unknown> {
     return (apply$, snapshot) =>
       new Observable<Applied>((subscriber) => {
         this.answeredIndex = snapshot?.index ?? 0
         const waiting: Applied[] = []
         const emit = (answer: Applied): void => {
-          if (answer.result !== hadBefore) this.observer.answered(this.id, answer)
+          if (answer.result !== hadBefore) this.observer.answered(this.id, { index: answer.index, result: plain(answer.result) })
           subscriber.next(answer)
         }
         const emitNext = (): void => {

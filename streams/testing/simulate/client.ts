@@ -1,4 +1,4 @@
-import type { Subscription } from 'rxjs'
+import type { Observable, Subscription } from 'rxjs'
 import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { seeded } from '../random.js'
@@ -100,7 +100,7 @@ export class Client {
     const { offers } = this.group
     const { running } = this.target
     if (running === null) return this.askAnother(operation)
-    const { raft, read } = running
+    const { raft, read, propose } = running
     this.timeout = this.in(answerTimeoutMs, () => {
       if (this.operation === operation && operation.attempt === attempt) this.unknown(operation)
     })
@@ -111,7 +111,9 @@ export class Client {
       return
     }
     offers.offered(operation.command)
-    raft.propose(operation.command).subscribe({
+    const proposal$: Observable<ProposalEvent> =
+      propose?.(operation.command, { client: this.id, serial: operation.serial }) ?? raft.propose(operation.command)
+    proposal$.subscribe({
       next: (event) => this.context.observer.attempt(() => this.heard(operation, attempt, event)),
       complete: () => offers.ended(),
     })

@@ -1,13 +1,23 @@
-import type { SchedulerLike } from 'rxjs'
+import type { Observable, SchedulerLike } from 'rxjs'
 import type { Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
+import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import type { Applier } from './applier.js'
 import type { Gate } from './gate.js'
+import type { Observer } from './observer.js'
+
+/** The name of a client's operation, which stays the same in its retries. */
+export interface Operation {
+  readonly client: number
+  readonly serial: number
+}
 
 /** A server that runs on a machine. */
 export interface Process {
   readonly raft: Raft<unknown>
   start(): void
+  /** Replaces the method of `raft`. */
+  readonly propose?: (command: unknown, operation: Operation) => Observable<ProposalEvent>
   /** Answers a command that changes nothing from the present state. Without it, commands are only applied. */
   readonly read?: (command: unknown) => unknown
 }
@@ -22,6 +32,7 @@ export interface Host {
   readonly applier: Applier
   /** The time of its process, with the stops. */
   readonly gate: Gate
+  readonly observer: Pick<Observer, 'answered' | 'fail'>
 }
 
 /** Makes a server for one run of a machine. */

@@ -1,12 +1,18 @@
-import { from, map, NEVER, noop } from 'rxjs'
+import { identity, map, NEVER, noop, type Observable } from 'rxjs'
+import { flag } from '../../../src/options/checks.js'
+import type { WaitOptions } from '../../base/abort.js'
+import { warnOfMisspelling } from '../../base/warn.js'
 import type { Outcome } from '../../raft/scan/outcome.js'
+import type { Judged } from '../../raft/scan/runningScan.js'
 import { createScanServer } from '../../raft/scan/scanServer.js'
 import type { Raft } from '../../raft/server/raftServer.js'
+import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import { isScanMachine, type ScanMachine } from '../../raft/stateMachine/scanDefinition.js'
-import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import { type Codec, json } from '../../raft/wire/codec.js'
+import { KeyChecks, keyOf, plainResult } from './keyChecks.js'
+import { type Bookmark, OutcomeChecks } from './outcomeChecks.js'
 import { overRaft } from './overRaft.js'
-import type { Host, Process } from './process.js'
+import type { Host, Operation, Process } from './process.js'
 import type { Software } from './software.js'
 import type { Workload } from './workload.js'
 
@@ -26,36 +32,59 @@ export interface ScanWorkload<C, S, R = S, E = never> extends Partial<
   readonly stateMachine: ScanMachine<C, S, R, E>
   /** The next command of a client; `serial` counts its commands from 1. */
   readonly command: (random: () => number, client: number, serial: number) => NoInfer<C>
+  /** True: each operation has its own `idempotencyKey`, and clients repeat it at any server. Default: false. */
+  readonly idempotencyKeys?: boolean
 }
 
 /** The servers and clients of either kind of workload. */
 export const softwareOf = (workload: Workload<unknown, unknown> | ScanWorkload<unknown, unknown>): Software => {
   const { stateMachine, codec = json() } = workload
   if (!isScanMachine(stateMachine)) return overRaft(workload as Workload<unknown, unknown>)
-  const withoutMachine = overRaft({ retries: false, ...workload, codec, stateMachine: () => () => NEVER })
-  return { ...withoutMachine, serve: (host) => serveScan(stateMachine, codec, host) }
+  const { idempotencyKeys = false } = workload as ScanWorkload<unknown, unknown>
+  warnOfMisspelling(workload, ['idempotencyKeys'])
+  flag('workload.idempotencyKeys', idempotencyKeys)
+  const withoutMachine = overRaft({ retries: idempotencyKeys, ...workload, codec, stateMachine: () => () => NEVER })
+  const scan: SimulatedScan = { stateMachine, codec, idempotencyKeys, keyChecks: new KeyChecks(), bookmark: { read: undefined } }
+  return { ...withoutMachine, serve: (host) => serveScan(scan, host) }
 }
+
+interface SimulatedScan {
+  readonly stateMachine: ScanMachine<unknown, unknown, unknown, unknown>
+  readonly codec: Codec<unknown>
+  readonly idempotencyKeys: boolean
+  readonly keyChecks: KeyChecks
+  readonly bookmark: Bookmark
+}
+
+/** A call with a key retries for this long. Its client has asked another server by then, so the two compete. */
+const callMs = 2_000
 
 /** The real server of a `scanMachine`. The clients and the checks get its outcomes as plain values. */
-const serveScan = (
-  stateMachine: ScanMachine<unknown, unknown, unknown, unknown>,
-  codec: Codec<unknown>,
-  { options, snapshotEvery, applier }: Host,
-): Process => {
-  let raft!: Raft<unknown>
+const serveScan = ({ stateMachine, codec, idempotencyKeys, keyChecks, bookmark }: SimulatedScan, host: Host): Process => {
+  const { options, snapshotEvery, applier } = host
+  const outcomeChecks = new OutcomeChecks(host, bookmark)
+  const judge = (judged: Judged): void => {
+    keyChecks.applied(judged, host)
+    outcomeChecks.applied(judged)
+  }
+  let raft!: Raft<unknown, Outcome>
   const snapshots = { everyEntries: snapshotEvery ?? Number.MAX_SAFE_INTEGER }
-  createScanServer({ ...options, codec, stateMachine, snapshots }, { isJudged: true, warn: noop }, (inner, wiring) => {
-    const machine = inner.stateMachine as StateMachine<unknown, Outcome | undefined>
-    const plain: StateMachine<unknown> = (apply$, snapshot) =>
-      from(machine(apply$, snapshot)).pipe(map(({ index, result }) => ({ index, result: result && resultOf(result) })))
-    raft = applier.createRaft({ ...inner, stateMachine: plain }, wiring)
-    return raft as Raft<unknown, Outcome>
+  const server = createScanServer({ ...options, codec, stateMachine, snapshots }, { judge, warn: noop }, (inner, wiring) => {
+    raft = applier.createRaft(inner, wiring, identity, (outcome) => plainResult(outcome as Outcome | undefined))
+    return raft
   })
-  return { raft, start: () => raft.start() }
-}
-
-const resultOf = (outcome: Outcome): unknown => {
-  if (outcome._tag === 'Applied') return outcome.result
-  if (outcome._tag === 'Declined') return { _tag: 'Declined', reason: outcome.reason }
-  return outcome._tag === 'Threw' ? { _tag: 'Threw', error: outcome.text } : { _tag: outcome._tag }
+  const optionsOf = (operation: Operation): WaitOptions & { readonly idempotencyKey: string } => {
+    const deadline = new AbortController()
+    options.scheduler.schedule(() => deadline.abort(), callMs)
+    return { idempotencyKey: keyOf(operation), signal: deadline.signal }
+  }
+  const propose = (command: unknown, operation: Operation): Observable<ProposalEvent> =>
+    raft
+      .propose(command, idempotencyKeys ? optionsOf(operation) : undefined)
+      .pipe(map((event) => keyChecks.eventForClient(event as ProposalEvent<Outcome>, operation, host)))
+  const start = (): void => {
+    raft.start()
+    outcomeChecks.read(server)
+  }
+  return { raft, start, propose }
 }

@@ -119,7 +119,7 @@ export class SimulatedServer {
       scheduler: clock,
       random: seeded(Math.floor(this.random() * 2 ** 32)),
     }
-    const running = serve({ options, snapshotEvery, applier, gate })
+    const running = serve({ options, snapshotEvery, applier, gate, observer })
     const { raft } = running
     this.running = running
     raft.inspect$.subscribe((step: Inspection) => this.stepped(step))

@@ -107,7 +107,7 @@ it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the stat
         const decided = decide(code, leader, codecFitOf(code, leader), { command: json().encode(state), re: undefined, acceptsEdit: true })
         leader = decided.replica
         const { replica } = follow(code, follower, decided.entry)
-        follower = restoreReplica(code, snapshotOf(code, replica)!)
+        follower = restoreReplica(code, snapshotOf(code, replica))
         for (const { value } of [replica, follower]) expect(json().encode(value)).toEqual(json().encode(leader.value))
       }
     }),

@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { concatMap, from, switchMap } from 'rxjs'
 import { json, scanMachine, type StateMachine } from 'rxraft'
+import { answer } from 'rxraft/store'
 import { simulate } from 'rxraft/testing'
 
 it('simulates a scanMachine with its snapshots, also if its reducer throws', () => {
@@ -9,6 +10,16 @@ it('simulates a scanMachine with its snapshots, also if its reducer throws', () 
     return sum + n
   }, 0)
   const run = simulate(7, { servers: 3, forMs: 20_000, workload: () => ({ stateMachine, command: (random) => (random() < 0.5 ? 1 : -2) }) })
+  expect(run.violation).toBeNull()
+  expect(run.snapshots.taken).toBeGreaterThan(0)
+})
+
+it.each([
+  ['answers', scanMachine((sum: number, n: number) => answer(sum + n, sum + n), 0)],
+  ['the state as its result', scanMachine((sum: number, n: number) => sum + n, 0)],
+])('lets the clients of a scan with %s repeat their commands with idempotency keys', (_, stateMachine) => {
+  const workload = () => ({ stateMachine, command: () => 1, idempotencyKeys: true })
+  const run = simulate(3, { servers: 3, forMs: 20_000, workload })
   expect(run.violation).toBeNull()
   expect(run.snapshots.taken).toBeGreaterThan(0)
 })

@@ -10,7 +10,7 @@ import { must } from './must.js'
  */
 
 /** The newest version of the cluster that the servers of a trace know. */
-const newestVersion = 7
+const newestVersion = 8
 
 /** With a heartbeat, a leader may append a configuration with the same members and higher versions. */
 export const versionsRaised = (server: ModelServer, { after }: TraceLine): Done => {

@@ -21,6 +21,7 @@ import { halfSnapshot } from './halfSnapshot.js'
 import { handOvers } from './handOvers.js'
 import { heavyChanges } from './heavyChanges.js'
 import { hungMachines } from './hungMachines.js'
+import { idempotencyKeys } from './idempotencyKeys.js'
 import { initialFields } from './initialFields.js'
 import { commitNotices } from './commitNotices.js'
 import { secondService } from './secondService.js'
@@ -134,6 +135,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   shardMoves,
   dividing,
   simulator,
+  idempotencyKeys,
   slowClusters,
   formerLeader,
   lateBytes,

@@ -1,0 +1,56 @@
+import { crc32 } from '../../crc32.js'
+import { classOf } from '../../options/kind.js'
+import { isObjectLiteral } from '../fields.js'
+
+/*
+ * A fingerprint tells a retry from another command with the same key. It has two checksums, and one match suffices.
+ * The first is of the command's bytes, which ignore what the codec strips. The second is of the value that the program
+ * has proposed. That value stays the same when the codec adds the time, or when a deployment changes the codec.
+ */
+
+export const fingerprintOf = (value: unknown, bytes: Uint8Array): string => {
+  const text = textOf(value, 0)
+  const checksums = text === null ? [crc32(bytes)] : [crc32(bytes), fnv1a(text)]
+  return checksums.map((checksum) => checksum.toString(36)).join('.')
+}
+
+export const isSameCommand = (fingerprint: string, other: string): boolean => {
+  const checksums = other.split('.')
+  return fingerprint.split('.').some((checksum, i) => checksum === checksums[i])
+}
+
+/** FNV-1a over the code units. Encoding a short text as UTF-8 would take longer than its checksum. */
+const fnv1a = (text: string): number => {
+  let hash = 0x811c9dc5
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
+  return hash >>> 0
+}
+
+/** A cycle ends here too. */
+const maxDepth = 64
+
+/** Equal values have the same text, whatever the order of their fields. Null if a part of the value is hidden. */
+const textOf = (value: unknown, depth: number): string | null => {
+  if (typeof value === 'string') return JSON.stringify(value)
+  if (typeof value !== 'object' || value === null) return String(value)
+  if (ArrayBuffer.isView(value)) return `<${crc32(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))}>`
+  if (depth === maxDepth) return null
+  if ('toJSON' in value && typeof value.toJSON === 'function') return textOf((value.toJSON as () => unknown)(), depth + 1)
+  const parts = partsOf(value)
+  if (parts === null) return null
+  const texts: string[] = []
+  for (const part of parts) {
+    const text = textOf(part, depth + 1)
+    if (text === null) return null
+    texts.push(text)
+  }
+  return Array.isArray(value) ? `[${texts.join()}]` : `{${texts.join()}}`
+}
+
+/** An instance without public fields keeps its contents where only its codec finds them. */
+const partsOf = (value: object): Iterable<unknown> | null => {
+  if (Array.isArray(value) || /^(Map|Set)$/.test(classOf(value))) return value as Iterable<unknown>
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined && typeof field !== 'function')
+  if (fields.length === 0 && !isObjectLiteral(value)) return null
+  return fields.sort(([a], [b]) => (a < b ? -1 : 1)).flat()
+}

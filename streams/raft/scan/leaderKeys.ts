@@ -1,0 +1,53 @@
+import type { SchedulerLike } from 'rxjs'
+import { versionOf } from '../../../src/raft/state/configuration.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { allowsIdempotencyKeys } from '../../../src/raft/state/version.js'
+import { type Admission, admit, type KeyLimits, type LogClock, logClockFor } from '../../../src/scan/keys/admit.js'
+import { requestIn } from '../../../src/scan/keys/request.js'
+import type { KeyTable } from '../../../src/scan/keys/table.js'
+import type { RunningScan } from './runningScan.js'
+
+export interface LeaderKeysOptions {
+  readonly scheduler: SchedulerLike
+  readonly keyLimits: KeyLimits
+}
+
+const notInForce: Admission = { _tag: 'Answered', verdict: { refused: 'NotInForce' } }
+
+const fullTable =
+  'The table of idempotency keys is full, so commands with new keys are refused. Raise idempotencyKeys.maxBytes, lower keepMs, or let the reducer give shorter answers. Repeats are not logged.'
+
+/** Decides about idempotency keys for the leader of one term, and keeps its log time. */
+export class LeaderKeys {
+  readonly #ledSince: number
+  #clock: LogClock | null = null
+
+  constructor(
+    private readonly scan: RunningScan,
+    private readonly options: LeaderKeysOptions,
+  ) {
+    this.#ledSince = options.scheduler.now()
+  }
+
+  /** `table` is the one at the end of the log. */
+  logTime(table: KeyTable): number {
+    const now = this.options.scheduler.now()
+    this.#clock = logClockFor(this.#clock, table, this.#ledSince, now)
+    return this.#clock.at + now - this.#clock.now
+  }
+
+  admit(server: Server, table: KeyTable, command: Uint8Array): Admission {
+    if (this.#mayLackKeys(server)) return notInForce
+    const admission = admit(table, requestIn(command), this.logTime(table), this.options.keyLimits)
+    if (admission._tag === 'Answered' && admission.verdict.refused === 'TooManyKeys') this.scan.code.warnOnce(fullTable)
+    return admission
+  }
+
+  /** The snapshot of a leader without the `scanMachine` has no keys. Those that it has dropped must expire first. */
+  #mayLackKeys({ log }: Server): boolean {
+    const { scheduler, keyLimits } = this.options
+    return (
+      scheduler.now() - this.scan.keysLostAt < keyLimits.keepMs && allowsIdempotencyKeys(versionOf(log.configurationAt(log.base.index)))
+    )
+  }
+}

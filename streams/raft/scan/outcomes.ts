@@ -1,0 +1,146 @@
+import { either } from 'fp-ts'
+import { catchError, concat, defer, EMPTY, ignoreElements, map, type Observable, of, share } from 'rxjs'
+import { hasCommand, kindIn } from '../../../src/raft/annotated.js'
+import * as Kind from '../../../src/raft/annotatedKinds.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import type { Entry } from '../../../src/raft/state/entry.js'
+import { follow } from '../../../src/scan/follow.js'
+import type { Replica } from '../../../src/scan/replica.js'
+import { restoreReplica } from '../../../src/scan/snapshot.js'
+import { CursorObservable, type Step } from '../../base/rx/cursor.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { changesOptions, type ChangesSources, isFromNow } from '../server/changes.js'
+import { refusedCommand, refusedState } from '../server/changesError.js'
+import { LogCursor, type LogReading } from '../server/logCursor.js'
+import { entryPosition, firstIndexAfter, statePosition } from '../server/position.js'
+import type { ScanChangesOptions, ScanOutcome } from '../server/scanRaft.js'
+import type { Snapshot } from '../storage/storage.js'
+import { whenCurrent } from './fromNow.js'
+import type { Application, Checkpoint, History } from './history.js'
+import type { RunningScan } from './runningScan.js'
+
+type AnyOutcome = ScanOutcome<unknown, unknown, unknown, unknown>
+
+/** `first` and `last` are the indexes of the first and the last change that the reader wants. */
+type Start = Omit<LogReading<AnyOutcome, Checkpoint>, 'ofEntry' | 'ofState'> & { readonly last?: number }
+
+/**
+ * The method `outcomes` of a server. Each reader follows the log with a replica of its own, which begins at a
+ * checkpoint. The server keeps no older state before the first call.
+ */
+export const outcomesOf = (
+  scan: RunningScan,
+  sources: ChangesSources<unknown>,
+): ((options?: ScanChangesOptions) => CursorObservable<AnyOutcome>) => {
+  const read = ({ last = Infinity, ...start }: Start): CursorObservable<AnyOutcome> =>
+    new CursorObservable((reader) => {
+      const history = scan.keepHistory()
+      const { ofState, ofEntry } = new Replay(scan, history, sources, start.first)
+      reader.lifetime.add(history.join())
+      const reading: LogReading<AnyOutcome, Checkpoint> = {
+        ...start,
+        ofState: (state, position) => (state.index > last ? 'ended' : ofState(state, position)),
+        ofEntry: (index, entry) => (index > last ? 'ended' : ofEntry(index, entry)),
+      }
+      return new LogCursor(sources, reader, reading).step
+    }, sources.scheduler)
+
+  /** One replay makes the checkpoints from before the first call. Otherwise each reader would replay the whole log. */
+  const backfill$ = defer(() => {
+    const { since, seed } = scan.keepHistory()
+    return read({ first: since, last: since - 1, after: null, signal: undefined, firstState$: of(seed) })
+  }).pipe(
+    ignoreElements(),
+    catchError(() => EMPTY), // Each reader meets the same error by itself.
+    share({ resetOnComplete: false, resetOnRefCountZero: false }),
+  )
+  const checkpointBefore = (first: number): Observable<Checkpoint> =>
+    concat(
+      defer(() => (first > 1 && first <= scan.keepHistory().since ? backfill$ : EMPTY)),
+      defer(() => of(scan.keepHistory().checkpointAt(first - 1))),
+    )
+  const present$ = whenCurrent(sources.readIndex, sources.scheduler).pipe(map(() => ({ index: scan.index, replica: scan.replica })))
+
+  return (options) => {
+    const { after, signal } = changesOptions(options)
+    if (isFromNow(options) && after === null) return read({ first: 0, after, signal, firstState$: present$ })
+    const first = firstIndexAfter(after)
+    return read({ first, after, signal, firstState$: checkpointBefore(first) })
+  }
+}
+
+/** The replica of one reader. It passes the entries before the index `first` in silence. */
+class Replay {
+  #replica: Replica
+  readonly #now: () => number
+
+  constructor(
+    private readonly scan: RunningScan,
+    private readonly history: History,
+    private readonly sources: ChangesSources<unknown>,
+    private readonly first: number,
+  ) {
+    this.#replica = history.seed.replica
+    this.#now = wallNowOf(sources.scheduler)
+  }
+
+  readonly ofState = (state: Checkpoint | Snapshot, position: string): Step<AnyOutcome> => {
+    const { index } = state
+    this.#replica = 'replica' in state ? state.replica : this.#restore(state)
+    return index < this.first ? 'skipped' : this.#stateAt(position, index)
+  }
+
+  readonly ofEntry = (index: LogIndex, entry: Entry): Step<AnyOutcome> => {
+    const { before, after, verdict, patches } = this.history.applicationAt(index) ?? this.#apply(index, entry)
+    this.#replica = after
+    if (index < this.first) return 'skipped'
+    if (kindIn(entry.command) === Kind.State) return this.#stateAt(statePosition(index, entry.term), index)
+    if (!hasCommand(entry.command)) return 'skipped'
+    const position = entryPosition(index, entry)
+    // The reader has resumed behind a state that the codec refuses, so it lacks the state before this command.
+    if (either.isLeft(before.value) || either.isLeft(after.value)) return this.#stateAt(position, index)
+    const outcome: AnyOutcome = {
+      _tag: 'Command',
+      position,
+      index,
+      command: this.sources.decode(index, entry),
+      ...outcomeIn(verdict),
+      previous: before.value.right,
+      state: after.value.right,
+      get patches() {
+        return patches()
+      },
+    }
+    return { value: outcome }
+  }
+
+  #stateAt(position: string, index: LogIndex): Step<AnyOutcome> {
+    const { value } = this.#replica
+    if (either.isLeft(value)) throw refusedState(index, position, value.left)
+    return { value: { _tag: 'State', position, index, state: value.right } }
+  }
+
+  #restore({ index, data }: Snapshot): Replica {
+    const known = this.history.checkpointAt(index)
+    const replica = known.index === index ? known.replica : restoreReplica(this.scan.code, data)
+    this.history.noteSnapshot({ index, replica })
+    return replica
+  }
+
+  #apply(index: LogIndex, entry: Entry): Application {
+    const begunAt = this.#now()
+    try {
+      const followed = follow(this.scan.code, this.#replica, entry.command)
+      this.history.note({ index, replica: followed.replica })
+      return this.history.share(index, this.#replica, followed, Math.max(0, this.#now() - begunAt))
+    } catch (cause) {
+      throw refusedCommand(index, entry, cause)
+    }
+  }
+}
+
+const outcomeIn = ({ answer, declined, threw }: Application['verdict']) => {
+  if (threw !== undefined) return { outcome: 'Threw', message: threw.text } as const
+  if (declined !== undefined) return { outcome: 'Declined', reason: declined.reason } as const
+  return { outcome: 'Applied', answer: answer?.value } as const
+}

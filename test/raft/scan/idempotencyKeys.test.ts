@@ -1,0 +1,417 @@
+import { describe, expect, it, jest } from '@jest/globals'
+import { filter, mergeMap, NEVER, type Observable, of } from 'rxjs'
+import { z } from 'zod'
+import { createRaft, IdempotencyError, json, memoryNetwork, memoryStorage, scanMachine, type ScanServer, whileLeading } from 'rxraft'
+import { answer, createStore, decline, reducer, slice } from 'rxraft/store'
+import { annotationIn, kindIn } from '../../../src/raft/annotated.js'
+import { KeyedResent } from '../../../src/raft/annotatedKinds.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { decodeUtf8 } from '../../../src/platform.js'
+import { raftFamilies } from '../../../streams/raft/server/metricFamilies.js'
+import { carryingAsk } from '../../../streams/raft/network/network.js'
+import { now } from '../server/cluster.js'
+import { asVersion5, type Create, scanCluster, thisRelease } from './cluster.js'
+
+const seen = <T, S = T>(stream$: Observable<T>, print = (value: T) => value as unknown as S): S[] => {
+  const values: S[] = []
+  stream$.subscribe((value) => values.push(print(value)))
+  return values
+}
+
+const sum = scanMachine((total: number, n: number) => answer(total + n, total + n), 0)
+
+/** `route` replaces each message that a server sends by any number of messages. */
+const keyedCluster = (
+  options: object | ((i: number) => object) = { stateMachine: sum },
+  faults: Parameters<typeof scanCluster>[0] = {},
+) => {
+  const cluster = scanCluster(faults)
+  const link = { route: (message: Message): Message[] => [message] }
+  const create: Create = ({ network, ...rest }) =>
+    thisRelease({ ...rest, network: carryingAsk((message$, user) => network(message$.pipe(mergeMap((one) => link.route(one))), user)) })
+  const server = (i: number) => cluster.servers[i] as ScanServer<unknown, unknown, unknown, unknown, unknown>
+  const call = (i: number, command: unknown, idempotencyKey: string) => server(i).propose(command, { idempotencyKey })
+  const once = (i: number, command: unknown, key: string, ms = 200) => {
+    const events = seen(call(i, command, key))
+    cluster.run(ms)
+    return events[0]
+  }
+  const metrics = (i: number) => {
+    const all = seen(server(i).metrics$)
+    cluster.run(1)
+    return all[0]!
+  }
+  const redeploy = (next = options) => cluster.deploy(next, create)
+  redeploy()
+  return { ...cluster, link, server, call, once, metrics, redeploy }
+}
+
+const indeterminate = { _tag: 'Indeterminate', index: null }
+
+describe('a repeat', () => {
+  const rules = (total: number, n: number) => {
+    if (n === 0) throw new RangeError(`zero at ${total}`)
+    return n < 0 ? decline({ total }) : answer(total + n, total + n)
+  }
+
+  it('gets the first answer, reason or error at any server, also after a snapshot and a restart', () => {
+    const { once, send, redeploy, values, server } = keyedCluster({
+      stateMachine: scanMachine(rules, 0),
+      snapshots: { everyEntries: 5 },
+    })
+    const all = (i: number) => [once(i, 5, 'zähler 🗝\t\n'), once(i, -1, 'b'), once(i, 0, 'c')]
+    const first = [
+      { _tag: 'Applied', result: 5 },
+      { _tag: 'Declined', reason: { total: 5 } },
+      { _tag: 'Threw', error: { name: 'RangeError', message: 'zero at 5' } },
+    ]
+    expect(all(1)).toMatchObject(first)
+    send(0, Array<number>(10).fill(1))
+    expect([0, 1, 2].map(all)).toMatchObject([first, first, first])
+    send(0, Array<number>(10).fill(1))
+    redeploy()
+    expect(now(server(0).state$)!.log.base.index).toBeGreaterThan(5)
+    expect([all(2), values()]).toMatchObject([first, [25, 25, 25]])
+  })
+
+  it('applies once within one batch, and no stream emits it', () => {
+    const { call, run, server, metrics } = keyedCluster()
+    const streams = [server(1).apply$, server(1).changes(), server(1).outcomes()] as Observable<{ command?: unknown }>[]
+    const read = streams.map((stream$) => seen(stream$, ({ command }) => command))
+    const calls = [call(1, 1, 'a'), call(1, 1, 'a'), call(1, 2, 'b'), call(1, 1, 'a')].map((call$) => seen(call$))
+    run(200)
+    expect(calls).toMatchObject([1, 1, 3, 1].map((result) => [{ _tag: 'Applied', result }]))
+    expect(read.map(String)).toEqual(['1,2', '1,2', '1,2'])
+    expect(metrics(1).proposals).toMatchObject({ applied: 2, repeated: 2, pending: 0 })
+  })
+
+  it.each([
+    ['the state', undefined, 'AppliedEarlier'],
+    ['a selected value', (total: number) => ({ total, none: undefined }), 'Applied'],
+    ['undefined', () => undefined, 'Applied'],
+    ['4 KiB', (total: number) => String(total).repeat(4_094), 'Applied'],
+    ['4 KiB of small parts', (total: number) => Array<number>(2_047).fill(total), 'Applied'],
+    ['one byte more', (total: number) => String(total).repeat(4_095), 'AppliedEarlier'],
+    ['more than 4 KiB as UTF-8', () => 'ä'.repeat(2_048), 'AppliedEarlier'],
+    ['a Map', (total: number) => new Map([[total, 1]]), 'AppliedEarlier'],
+  ])('never gets a result from a later state: %s', (_, result: ((total: number) => unknown) | undefined, ending) => {
+    const { once, send } = keyedCluster({ stateMachine: scanMachine((total: number, n: number) => total + n, 0, result && { result }) })
+    const expected = result === undefined ? 1 : result(1)
+    expect(once(1, 1, 'a')).toEqual({ _tag: 'Applied', index: expect.any(Number), result: expected })
+    send(0, [1])
+    const repeat = { _tag: ending, index: expect.any(Number), result: ending === 'Applied' ? expected : undefined }
+    expect([once(0, 1, 'a'), once(2, 1, 'a')]).toEqual([repeat, repeat])
+  })
+
+  it('resolves outcome() and rejects result() if it has no result', async () => {
+    const { once, call, run } = keyedCluster({ stateMachine: scanMachine(() => answer('x'.repeat(5_000), 1), 0) })
+    once(0, 1, 'a')
+    const repeat = call(0, 1, 'a')
+    run(100)
+    await expect(repeat.outcome()).resolves.toMatchObject({ _tag: 'AppliedEarlier' })
+    await expect(repeat.result()).rejects.toMatchObject({ name: 'IdempotencyError', mayBeApplied: true })
+  })
+
+  it('finds the key of a change that was cut into pieces', () => {
+    const stateMachine = scanMachine((_: string, n: number) => answer(n, String(Math.random()).repeat(300)), '')
+    const { once, values, redeploy } = keyedCluster({ stateMachine, maxCommandBytes: 500, maxBytesPerMessage: 1_000 })
+    once(1, 7, 'a', 500)
+    const first = values()
+    redeploy()
+    expect([once(2, 7, 'a'), values()]).toMatchObject([{ result: 7 }, first])
+  })
+
+  it('stays equal when a deployment changes the codec, or the codec adds or strips a field', async () => {
+    const stateMachine = scanMachine((total: number, { n }: { n: number }) => answer(total + n, total + n), 0)
+    const { once, redeploy, call, run } = keyedCluster({ stateMachine, codec: json(z.object({ n: z.number(), to: z.string() })) })
+    once(0, { n: 1, to: 'ann' }, 'a')
+    expect(once(1, { n: 1, to: 'ann', attempt: 2 }, 'a')).toMatchObject({ result: 1 })
+    redeploy({ stateMachine, codec: json(z.object({ at: z.number().default(Math.random), to: z.string(), n: z.number() })) })
+    expect(once(1, { to: 'ann', n: 1 }, 'a')).toMatchObject({ result: 1 })
+    const other = call(1, { n: 1, to: 'bob' }, 'a')
+    run(100)
+    expect(now(other)).toEqual({ _tag: 'DifferentCommand' })
+    await expect(other.outcome()).rejects.toThrow(IdempotencyError)
+    await expect(other.result()).rejects.toMatchObject({ mayBeApplied: true, message: expect.stringContaining('has run') })
+  })
+
+  it('at the head of a batch does not let the commands behind it be sent twice', () => {
+    const { once, call, server, link, network, run, values } = keyedCluster()
+    once(0, 1, 'a')
+    link.route = (message) => (message._tag === 'ProposeReply' ? [] : [message])
+    call(1, 1, 'a')
+    server(1).propose(100)
+    run(30)
+    network.isolate('n1')
+    link.route = (message) => [message]
+    run(10_000)
+    expect(values()).toEqual([101, 101, 101])
+  })
+})
+
+describe('a call with a key', () => {
+  const losingFirst = (tag: Message['_tag']) => {
+    const losses = [tag]
+    return (message: Message) => (message._tag === tag && losses.pop() !== undefined ? [] : [message])
+  }
+
+  it.each(['Propose', 'ProposeReply'] as const)('gets its outcome although the network has lost the %s', (tag) => {
+    const { once, link, values } = keyedCluster()
+    link.route = losingFirst(tag)
+    expect([once(1, 1, 'a', 5_000), values()]).toMatchObject([{ _tag: 'Applied', result: 1 }, [1, 1, 1]])
+  })
+
+  it('applies once, whenever the leader is cut off or hands over', () => {
+    for (const at of [0, 1])
+      for (const fault of ['cut', 'transfer'])
+        for (let ms = 0; ms < 20; ms += 2) {
+          const { call, run, network, server, values } = keyedCluster(undefined, { seed: ms + 1 })
+          if (fault === 'transfer') server(0).transferLeadership('n3')
+          if (fault === 'transfer') run(ms)
+          const events = seen(call(at, 1, 'a'))
+          run(ms)
+          if (fault === 'cut') network.isolate('n1')
+          run(3_000)
+          network.heal()
+          run(3_000)
+          expect([events, values()]).toMatchObject([[{ _tag: 'Applied', result: 1 }], [1, 1, 1]])
+        }
+  })
+
+  it('learns the outcome from the next leader if the first has crashed after the commit', () => {
+    const { call, run, link, server } = keyedCluster()
+    link.route = losingFirst('ProposeReply')
+    const events = seen(call(1, 1, 'a'))
+    run(30)
+    server(0).kill()
+    run(5_000)
+    expect(events).toMatchObject([{ _tag: 'Applied', result: 1 }])
+  })
+
+  const harmful = (harm: (cluster: ReturnType<typeof keyedCluster>, i: number) => void) => {
+    const runs: number[] = []
+    const reducerOf = (i: number) => (count: number) => {
+      runs.push(i)
+      harm(cluster, i)
+      return answer(count + 1, count + 1)
+    }
+    const cluster = keyedCluster((i) => ({ electionPriority: 100, stateMachine: scanMachine(reducerOf(i), 0) }))
+    return { ...cluster, runs }
+  }
+
+  it('does not take a command that has crashed its leader to the next one', () => {
+    const { once, runs } = harmful(({ server }, i) => server(i).kill())
+    expect([once(1, 1, 'a', 40_000), runs]).toEqual([indeterminate, [0]])
+  })
+
+  it.each([0, 1])('sends a command that has blocked its leader once more, with its key: server %d', (at) => {
+    const { once, runs, values } = harmful(({ block }, i) => block(i, 1_000))
+    expect([once(at, 1, 'a', 10_000), once(2, 1, 'a', 1_000)]).toMatchObject([{ result: 1 }, { result: 1 }])
+    expect([runs.length, values()]).toEqual([2, [1, 1, 1]])
+  })
+
+  it('does not retry that command if the second leader refuses it', () => {
+    const { once, runs, link } = harmful(({ block }, i) => block(i, 1_000))
+    const refusal = { _tag: 'Transferring', to: 'n1' } as never
+    const refused = new Set<number>()
+    link.route = (message) => {
+      if (message._tag === 'ProposeReply' && refused.has(message.re)) return [{ ...message, refusal }]
+      if (message._tag !== 'Propose' || kindIn(message.commands[0]!) !== KeyedResent) return [message]
+      refused.add(message.seq)
+      return [{ ...message, commands: [] }]
+    }
+    expect([once(0, 1, 'a', 40_000), runs]).toEqual([indeterminate, [0]])
+  })
+
+  it('never reaches the successor of a leader that runs work', () => {
+    for (const fault of ['cut', 'transfer']) {
+      const { call, run, network, server, values } = keyedCluster()
+      whileLeading(server(0).role$, NEVER).subscribe()
+      if (fault === 'cut') network.isolate('n1')
+      else server(0).transferLeadership('n2')
+      const events = seen(call(0, 1, 'a'))
+      run(3_000)
+      network.heal()
+      run(5_000)
+      expect([events, values()]).toMatchObject([[{ _tag: expect.stringMatching(/Indeterminate|Transferring|NotLeader/) }], [0, 0, 0]])
+    }
+  })
+
+  it('names the leader if it may not forward', () => {
+    expect(keyedCluster({ stateMachine: sum, forwardProposals: false }).once(1, 1, 'a')).toEqual({ _tag: 'NotLeader', leader: 'n1' })
+  })
+
+  it('gives up after 30 seconds, at its signal, and beyond maxProposals', () => {
+    const { call, server, network, run, values } = keyedCluster({ stateMachine: sum, maxProposals: 2 })
+    network.isolate('n2')
+    run(2_000)
+    const [first, second, third] = ['a', 'b', 'c'].map((key) => seen(call(1, 1, key)))
+    run(29_000)
+    expect([first, third]).toEqual([[], [{ _tag: 'Overloaded', limit: 'maxProposals' }]])
+    run(2_000)
+    expect(second).toEqual([{ _tag: 'NotLeader', leader: null }])
+    const waiting = new AbortController()
+    const aborted = seen(server(1).propose(1, { idempotencyKey: 'd', signal: waiting.signal }))
+    run(250)
+    waiting.abort()
+    network.heal()
+    run(5_000)
+    expect([aborted, values()]).toEqual([[indeterminate], [0, 0, 0]])
+  })
+
+  it('does not call a refusal safe once an attempt may have applied', () => {
+    const { call, server, network, run } = keyedCluster()
+    network.isolate('n1')
+    const events = seen(call(0, 1, 'a'))
+    run(2_000)
+    server(0).close()
+    run(2_000)
+    expect(events).toEqual([indeterminate])
+  })
+
+  it.each([null, '', 7, 'x'.repeat(256)])('throws for the key %p', (key) => {
+    expect(() => keyedCluster().call(0, 1, key as string)).toThrow(/idempotencyKey.*1 to 255 characters/)
+  })
+})
+
+describe('the table of keys', () => {
+  const options = { stateMachine: sum, idempotencyKeys: { keepMs: 60_000, maxBytes: 2_000 }, snapshots: { everyEntries: 3 } }
+
+  it('keeps a key for keepMs through changes of the leader', () => {
+    const { once, run, server, leader } = keyedCluster(options)
+    once(0, 1, 'a', 0)
+    for (const to of ['n2', 'n3', 'n1']) {
+      run(19_900)
+      leader()!.transferLeadership(to)
+    }
+    run(150)
+    expect([once(1, 1, 'a', 100), now(server(0).value$)]).toMatchObject([{ result: 1 }, 1])
+  })
+
+  it('forgets keys in an idle scan, also in its snapshots, and then appends nothing more', () => {
+    const { once, run, metrics, server, send } = keyedCluster(options)
+    once(0, 1, 'secret')
+    run(59_000)
+    expect(metrics(1).idempotencyKeys).toEqual({ count: 1, bytes: expect.any(Number), maxBytes: 2_000 })
+    run(14_000)
+    expect([0, 1, 2].map((i) => metrics(i).idempotencyKeys)).toEqual(Array(3).fill({ count: 0, bytes: 0, maxBytes: 2_000 }))
+    const { lastIndex } = metrics(0)
+    run(60_000)
+    expect(metrics(0).lastIndex).toBe(lastIndex)
+    send(0, [0, 0, 0])
+    const stored = seen(
+      server(0)
+        .changes({ isForBackup: true } as object)
+        .pipe(filter((change) => change._tag === 'State')),
+      ({ data }) => decodeUtf8(annotationIn(data)),
+    )
+    run(10)
+    expect(stored).toEqual([expect.not.stringContaining('secret')])
+    expect(once(1, 1, 'secret')).toMatchObject({ result: 2 })
+  })
+
+  it('refuses new keys while it is full, and still answers repeats', () => {
+    const { once, run, metrics, warnings } = keyedCluster(options)
+    const endings = Array.from({ length: 60 }, (_, i) => once(1, 1, `key ${i}`, 50))
+    expect([endings[0], endings.at(-1), once(2, 1, 'key 0')]).toMatchObject([{ result: 1 }, { _tag: 'TooManyKeys' }, { result: 1 }])
+    expect(raftFamilies(metrics(2)).find(({ name }) => name === 'idempotency_keys_fill_ratio')?.samples[0]?.value).toBeCloseTo(1, 1)
+    expect(warnings).toEqual([expect.stringContaining('Raise idempotencyKeys.maxBytes')])
+    run(73_000)
+    expect(once(1, 1, 'key 59')).toMatchObject({ _tag: 'Applied' })
+  })
+
+  it('refuses an attempt that the network has held for longer than its key was kept', () => {
+    const { once, link, run, send, values } = keyedCluster(options)
+    const held: Message[] = []
+    link.route = (message) => (message._tag === 'Propose' && held.length === 0 && held.push(message) ? [] : [message])
+    expect(once(1, 1, 'a', 5_000)).toMatchObject({ result: 1 })
+    run(120_000)
+    link.route = (message) => [
+      message._tag === 'Propose' && held[0]!._tag === 'Propose' ? { ...message, commands: held[0]!.commands } : message,
+    ]
+    send(1, [0])
+    expect(values()).toEqual([1, 1, 1])
+  })
+
+  it('reaches a follower in the snapshot of its leader', () => {
+    const { once, send, network, run, server, leader } = keyedCluster(options)
+    network.isolate('n3')
+    once(0, 1, 'a')
+    for (let i = 0; i < 5; i++) send(0, [1, 1, 1])
+    network.heal()
+    run(2_000)
+    leader()!.transferLeadership('n3')
+    run(500)
+    expect([once(2, 1, 'a'), now(server(2).role$)]).toMatchObject([{ result: 1 }, 'Leader'])
+  })
+
+  it.each([{ keepMs: 999 }, { maxBytes: 0 }, { keepMS: 1_000 }, 5])('refuses the limits %j', (idempotencyKeys) => {
+    expect(() => keyedCluster({ stateMachine: sum, idempotencyKeys })).toThrow(/idempotencyKeys/)
+  })
+})
+
+describe('a key that cannot be honoured', () => {
+  it('is refused until every member knows cluster version 8', () => {
+    const { start, run, servers, values } = scanCluster({ version: 5 })
+    const call = () => seen((servers[1] as ScanServer<number, unknown>).propose(1, { idempotencyKey: 'a' }))
+    for (const i of [0, 1, 2]) start(i, { stateMachine: sum }, i === 2 ? asVersion5 : thisRelease)
+    run(3_000)
+    const refused = call()
+    run(3_000)
+    expect([refused, values()]).toEqual([[{ _tag: 'NotInForce' }], [0, 0, 0]])
+    start(2, { stateMachine: sum })
+    const honoured = call()
+    run(3_000)
+    expect(honoured).toMatchObject([{ result: 1 }])
+  })
+
+  const plain = { codec: json(), snapshots: { everyEntries: 3, take: (index: number) => of({ index, data: json().encode(7) }) } }
+
+  it('is refused under a leader without the scanMachine, which skips the command too', () => {
+    const { once, server } = keyedCluster((i) => (i === 0 ? { codec: json() } : { stateMachine: sum }))
+    const applied = seen(server(0).apply$)
+    expect([once(1, 1, 'a'), now(server(1).value$), applied]).toEqual([{ _tag: 'NotInForce' }, 0, []])
+  })
+
+  it('is refused for keepMs by a server that has lost its keys to the snapshot of such a leader', () => {
+    const scan = { stateMachine: sum, idempotencyKeys: { keepMs: 10_000 } }
+    const { once, network, run, leader, send } = keyedCluster((i) => (i === 0 ? plain : scan))
+    const lead = (id: string) => {
+      leader()!.transferLeadership(id)
+      run(500)
+    }
+    lead('n2')
+    once(2, 7, 'a')
+    lead('n1')
+    network.isolate('n3')
+    for (let i = 0; i < 5; i++) send(0, [0, 0, 0])
+    network.heal()
+    run(1_000)
+    lead('n3')
+    expect(once(2, 7, 'a')).toEqual({ _tag: 'NotInForce' })
+    run(10_000)
+    expect(once(2, 1, 'b')).toMatchObject({ result: 8 })
+  })
+
+  it('is reported once by a plain server and by a store, and so is a misspelt option', () => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const parts = () => ({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
+    const counter = slice({
+      name: 'counter',
+      initial: { n: 0 },
+      reducers: { added: reducer(z.number(), (state, n) => void (state.n += n)) },
+    })
+    const [server, store] = [createRaft({ ...parts(), codec: json() }), createStore({ ...parts(), slices: { counter } })]
+    for (const options of [{ idempotencyKey: 'a' }, { idempotencyKey: 'b' }, { idempotencykey: 'c' }] as object[]) {
+      server.propose(1, options)
+      store.dispatch(counter.added(1), options)
+    }
+    store.kill()
+    expect(warn.mock.calls.flat()).toEqual([
+      expect.stringContaining('without a scanMachine ignores the option idempotencyKey'),
+      expect.stringContaining('dispatch ignores the option idempotencyKey'),
+      expect.stringContaining('did you mean idempotencyKey?'),
+    ])
+    warn.mockRestore()
+  })
+})
