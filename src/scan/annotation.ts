@@ -2,7 +2,7 @@ import { decodeUtf8, encodeUtf8 } from '../platform.js'
 import { annotate, annotationIn, contentIn, headerBytes, kindIn, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { Delta } from '../store/values/delta.js'
-import { fromJson, stateToJson } from '../store/values/json.js'
+import { clonePlain, fromJson, stateToJson } from '../store/values/json.js'
 import type { Failure } from './code.js'
 import type { Edit } from './edit.js'
 import type { SeedHistory } from './fields.js'
@@ -53,6 +53,8 @@ export const writeJson = (value: unknown): Uint8Array => encodeUtf8(stateToJson(
 export const readJson = (bytes: Uint8Array): unknown => fromJson(decodeUtf8(bytes))
 
 export const readAnnotation = (bytes: Uint8Array): Annotation => readJson(bytes) as Annotation
+
+export const copyOfVerdict = (verdict: Verdict): Verdict => clonePlain(verdict)
 
 /** A longer piece would keep heartbeats waiting. */
 const maxPieceBytes = 1 << 20

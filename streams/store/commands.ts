@@ -8,7 +8,7 @@ import { isOutdated } from '../../src/store/reduce/conversions.js'
 import { signalIn } from '../base/abort.js'
 import { present } from '../base/rx/present.js'
 import { warn } from '../base/warn.js'
-import { warningOfIgnoredKey } from '../raft/server/idempotencyKey.js'
+import { warnOfIgnoredKey } from '../raft/server/idempotencyKey.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import type { Command } from './define/slice.js'
@@ -70,12 +70,10 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
     .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
 
 /** Throws `InvalidOption`. */
-const warnOfIgnoredKey = /* @__PURE__ */ warningOfIgnoredKey('dispatch', 'See "Requests that a client repeats" in docs/store.md.')
-
 const checkDispatchOptions = (options: DispatchOptions | undefined): DispatchOptions => {
   const signal = signalIn(options, 'user', 'version')
   const { user, version } = options ?? {}
-  warnOfIgnoredKey(options)
+  warnOfIgnoredKey('dispatch', options)
   optional(checkUser)('user', user)
   optional(checkMadeFor)('version', version)
   return { signal, user, version }

@@ -31,7 +31,14 @@ const printedBy = (input: string) =>
 
 it('the programs of docs/scan.md print what their comments say', () => {
   const printed = programsOf('docs/scan.md').map(printedBy)
-  expect(printed).toEqual(['40\noverdrawn', '500 500', '{ ann: { cents: 5 } }', '{"name":"ann","phone":"555"}', '{"1":{"33":{"a":5}}}'])
+  expect(printed).toEqual([
+    '40\noverdrawn',
+    '500 500',
+    'eve has outbid ann',
+    '{ ann: { cents: 5 } }',
+    '{"name":"ann","phone":"555"}',
+    '{"1":{"33":{"a":5}}}',
+  ])
 }, 120_000)
 
 it('the first test of docs/testing.md passes in jest, with the transform that it names', () => {

@@ -36,7 +36,7 @@ export class Gate implements Beside {
   private resend = noResend
   /** The number of commands from the clients' batch that Raft has got. */
   private submitted = 0
-  /** The last resent batch with an idempotency key. Its refusal would let the call retry a command that blocks leaders. */
+  /** The last resent batch with an idempotency key. After a refusal, its call would try a third leader. */
   private suspect: RequestId | null = null
   private out: Subscriber<RaftEvent> | null = null
   private turn: Subscription | undefined

@@ -2,12 +2,11 @@ import { either } from 'fp-ts'
 import { freeze, type Patch } from 'immer'
 import { lazy } from '../../../src/lazy.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
-import type { Verdict } from '../../../src/scan/annotation.js'
+import { copyOfVerdict, type Verdict } from '../../../src/scan/annotation.js'
 import type { Code } from '../../../src/scan/code.js'
 import type { Followed } from '../../../src/scan/follow.js'
 import { patchesBetween } from '../../../src/scan/patches.js'
 import { firstReplica, type Replica } from '../../../src/scan/replica.js'
-import { clonePlain } from '../../../src/store/values/json.js'
 
 /** The replica after an entry. A reader can replay the log from there. */
 export interface Checkpoint {
@@ -66,7 +65,7 @@ export class History {
     this.present = { index, replica: followed.replica }
     this.note(this.present)
     // The proposer gets the same answer, and may change it.
-    if (this.#readers > 0) this.share(index, before, { ...followed, verdict: clonePlain(outcomeIn(followed.verdict)) }, tookMs)
+    if (this.#readers > 0) this.share(index, before, { ...followed, verdict: copyOfVerdict(outcomeIn(followed.verdict)) }, tookMs)
   }
 
   /** The server has taken a snapshot, or a reader has read one. */

@@ -20,7 +20,7 @@ import { OwnDecisions } from './ownDecisions.js'
 
 const maxLoggedErrors = 16
 
-/** An applied entry, for the simulator. With its judge, each server computes each outcome, so that they can be compared. */
+/** An applied entry, for the simulator. A server with a judge computes every outcome, so that all can be compared. */
 export interface Judged extends Pick<Followed<unknown>, 'replica' | 'verdict'> {
   readonly index: LogIndex
   readonly before: Replica

@@ -15,7 +15,7 @@ import type { Asks } from './asks.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { Closing } from './closing.js'
 import type { ServerConfig } from './config.js'
-import { idempotencyKeyIn, warningOfIgnoredKey } from './idempotencyKey.js'
+import { idempotencyKeyIn, warnOfIgnoredKey } from './idempotencyKey.js'
 import type { Lifecycle } from './lifecycle.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
@@ -64,7 +64,7 @@ export const callsOf = <C, R>(
   return {
     propose: (command: C, how?: WaitOptions) => {
       const signal = signalIn(how)
-      if (scan === undefined) warnOfIgnoredKey(how)
+      if (scan === undefined) warnOfIgnoredKey('propose', how)
       const key = scan && idempotencyKeyIn(how)
       const bytes = commandBytes(codec, command)
       if (scan === undefined || key === undefined) return call(signal, proposalKind, propose.bind(null, escapeMark(bytes)))
@@ -95,8 +95,6 @@ export type Calls<R, Input> = Pick<
   Raft<never, R, Input>,
   'propose' | 'read$' | 'readIndex' | 'changeMembership' | 'transferLeadership' | 'ask'
 >
-
-const warnOfIgnoredKey = /* @__PURE__ */ warningOfIgnoredKey('A server without a scanMachine', 'Let your state machine drop duplicates.')
 
 const aConsistency = optional(oneOf('linearizable', 'lease', 'stale'))
 

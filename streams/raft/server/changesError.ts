@@ -4,9 +4,9 @@ import { type CommandEntry, entryPosition } from './position.js'
 import type { StopReason } from './stopReason.js'
 
 /**
- * The error of `changes` and `outcomes`. `OtherHistory`: this cluster has never had the position. `Unreadable`: reading the state, or
- * decoding the command at `position`, has failed with `cause`. `Aborted`: the signal was aborted. Any other reason is
- * the one for which the server has failed.
+ * The error of `changes` and `outcomes`. `OtherHistory`: this cluster has never had the position. `Unreadable`: reading
+ * the state, or decoding the change at `position`, has failed with `cause`. `Aborted`: the signal was aborted. Any
+ * other reason is the one for which the server has failed.
  *
  * @example
  * server.changes().subscribe({ error: (error) => error instanceof ChangesError && alarm(error.reason._tag) })

@@ -26,10 +26,16 @@ export const idempotencyKeyIn = (options: object | undefined): string | undefine
   return key as string | undefined
 }
 
-/** Makes the check for a method that has no keys. It only warns, because released programs may pass such a field. */
-export const warningOfIgnoredKey = (method: string, advice: string): ((options: object | undefined) => void) => {
-  const warnOnce = once(() => warn(`${method} ignores the option idempotencyKey, so a repeated call applies again. ${advice}`))
-  return (options) => {
-    if (givenKey(options) !== undefined) warnOnce()
-  }
+const advice = {
+  propose: 'Only a server with a scanMachine has it, so let your state machine drop duplicates.',
+  dispatch: 'Let the reducer remember the key, as in docs/production.md.',
+}
+
+const warned = new Set<string>()
+
+/** For a method without keys. It only warns, and only once, because a released program may pass such a field. */
+export const warnOfIgnoredKey = (method: keyof typeof advice, options: object | undefined): void => {
+  if (givenKey(options) === undefined || warned.has(method)) return
+  warned.add(method)
+  warn(`${method} ignores the option idempotencyKey, so a repeated call applies again. ${advice[method]}`)
 }

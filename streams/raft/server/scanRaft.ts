@@ -107,8 +107,8 @@ export interface AppliedEarlier {
 }
 
 /**
- * The command has not reached the reducer. `DifferentCommand`: another command with this key has run. `TooManyKeys`: the
- * table of keys is full. `NotInForce`: the cluster cannot honour keys.
+ * The command has not reached the reducer. `DifferentCommand`: another command with this key has run. `TooManyKeys`:
+ * the table of keys is full. `NotInForce`: the cluster cannot honour keys.
  */
 export interface KeyRefused {
   readonly _tag: 'DifferentCommand' | 'TooManyKeys' | 'NotInForce'

@@ -408,7 +408,7 @@ describe('a key that cannot be honoured', () => {
     }
     store.kill()
     expect(warn.mock.calls.flat()).toEqual([
-      expect.stringContaining('without a scanMachine ignores the option idempotencyKey'),
+      expect.stringContaining('propose ignores the option idempotencyKey'),
       expect.stringContaining('dispatch ignores the option idempotencyKey'),
       expect.stringContaining('did you mean idempotencyKey?'),
     ])

@@ -6,7 +6,7 @@ import type { Scenario } from './scenario.js'
 const stateMachine = scanMachine((sum: number, n: number) => (n === 0 ? decline(sum) : answer(sum + n, sum + n)), 0)
 const workload = () => ({ stateMachine, command: (random: () => number) => Math.floor(4 * random()), idempotencyKeys: true })
 
-/** A scan in the simulator. Its clients repeat their commands with idempotency keys, and its servers read `outcomes()`. */
+/** A scan in the simulator. Its clients repeat commands with idempotency keys, and its servers read `outcomes()`. */
 export const idempotencyKeys: Scenario = {
   name: 'idempotency keys',
   checks: ['simulator'],
