@@ -2,6 +2,7 @@ import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { seeded } from '../../../streams/testing/random.js'
 import { connectionStories } from './faults/connections.js'
+import { crowdStories } from './faults/crowds.js'
 import { databaseStories } from './faults/databases.js'
 import { loginStories } from './faults/logins.js'
 import { properties } from './faults/orders.js'
@@ -9,7 +10,7 @@ import { play } from './faults/site.js'
 
 /* The known mistakes run the same stories and properties, so these assert without jest. */
 
-it.each(Object.entries({ ...connectionStories, ...databaseStories, ...loginStories }))('%s', (_, story) =>
+it.each(Object.entries({ ...connectionStories, ...crowdStories, ...databaseStories, ...loginStories }))('%s', (_, story) =>
   expect(play(story)).resolves.toBeUndefined(),
 )
 

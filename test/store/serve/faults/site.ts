@@ -23,6 +23,19 @@ export const list = slice({
 
 const tickMs = 20
 
+/** A link between a page and its server, with the faults that a story may turn on. */
+const soundLink = () => ({
+  bytesPerTick: Infinity,
+  isDeaf: false,
+  isStalled: false,
+  hasBuffer: true,
+  cut: (): void => undefined,
+  rewrite: (text: string): string | null => text,
+  /** Gets the bytes at the moment at which the server writes them. */
+  onServerWrite: (_: string): void => undefined,
+})
+type Link = ReturnType<typeof soundLink>
+
 /** Three servers and their pages, with real WebSockets over links in memory, in virtual time. */
 export class Site {
   readonly cluster = storeCluster({ list })
@@ -60,20 +73,8 @@ export class Site {
 
   /** A page that tries these servers in order. */
   open(hosts: ReadonlyArray<string>, options: Partial<ConnectOptions<{ list: typeof list }>> = {}) {
-    const link = {
-      bytesPerTick: Infinity,
-      isDeaf: false,
-      isStalled: false,
-      hasBuffer: true,
-      cut: (): void => undefined,
-      rewrite: (text: string): string | null => text,
-    }
-    const connect = (url: string): Socket => {
-      const [near, far] = this.pair(link)
-      link.cut = () => void near!.destroy()
-      this.servers.get(new URL(url).hostname)!.emit('connection', far)
-      return near as Socket
-    }
+    const link = soundLink()
+    const connect = (url: string): Socket => this.connect(url, link)
     class Linked extends WebSocket {
       constructor(url: string) {
         super(url, { createConnection: () => connect(url) })
@@ -105,17 +106,25 @@ export class Site {
     }
   }
 
+  private connect(url: string, link: Link): Socket {
+    const [near, far] = this.pair(link)
+    link.cut = () => void near!.destroy()
+    this.servers.get(new URL(url).hostname)!.emit('connection', far)
+    return near as Socket
+  }
+
   /**
    * With a buffer, the link takes all bytes at once, as a proxy does. It hands them on at its own speed. Stalled, it
    * fills up.
    */
-  private pair(link: { readonly bytesPerTick: number; readonly isStalled: boolean; readonly hasBuffer: boolean }): ReadonlyArray<Duplex> {
+  private pair(link: Link): ReadonlyArray<Duplex> {
     const ends: Duplex[] = [1, 0].map((other) => {
       let waiting = Buffer.alloc(0)
       const writes: Array<() => void> = []
       const end = new Duplex({
         read: () => undefined,
         write: (bytes: Buffer, _, done) => {
+          if (other === 0) link.onServerWrite(bytes.toString())
           waiting = Buffer.concat([waiting, bytes])
           if (!link.hasBuffer) writes.push(done)
           else if (!link.isStalled || bytes.length < 1_000) done()
