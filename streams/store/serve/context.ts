@@ -4,6 +4,7 @@ import type { ReportBug } from '../../base/http/bugs.js'
 import type { StoreInternals } from '../internals.js'
 import type { Access, ReportError } from './access.js'
 import type { Feeds } from './feed.js'
+import type { Line } from './line.js'
 import type { TunedServeStore } from './options.js'
 
 /** What the pages of one server share. */
@@ -11,6 +12,7 @@ export interface PagesContext {
   readonly store: StoreInternals
   readonly options: TunedServeStore
   readonly feeds: Feeds
+  readonly line: Line
   readonly access: Access
   readonly report: ReportError
   readonly reportBug: ReportBug

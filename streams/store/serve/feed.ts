@@ -1,5 +1,6 @@
 import type { Patch } from 'immer'
 import type { Observable } from 'rxjs'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import type { Ask, BatchName, Hello, LogPosition, QueryLimits, Ready } from '../../../src/store/page/messages.js'
 import type { CaughtUp, CloseReason } from '../../../src/store/page/server.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
@@ -17,6 +18,8 @@ export interface Feeds {
   join(page: PageConnection, user: User | null, log: CaughtUp['log']): Feed
   /** Takes the next replica, and wakes the pages that it concerns. */
   update(replica: ReplicaState): void
+  /** Is called when no page waits in the line. The feeds then drop the texts that those pages have shared. */
+  onIdle?(): void
 }
 
 /** The connection to a page, as its feed sees it. */
@@ -29,12 +32,18 @@ export interface PageConnection {
   close(why: CloseReason): void
 }
 
-/** The messages for one page. The connection pulls the next one when it has room: backpressure, without a queue. */
+/** The messages for one page. The connection pulls the next one in its turn, if it has room, so no queue is needed. */
 export interface Feed {
   /** True if changes lead on from the state with which the page came. */
   readonly isResumed: boolean
-  /** The next message, or time-sliced work that emits at most one. Null if the page is up to date. */
-  next(): string | Observable<FeedText> | null
+  /** Counts the news for the page. The page is behind while `position` is lower. */
+  readonly end: number
+  /** The news that the messages so far cover. */
+  readonly position: number
+  /** Makes the next message of a page that is behind, or null if the news changes nothing for that page. */
+  next(): TimeSliced<FeedText | null>
+  /** Is called when the socket has taken all of that message. */
+  onSent?(): void
   /** Makes sure that the page learns that its state includes this batch, which was applied at `index`. */
   confirm(batch: BatchName, index: number): void
   /** Takes the user after a reauthentication. Returns true if a message in progress may be for other permissions. */

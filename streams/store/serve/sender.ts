@@ -1,5 +1,5 @@
-import { defaultIfEmpty, type Observable, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { findLastBatch } from '../../../src/store/log/batches.js'
 import type { Hello, ServerMessage, Snapshot } from '../../../src/store/page/messages.js'
 import type { CaughtUp, CloseReason } from '../../../src/store/page/server.js'
@@ -10,6 +10,7 @@ import { isFence } from './answers.js'
 import type { PagesContext } from './context.js'
 import type { Feed, FeedText, PageConnection, SnapshotText } from './feed.js'
 import { inParts, partLength } from './framing.js'
+import type { WaitingPage } from './line.js'
 import type { User } from './options.js'
 import { historyOf, isProof } from './signing.js'
 import { supports } from '../../../src/store/format/formats.js'
@@ -20,21 +21,30 @@ const envelopeBytes = 256
 const tooLong = (maxMessageBytes: number): string =>
   `The command exceeds maxMessageBytes of \`serveStore\` (${maxMessageBytes}): send less, or raise that option.`
 
-/** Writes to the WebSocket of an admitted page. It pulls from its feed only while the socket's buffer has room. */
-export class Sender implements PageConnection {
+/** A message of the feed, from its first time slice until the socket has taken its last part. */
+type Transfer = { readonly _tag: 'Making'; readonly work: TimeSliced<FeedText | null> } | { readonly _tag: 'Sending' }
+
+interface HeldAnswer {
+  readonly text: string
+  /** The end of the feed when the answer came. The messages up to that position have the changes of its batch. */
+  readonly after: number
+}
+
+/**
+ * Writes to the WebSocket of an admitted page. A page that is behind joins the line once its socket has room, so a slow
+ * page holds up no other. It reads nothing before its turn, so its message is made with the rights of that moment.
+ */
+export class Sender implements PageConnection, WaitingPage {
   /** A snapshot names the last batch of this session. */
   session: number | null = null
   feed: Feed | null = null
   /** The welcome and heartbeats. */
   private readonly messages: string[] = []
-  /**
-   * An answer waits for the transfer in progress, which usually includes its batch. A page has one request at a time.
-   */
-  private readonly answers: string[] = []
+  /** An answer never overtakes its changes. A page has one request at a time. */
+  private readonly answers: HeldAnswer[] = []
   /** True for a page of a release before tables. It reads no bare mark, no path with `__proto__`, and no `Long`. */
   private readonly isLegacy: boolean
-  /** Set while a snapshot or a large change is serialized and sent. */
-  private transfer: Subscription | null = null
+  private transfer: Transfer | null = null
   /** The messages that are being sent in parts. Nothing may come between the parts of one. */
   private readonly parts: Iterator<string, void>[] = []
   private sentSincePing = 0
@@ -50,7 +60,7 @@ export class Sender implements PageConnection {
 
   /** True while a snapshot or another long message is on its way. A page that leaves now loses all of it. */
   get isInTransfer(): boolean {
-    return this.transfer !== null || this.parts.length > 0 || this.socket.bufferedAmount > partLength
+    return this.context.line.has(this) || this.transfer !== null || this.parts.length > 0 || this.socket.bufferedAmount > partLength
   }
 
   welcome(user: User | null, log: CaughtUp['log']): void {
@@ -81,9 +91,25 @@ export class Sender implements PageConnection {
   }
 
   send(message: ServerMessage): void {
-    const queue = message._tag === 'Answer' ? this.answers : this.messages
-    queue.push(toJson(message))
+    const text = toJson(message)
+    if (message._tag === 'Answer') this.answers.push({ text, after: this.feed!.end })
+    else this.messages.push(text)
     this.pump()
+  }
+
+  /** A throw ends only this page. */
+  prepare(): void {
+    if (this.socket.readyState !== this.socket.OPEN) return
+    try {
+      const work = this.transfer?._tag === 'Making' ? this.transfer.work : this.feed!.next()
+      this.transfer = { _tag: 'Making', work }
+      const step = work.next()
+      if (step.done !== true) this.context.line.add(this, 'Urgent')
+      else if (step.value === null) this.transfer = null
+      else this.beginSending(step.value)
+    } catch (error) {
+      this.fail(error)
+    }
   }
 
   /** Sends as much as the connection can take. A throw ends only this page. */
@@ -92,7 +118,7 @@ export class Sender implements PageConnection {
     try {
       while (socket.readyState === socket.OPEN && socket.bufferedAmount < context.options.maxBufferedBytes) {
         const text = this.nextText()
-        if (text === null) return
+        if (text === null) return this.joinLineIfBehind()
         // The ping of a heartbeat may wait behind all that is sent. These show that a slow page still reads, and they
         // are at most one part apart.
         if ((this.sentSincePing += text.length) > partLength) {
@@ -107,7 +133,7 @@ export class Sender implements PageConnection {
   }
 
   leave(): void {
-    this.transfer?.unsubscribe()
+    this.context.line.delete(this)
     try {
       this.feed?.leave()
     } catch (error) {
@@ -115,7 +141,7 @@ export class Sender implements PageConnection {
     }
   }
 
-  private readonly fail = (error: unknown): void => {
+  private fail(error: unknown): void {
     this.context.reportBug(error)
     this.close('bug')
   }
@@ -126,29 +152,29 @@ export class Sender implements PageConnection {
       if (part.done !== true) return part.value
       this.parts.shift()
     }
-    const text = this.messages.shift() ?? (this.transfer === null ? (this.answers.shift() ?? this.nextChanges()) : null)
+    const text = this.messages.shift() ?? this.nextAnswer()
     if (text === null) return null
     this.parts.push(this.framed(text))
     return this.nextText()
   }
 
-  private nextChanges(): string | null {
-    const next = this.feed?.next() ?? null
-    if (next === null || typeof next === 'string') return next
-    this.beginTransfer(next)
-    return null
+  private nextAnswer(): string | null {
+    const [answer] = this.answers
+    if (answer === undefined || this.transfer !== null || this.feed!.position < answer.after) return null
+    this.answers.shift()
+    return answer.text
   }
 
-  private beginTransfer(text$: Observable<FeedText>): void {
-    const next = (text: FeedText | null): void => {
-      if (text?._tag === 'Snapshot' && !this.mayGet(text.replica)) return this.close('otherVersion')
-      if (text === null) this.transfer = null
-      else this.parts.push(this.partsOf(text))
-      this.pump()
-    }
-    // A snapshot that is cached for another page arrives synchronously.
-    const transfer = (this.transfer = new Subscription())
-    transfer.add(text$.pipe(defaultIfEmpty(null)).subscribe({ next, error: this.fail }))
+  private joinLineIfBehind(): void {
+    const { feed, transfer, answers } = this
+    const isBehind = feed !== null && feed.position < feed.end
+    if (isBehind && transfer === null) this.context.line.add(this, answers.length > 0 ? 'Urgent' : 'Ordinary')
+  }
+
+  private beginSending(text: FeedText): void {
+    if (text._tag === 'Snapshot' && !this.mayGet(text.replica)) return this.close('otherVersion')
+    this.transfer = { _tag: 'Sending' }
+    this.parts.push(this.partsOf(text))
   }
 
   private mayGet({ version }: ReplicaState): boolean {
@@ -158,8 +184,8 @@ export class Sender implements PageConnection {
   private *partsOf(text: FeedText): Generator<string, void> {
     if (text._tag === 'Changes') yield* this.framed(text.message)
     else yield* inParts(headerOf(text, this.session), text.parts, this.isLegacy ? withoutBareMarks : undefined)
-    this.transfer?.unsubscribe()
     this.transfer = null
+    this.feed!.onSent?.()
   }
 
   private *framed(message: string): Generator<string, void> {

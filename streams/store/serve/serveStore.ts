@@ -19,6 +19,7 @@ import { type PagesKey, pagesKey } from './pagesKey.js'
 import type { PagesContext } from './context.js'
 import type { Feeds } from './feed.js'
 import { watchMajority } from './freshness.js'
+import { Line } from './line.js'
 import { countReason } from './metrics.js'
 import { servePage } from './page.js'
 import { rejectionReporter } from './rejections.js'
@@ -69,12 +70,14 @@ const listen = (
   const lifetime = new Subscription()
   const report = errorReporter(options.onTrouble, options.scheduler)
   const feeds: Feeds = options.view === undefined ? new WholeStateFeeds(store, options) : new ViewFeeds(store, options, report)
+  const line = new Line(options.scheduler, () => feeds.onIdle?.())
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, watchMajority(store))
   const turn$ = inTurn(options.scheduler, enterAtOnce)
   const reportRejection = rejectionReporter(report, options.scheduler)
   const access = new Access(options, report, checkedNowOf(store.clock, options.scheduler))
-  const context = { store, options, feeds, key$, hasLeader$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }
+  const reportBug = bugReporter(options.onTrouble)
+  const context = { store, options, feeds, line, key$, hasLeader$, turn$, failed$, access, report, reportBug }
   let pages = 0
   lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
@@ -109,9 +112,9 @@ const listen = (
   }
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
   lifetime.add(store.isClosing$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendElsewhere)))
-  lifetime.add(feeds.run$?.subscribe({ error: context.reportBug }))
+  lifetime.add(feeds.run$?.subscribe({ error: reportBug }))
   if (!store.hasCaughtUp$.value) lifetime.add(awaitReadIndex(store).subscribe())
-  lifetime.add(give$.subscribe({ error: context.reportBug }))
+  lifetime.add(give$.subscribe({ error: reportBug }))
   lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
   lifetime.add(() => {
     for (const socket of sockets.clients) socket.terminate()

@@ -1,5 +1,4 @@
-import { concat, defer, finalize, map, NEVER, type Observable, type SchedulerLike, shareReplay } from 'rxjs'
-import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { shared, type TimeSliced } from '../../../src/service/timeSlices.js'
 import type { LogPosition } from '../../../src/store/page/messages.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { toJsonChunks } from '../../../src/store/values/json.js'
@@ -14,16 +13,22 @@ export interface StateText {
   readonly parts: ReadonlyArray<string>
 }
 
+/** One page's share in a text. The cache keeps the text until all its shares are released. */
+export interface SnapshotShare {
+  readonly text: TimeSliced<StateText>
+  release(): void
+}
+
 export interface SnapshotCacheOptions {
   readonly replica: () => ReplicaState
   readonly ring: Ring<unknown>
-  readonly scheduler: SchedulerLike
 }
 
 interface CacheEntry {
   readonly appliedIndex: number
   readonly position: number
-  readonly text$: Observable<StateText>
+  readonly write: () => TimeSliced<StateText>
+  readonly shares: Set<SnapshotShare>
 }
 
 /**
@@ -36,37 +41,36 @@ export class SnapshotCache {
   constructor(private readonly options: SnapshotCacheOptions) {}
 
   /**
-   * Emits the text of these slices (null: of all), some turns later. If `isPresent`, it is not that of an earlier
-   * state, and it is never of one before `minIndex`. The text is kept until all its subscribers have left.
+   * A share in the text of these slices (null: of all). If `isPresent`, the text shows no earlier state. It never shows
+   * a state before `minIndex`.
    */
-  textOf(names: ReadonlySet<string> | null, isPresent = false, minIndex = 0): Observable<StateText> {
+  share(names: ReadonlySet<string> | null, isPresent = false, minIndex = 0): SnapshotShare {
     const { ring } = this.options
-    return defer(() => {
-      const replica = this.options.replica()
-      const slices = Object.entries(replica.state).filter(([name]) => names?.has(name) !== false)
-      const key = JSON.stringify(slices.map(([name]) => name))
-      const cached = this.latest.get(key)
-      const isUsable =
-        cached !== undefined && cached.appliedIndex >= minIndex && (isPresent ? cached.position === ring.end : ring.has(cached.position))
-      return (isUsable ? cached : this.write(key, { ...replica, state: Object.fromEntries(slices) })).text$
-    })
-  }
-
-  private write(key: string, replica: ReplicaState): CacheEntry {
-    const { ring, scheduler } = this.options
-    const { end: position, place } = ring
-    const written$ = inTimeSlices(scheduler, () => toJsonChunks(replica.state, 4)).pipe(
-      map((parts) => ({ replica, position, place, parts })),
-    )
-    const forget = (): void => {
-      if (this.latest.get(key) === entry) this.latest.delete(key)
+    const replica = this.options.replica()
+    const slices = Object.entries(replica.state).filter(([name]) => names?.has(name) !== false)
+    const key = JSON.stringify(slices.map(([name]) => name))
+    const cached = this.latest.get(key)
+    const isUsable =
+      cached !== undefined && cached.appliedIndex >= minIndex && (isPresent ? cached.position === ring.end : ring.has(cached.position))
+    const entry = isUsable ? cached : entryOf({ ...replica, state: Object.fromEntries(slices) }, ring)
+    const release = (): void => {
+      entry.shares.delete(share)
+      if (entry.shares.size === 0 && this.latest.get(key) === entry) this.latest.delete(key)
     }
-    const entry = {
-      appliedIndex: replica.appliedIndex,
-      position,
-      text$: concat(written$, NEVER).pipe(finalize(forget), shareReplay({ bufferSize: 1, refCount: true })),
-    }
+    const share = { text: entry.write(), release }
+    entry.shares.add(share)
     this.latest.set(key, entry)
-    return entry
+    return share
   }
+}
+
+const entryOf = (replica: ReplicaState, { end: position, place }: Ring<unknown>): CacheEntry => ({
+  appliedIndex: replica.appliedIndex,
+  position,
+  write: shared(writeState({ replica, position, place })),
+  shares: new Set(),
+})
+
+function* writeState(head: Omit<StateText, 'parts'>): TimeSliced<StateText> {
+  return { ...head, parts: yield* toJsonChunks(head.replica.state, 4) }
 }

@@ -1,5 +1,5 @@
-import { map, type Observable } from 'rxjs'
 import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
@@ -23,7 +23,7 @@ import {
 } from './feed.js'
 import type { TunedServeStore } from './options.js'
 import { Ring } from './ring.js'
-import { SnapshotCache } from './snapshotCache.js'
+import { SnapshotCache, type SnapshotShare } from './snapshotCache.js'
 
 /** A message holds more than one change, up to this size. */
 const messageBytes = 1 << 16
@@ -37,14 +37,14 @@ const beforeAll = -1
  */
 export class WholeStateFeeds implements Feeds {
   readonly limits = undefined
-  private readonly pages = new Set<PageConnection>()
-  private readonly ring: Ring<ChangeText>
-  private readonly snapshots: SnapshotCache
+  readonly pages = new Set<PageConnection>()
+  readonly ring: Ring<ChangeText>
+  readonly snapshots: SnapshotCache
   private state: State
 
   constructor(
     private readonly store: Pick<StoreInternals, 'replica$' | 'rootReducer' | 'version'>,
-    { maxRingBytes, scheduler }: TunedServeStore,
+    { maxRingBytes }: TunedServeStore,
   ) {
     const { changes, state } = store.replica$.value
     const last = changes.at(-1)
@@ -53,39 +53,14 @@ export class WholeStateFeeds implements Feeds {
     // Only snapshots get what is new in this code. The changes stay those of every server, and add it again.
     const complete = createStateCompleter(store.rootReducer.initial, store.version)
     const replica = (): ReplicaState => ({ ...store.replica$.value, state: complete({ ...store.replica$.value, state: this.state }) })
-    this.snapshots = new SnapshotCache({ replica, ring: this.ring, scheduler })
+    this.snapshots = new SnapshotCache({ replica, ring: this.ring })
   }
 
   join(page: PageConnection, _: unknown, log: CaughtUp['log']): Feed {
-    const { ring, snapshots, pages } = this
-    const { hello } = page
-    const names = hello.slices === undefined ? null : new Set(hello.slices)
-    // No snapshot may be older than the state with which the page came.
-    const has = log === 'Same' ? hello.has!.place : null
-    let position = has === null || isAlarmed(this.store.replica$.value.hashCheck) ? beforeAll : (ring.after(has) ?? beforeAll)
-    const snapshot = (isPresent: boolean): Observable<FeedText> =>
-      snapshots.textOf(names, isPresent, has?.index).pipe(
-        map((text) => {
-          position = text.position
-          return { ...text, _tag: 'Snapshot' }
-        }),
-      )
-    const named = ({ head, slices }: ChangeText): ChangeText => ({ head, slices: slices.filter(({ name }) => names?.has(name) !== false) })
-    pages.add(page)
-    return {
-      isResumed: position !== beforeAll,
-      next: () => {
-        if (!ring.has(position)) return snapshot(false)
-        const changes = ring.from(position, messageBytes)
-        if (changes.some((change) => needsSnapshot(hello, change))) return snapshot(true)
-        position += changes.length
-        return changes.length === 0 ? null : messageOf(changes.map(named))
-      },
-      confirm: () => undefined,
-      updateUser: () => false,
-      ask: () => page.close('badMessage'),
-      leave: () => void pages.delete(page),
-    }
+    const has = log === 'Same' ? page.hello.has!.place : null
+    const position = has === null || isAlarmed(this.store.replica$.value.hashCheck) ? null : this.ring.after(has)
+    this.pages.add(page)
+    return new WholeStateFeed(page, this, position ?? beforeAll, has?.index ?? 0)
   }
 
   update(replica: ReplicaState): void {
@@ -131,5 +106,71 @@ export class WholeStateFeeds implements Feeds {
     const change = changeText(place, [batch], slices)
     const bytes = slices.reduce((sum, { text }) => sum + Buffer.byteLength(text), change.head.length)
     this.ring.add(place, change, bytes)
+  }
+}
+
+/** The position of one page in the ring. */
+class WholeStateFeed implements Feed {
+  readonly isResumed: boolean
+  /** The slices of the page. Null: all. */
+  private readonly names: ReadonlySet<string> | null
+  /** The snapshot that is being made or sent. */
+  private share: SnapshotShare | null = null
+
+  /** @param minIndex is the index of the state with which the page came. No snapshot may be older. */
+  constructor(
+    private readonly page: PageConnection,
+    private readonly feeds: Pick<WholeStateFeeds, 'pages' | 'ring' | 'snapshots'>,
+    public position: number,
+    private readonly minIndex: number,
+  ) {
+    this.isResumed = position !== beforeAll
+    this.names = page.hello.slices === undefined ? null : new Set(page.hello.slices)
+  }
+
+  get end(): number {
+    return this.feeds.ring.end
+  }
+
+  *next(): TimeSliced<FeedText> {
+    const { ring } = this.feeds
+    if (!ring.has(this.position)) return yield* this.snapshot(false)
+    const changes = ring.from(this.position, messageBytes)
+    if (changes.some((change) => needsSnapshot(this.page.hello, change))) return yield* this.snapshot(true)
+    this.position += changes.length
+    return { _tag: 'Changes', message: messageOf(changes.map((change) => this.withOwnSlices(change))) }
+  }
+
+  onSent(): void {
+    this.share?.release()
+    this.share = null
+  }
+
+  confirm(): void {
+    // Each change names its batch.
+  }
+
+  updateUser(): boolean {
+    return false
+  }
+
+  ask(): void {
+    this.page.close('badMessage')
+  }
+
+  leave(): void {
+    this.share?.release()
+    this.feeds.pages.delete(this.page)
+  }
+
+  private *snapshot(isPresent: boolean): TimeSliced<FeedText> {
+    this.share = this.feeds.snapshots.share(this.names, isPresent, this.minIndex)
+    const text = yield* this.share.text
+    this.position = text.position
+    return { ...text, _tag: 'Snapshot' }
+  }
+
+  private withOwnSlices({ head, slices }: ChangeText): ChangeText {
+    return { head, slices: slices.filter(({ name }) => this.names?.has(name) !== false) }
   }
 }

@@ -26,6 +26,7 @@ describe('without a mistake', () => {
     'application with an archive': 3,
     'application with a failing sink': 1,
     'application with a hung sink': 2,
+    'bans in a crowd': 1,
     'scan codecs': 1,
     'scan reducers': 1,
     shardMoves: 1,

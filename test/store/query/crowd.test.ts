@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { expect, it } from '@jest/globals'
+import { expect, it, jest } from '@jest/globals'
+import { Serializer } from '../../../streams/store/serve/views/serializer.js'
 import { site } from './site.js'
-import { work } from './work.js'
+import { issue, work } from './work.js'
 
 it('a change that runs the views of many users lets a heartbeat pass after a few', async () => {
   const users = Array.from({ length: 80 }, (_, n) => `user-${n}`)
@@ -49,4 +50,18 @@ it('a page whose round waits in the line takes its new rights, and stays connect
   await nextTurn()
   await run()
   expect([last.getState().work.secrets['motto'], last.wire.heard.includes('onward'), visits]).toEqual(['none', false, 1])
+})
+
+it('the pages of one query share a patch until the line is empty, and then it is dropped', async () => {
+  const { open, run, dispatch } = await site()
+  const pages = Array.from({ length: 40 }, (_, n) => open(`user-${n}`))
+  for (const page of pages) page.query$('count', 'acme').subscribe()
+  await run()
+  const [diffs, clears] = [jest.spyOn(Serializer.prototype, 'serializeDiff'), jest.spyOn(Serializer.prototype, 'clear')]
+  await dispatch(work.filed({ f: issue(60) }))
+  const [first, last] = [diffs.mock.invocationCallOrder[0]!, diffs.mock.invocationCallOrder[39]!]
+  const clearedAt = clears.mock.invocationCallOrder.filter((_, n) => clears.mock.contexts[n] === diffs.mock.contexts[0])
+  jest.restoreAllMocks()
+  expect(clearedAt.filter((at) => at > first)).toEqual([expect.any(Number)])
+  expect(clearedAt.at(-1)).toBeGreaterThan(last)
 })

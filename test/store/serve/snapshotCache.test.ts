@@ -1,11 +1,10 @@
 import { expect, it } from '@jest/globals'
+import { atOnce } from '../../../src/service/timeSlices.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { Ring } from '../../../streams/store/serve/ring.js'
-import { SnapshotCache, type StateText } from '../../../streams/store/serve/snapshotCache.js'
+import { SnapshotCache } from '../../../streams/store/serve/snapshotCache.js'
 
 const texts = () => {
-  const scheduler = new VirtualScheduler()
   const ring = new Ring(16)
   let written = 0
   const count = {
@@ -13,12 +12,10 @@ const texts = () => {
       return ++written
     },
   }
-  const texts = new SnapshotCache({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as ReplicaState, ring, scheduler })
+  const texts = new SnapshotCache({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as ReplicaState, ring })
   const take = () => {
-    const seen: StateText[] = []
-    const taking = texts.textOf(null).subscribe((text) => seen.push(text))
-    scheduler.runUntil(scheduler.now() + 100)
-    return { seen, leave: () => taking.unsubscribe() }
+    const share = texts.share(null)
+    return { text: atOnce(share.text), leave: () => share.release() }
   }
   return { ring, take, written: () => written }
 }
@@ -26,15 +23,13 @@ const texts = () => {
 it('pages that need the state at the same time share one text; when all have left, the next one gets the present state', () => {
   const { take, written } = texts()
   const [first, second] = [take(), take()]
-  expect(first.seen).toHaveLength(1)
-  expect(first.seen[0]!.parts.join('')).toContain('{"written":1}')
-  expect([second.seen[0], written()]).toEqual([first.seen[0], 1])
+  expect(first.text.parts.join('')).toContain('{"written":1}')
+  expect([second.text, written()]).toEqual([first.text, 1])
   first.leave()
   take().leave()
   expect(written()).toBe(1)
   second.leave()
-  const third = take()
-  expect([third.seen.length, written()]).toEqual([1, 2])
+  expect(take().text.parts.join('')).toContain('{"written":2}')
 })
 
 it('a text from which the ring no longer leads on is written anew, and its end leaves the new one', () => {
@@ -43,7 +38,7 @@ it('a text from which the ring no longer leads on is written anew, and its end l
   ring.add({ index: 1, term: 1 }, 'x', 10)
   ring.add({ index: 2, term: 1 }, 'x', 10)
   const next = take()
-  expect(next.seen).toMatchObject([{ position: 2, place: { index: 2, term: 1 } }])
+  expect(next.text).toMatchObject({ position: 2, place: { index: 2, term: 1 } })
   old.leave()
   take()
   expect(written()).toBe(2)

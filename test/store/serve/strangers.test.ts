@@ -166,12 +166,13 @@ describe('a page that comes back', () => {
     const scheduler = new VirtualScheduler()
     const { url, store } = await serverWith({ scheduler })
     await store.dispatch(counter.added(1)).result()
-    const turns = setInterval(() => scheduler.runUntil(scheduler.now() + 1), 1)
+    let stepMs = 1
+    const turns = setInterval(() => scheduler.runUntil(scheduler.now() + stepMs), 1)
     const { history, place } = (await (await returned(url, null)).next('Snapshot')) as {
       history: string
       place: { index: number; term: number }
     }
-    clearInterval(turns) // From now on nothing can wait for a time.
+    stepMs = 0 // From now on nothing can wait for a time.
     const page = await returned(url, { history, place: { ...place, index: place.index + 1 } })
     const heard: unknown[] = []
     page.socket.on('message', (data: Buffer) => heard.push((JSON.parse(data.toString()) as { _tag: string })._tag))
@@ -180,6 +181,7 @@ describe('a page that comes back', () => {
     expect(heard).toEqual([])
     for (const n of [2, 3]) await store.dispatch(counter.added(n)).result()
     const { changes } = (await page.next('Changes')) as { changes: { place: { index: number } }[] }
+    clearInterval(turns)
     expect(changes.map((change) => change.place.index)).toEqual([place.index + 2])
     expect(heard).toEqual(['Welcome', 'Changes'])
   })

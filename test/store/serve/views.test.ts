@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { freeze, produce } from 'immer'
-import { BehaviorSubject, isObservable } from 'rxjs'
+import { BehaviorSubject } from 'rxjs'
+import { atOnce } from '../../../src/service/timeSlices.js'
 import { DependencyIndex } from '../../../src/store/query/dependencyIndex.js'
 import { runView } from '../../../src/store/query/view.js'
 import { TrackedRun } from '../../../src/store/query/tracking.js'
@@ -113,11 +114,10 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
   /** What a change costs. The first user has two pages. */
   const costOf = (view: (state: State, id: string) => object, change: (draft: State) => unknown, count = 1_000) => {
     const cost = { views: 0, woken: [] as string[], bytes: 0, warnings: [] as string[] }
-    const scheduler = new VirtualScheduler()
     const replica = emptyReplica({ initial: initial as never })
     const options = tunedServeStore({
       port: 0,
-      scheduler,
+      scheduler: new VirtualScheduler(),
       view: (state, user) => (cost.views++, view(state as never, user!.id) as never),
       onTrouble: (warning) => cost.warnings.push(warning),
     })
@@ -126,23 +126,17 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
       options,
       (what) => cost.warnings.push(what),
     )
-    for (const id of ['u0', ...users.slice(0, count)]) {
-      const pump = (): void => {
-        const text$ = feed.next()
-        if (!isObservable(text$)) return
-        text$.subscribe((text) => {
-          if (text._tag === 'Snapshot') return
-          cost.woken.push(id)
-          cost.bytes += text.message.length
-        })
-      }
-      const feed = feeds.join({ hello: { slices: Object.keys(initial) } as never, session: null, pump, close: () => undefined }, { id })
-      pump()
-    }
-    scheduler.runUntil(1)
+    const page = { hello: { slices: Object.keys(initial) } as never, session: null, pump: () => undefined, close: () => undefined }
+    const pages = ['u0', ...users.slice(0, count)].map((id) => ({ id, feed: feeds.join(page, { id }) }))
+    for (const { feed } of pages) atOnce(feed.next())
     cost.views = 0
     feeds.update({ ...replica, state: produce(initial, (draft) => void change(draft)) as never })
-    scheduler.runUntil(2)
+    for (const { id, feed } of pages) {
+      const text = feed.position < feed.end ? atOnce(feed.next()) : null
+      if (text?._tag !== 'Changes') continue
+      cost.woken.push(id)
+      cost.bytes += text.message.length
+    }
     return cost
   }
 

@@ -1,4 +1,3 @@
-import { defer, finalize, type Observable } from 'rxjs'
 import { shared, type TimeSliced } from '../../../../src/service/timeSlices.js'
 import { isQueryKey } from '../../../../src/store/query/results.js'
 import { partAt, type State, tablesOfSlice, withPartAt } from '../../../../src/store/values/state.js'
@@ -21,20 +20,11 @@ const whole = Symbol('whole')
 const depthOf = (name: string): number => (isQueryKey(name) ? 4 : 3)
 
 /**
- * Serializes slices and query results in time slices. Pages that need the same JSON at the same time share the work.
+ * Serializes slices and query results in time slices. Pages that need the same JSON share the work, until `clear`.
  */
 export class Serializer {
   /** By the value after the change. */
   private readonly cache = new Map<unknown, CacheEntry[]>()
-  private writers = 0
-
-  /** Keeps the cache while `work$` runs. It is cleared when the last such work ends. */
-  retainDuring<T>(work$: Observable<T>): Observable<T> {
-    return defer(() => {
-      this.writers++
-      return work$.pipe(finalize(() => --this.writers === 0 && this.clear()))
-    })
-  }
 
   clear(): void {
     this.cache.clear()

@@ -1,4 +1,4 @@
-import { filter, type Observable } from 'rxjs'
+import type { Observable } from 'rxjs'
 import type { TimeSliced } from '../../../../src/service/timeSlices.js'
 import type { ReplicaState } from '../../../../src/store/log/replica.js'
 import { hashPart } from '../../../../src/store/page/hash.js'
@@ -13,8 +13,6 @@ import {
 import type { ComputationCache, Compute } from '../../../../src/store/query/computationCache.js'
 import { parseQueryKey, readBarrier, uncheckedKey, type WireResult } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/store/values/state.js'
-import type { Turns } from '../../../base/rx/inTurn.js'
-import { inTimeSlices } from '../../../raft/stateMachine/inTimeSlices.js'
 import type { PageCounts } from '../../internals.js'
 import type { ReportError } from '../access.js'
 import { changeText, type Feed, type FeedText, messageOf, needsSnapshot, type PageConnection } from '../feed.js'
@@ -26,8 +24,6 @@ import type { Serializer } from './serializer.js'
 
 /** What the feeds of one server share. */
 export interface FeedContext {
-  /** One change may wake all pages. Their rounds take turns, so that they cause no election. */
-  readonly turns: Turns
   readonly limits: QueryLimits | undefined
   readonly replica: ReplicaState
   readonly computations: ComputationCache<ViewFeed>
@@ -55,6 +51,8 @@ const maxBatches = 1_000
  */
 export class ViewFeed implements Feed {
   readonly isResumed = false
+  /** The number of rounds that have begun. */
+  position = 0
   private principal: PagePrincipal
   private readonly subscriptions = new Map<string, QuerySubscription>()
   private readonly barriers: ReadBarriers
@@ -62,8 +60,6 @@ export class ViewFeed implements Feed {
   private readonly hashes: Map<string, unknown>
   /** `Asking`: the page has not named all its queries yet. `Due`: its parts may have changed. */
   private phase: 'Asking' | 'Due' | 'Current'
-  /** True while a round waits for its first turn. It has read nothing yet. */
-  private isQueued = false
   /** What the page has. Null: it needs a snapshot. */
   private sent: SentState | null = null
   /** Rises whenever patches will not do, and the page needs a new snapshot. */
@@ -85,14 +81,22 @@ export class ViewFeed implements Feed {
     this.principal = context.register(this, user)
   }
 
-  next(): Observable<FeedText> | null {
-    if (this.phase !== 'Due') return null
-    const { serializer, turns } = this.context
-    this.isQueued = true
-    return serializer.retainDuring(inTimeSlices(turns, () => this.guardedRound())).pipe(filter((text) => text !== null))
+  /** One round covers all news. */
+  get end(): number {
+    return this.phase === 'Due' ? this.position + 1 : this.position
   }
 
-  /** Schedules a round. With `isReplaced`, that sends a snapshot. */
+  *next(): TimeSliced<FeedText | null> {
+    try {
+      return yield* this.round()
+    } catch (error) {
+      this.context.report('`view` has failed, and the pages of that user are disconnected', error)
+      this.page.close('bug')
+      return null
+    }
+  }
+
+  /** Asks for a round. With `isReplaced`, that sends a snapshot. */
   wake(isReplaced: boolean): void {
     if (isReplaced) this.restarts++
     if (this.phase !== 'Current') return
@@ -119,7 +123,7 @@ export class ViewFeed implements Feed {
     this.principal = this.context.register(this, user)
     if (this.principal !== former) this.context.unregister(this, former)
     this.wake(false)
-    return this.principal !== former && !this.isQueued
+    return this.principal !== former
   }
 
   ask(message: Ask | Ready): void {
@@ -167,16 +171,6 @@ export class ViewFeed implements Feed {
     return true
   }
 
-  private *guardedRound(): TimeSliced<FeedText | null> {
-    try {
-      return yield* this.round()
-    } catch (error) {
-      this.context.report('`view` has failed, and the pages of that user are disconnected', error)
-      this.page.close('bug')
-      return null
-    }
-  }
-
   private *round(): TimeSliced<FeedText | null> {
     const { context, page, principal, restarts, batches } = this
     const { replica, computations, evaluator, serializer } = context
@@ -186,7 +180,7 @@ export class ViewFeed implements Feed {
     this.hashes.clear()
     this.batches = []
     this.phase = 'Current'
-    this.isQueued = false
+    this.position++
     if (before === null) this.confirmedIndex = replica.appliedIndex
     const now = context.wallNow()
     const barriers = this.barriers.results()

@@ -6,7 +6,6 @@ import type { QueryLimits } from '../../../../src/store/page/messages.js'
 import { ComputationCache, tickMs } from '../../../../src/store/query/computationCache.js'
 import { isPlainObject } from '../../../../src/store/query/tracking.js'
 import type { State } from '../../../../src/store/values/state.js'
-import { type Turns, turnsOf } from '../../../base/rx/inTurn.js'
 import { checkedNowOf } from '../../lead/clockCheck.js'
 import type { PageCounts, StoreInternals } from '../../internals.js'
 import { awaitReadIndex } from '../../read/linearizableReads.js'
@@ -19,9 +18,6 @@ import { type FeedContext, ViewFeed } from './viewFeed.js'
 
 /** A warning is given when one change reruns this many views without changing their results. */
 const maxWastedRuns = 100
-
-/** How many rounds run in one turn of the event loop. Each delays a heartbeat by about a millisecond. */
-const roundsAtOnce = 16
 
 /** The longest key of a query. A character of it takes at most three bytes of a message. */
 export const maxKeyLength = 4_096
@@ -39,7 +35,6 @@ export class ViewFeeds implements Feeds, FeedContext {
   readonly limits: QueryLimits | undefined
   readonly computations: ComputationCache<ViewFeed>
   readonly evaluator: Evaluator
-  readonly turns: Turns
   readonly counts: PageCounts
   readonly readIndex$: Observable<unknown>
   readonly wallNow: () => number
@@ -68,7 +63,6 @@ export class ViewFeeds implements Feeds, FeedContext {
     this.replica = this.withAllSlices(store.replica$.value)
     this.computations = new ComputationCache(this.replica.state)
     this.evaluator = new Evaluator(options, report, store.codeMonitor)
-    this.turns = turnsOf(options.scheduler, roundsAtOnce)
     this.counts = store.pageCounts
     this.readIndex$ = awaitReadIndex(store)
     this.wallNow = checkedNowOf(store.clock, options.scheduler)
@@ -92,6 +86,10 @@ export class ViewFeeds implements Feeds, FeedContext {
       for (const feeds of this.principals.get(command.user ?? null)?.values() ?? [])
         for (const feed of feeds) feed.onUserBatch({ session: session!, serial: serial! }, index)
     })
+  }
+
+  onIdle(): void {
+    this.serializer.clear()
   }
 
   /**

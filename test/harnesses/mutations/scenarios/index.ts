@@ -57,7 +57,7 @@ import { successors } from './successors.js'
 import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
 import { unknownVoter } from './unknownVoter.js'
-import { pageConnections, pageDatabases, pageSteps } from './pages.js'
+import { pageBans, pageConnections, pageCrowds, pageDatabases, pageSteps } from './pages.js'
 import { lastingFaults, slowSyncs } from './lastingFaults.js'
 import { walks } from './walks.js'
 import { killedLeaders } from './killedLeaders.js'
@@ -116,6 +116,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageSteps,
   pageConnections,
   pageDatabases,
+  pageCrowds,
+  pageBans,
   dueRows,
   poisonRows,
   retention,

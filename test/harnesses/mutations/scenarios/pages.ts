@@ -1,9 +1,11 @@
 import { seeded } from '../../../../streams/testing/random.js'
+import { bansInCrowd } from '../../../store/serve/faults/bans.js'
 import { connectionStories } from '../../../store/serve/faults/connections.js'
+import { crowdStories } from '../../../store/serve/faults/crowds.js'
 import { databaseStories } from '../../../store/serve/faults/databases.js'
 import { properties } from '../../../store/serve/faults/orders.js'
 import { play, type Story } from '../../../store/serve/faults/site.js'
-import { findings, type Scenario, spread } from './scenario.js'
+import { findings, type Scenario, spread, type Violation } from './scenario.js'
 
 /** The pure steps of the outbox and of pages get their events in a random order. */
 export const pageSteps: Scenario = {
@@ -21,18 +23,25 @@ export const pageSteps: Scenario = {
   },
 }
 
+const violationsOf = (title: string, story: Story): Promise<ReadonlyArray<Violation>> =>
+  play(story).then(
+    () => [],
+    (error: unknown) => [{ check: 'pages', why: `${title}: ${String(error)}` }],
+  )
+
 /** The seed picks a story. */
 const scenarioOf = (name: string, stories: ReadonlyArray<readonly [string, Story]>): Scenario => ({
   name,
   checks: ['pages'],
-  run: (seed) => {
-    const [title, story] = stories[seed % stories.length]!
-    return play(story).then(
-      () => [],
-      (error: unknown) => [{ check: 'pages', why: `${title}: ${String(error)}` }],
-    )
-  },
+  run: (seed) => violationsOf(...stories[seed % stories.length]!),
 })
 
 export const pageConnections = scenarioOf('connections of pages', Object.entries(connectionStories))
 export const pageDatabases = scenarioOf('databases of pages', Object.entries(databaseStories))
+export const pageCrowds = scenarioOf('crowds of pages', Object.entries(crowdStories))
+
+export const pageBans: Scenario = {
+  name: 'bans in a crowd',
+  checks: ['pages'],
+  run: (seed) => violationsOf('200 users', bansInCrowd(seeded(spread(seed)))),
+}

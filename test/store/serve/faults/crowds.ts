@@ -28,10 +28,69 @@ const answerFollowsChange = async (site: Site, options: Options): Promise<void> 
   equal(writes.join('').match(/mine|Answer/g), ['mine', 'Answer'])
 }
 
+/** 48 pages wait for three turns of the line. Returns them, and the number that the server has sent a text to. */
+const openCrowd = async (site: Site, options: Options) => {
+  site.start(() => ({ ...options, scheduler: site.slowScheduler }))
+  const pages = Array.from({ length: 48 }, (_, n) => site.open(['n1'], { token: `user-${n}` }))
+  await site.run(400)
+  const writes = pages.map(recordWrites)
+  return { pages, served: (text: string): number => writes.filter((all) => all.join('').includes(text)).length }
+}
+
+const callersGoFirst = async (site: Site, options: Options): Promise<void> => {
+  const { pages, served } = await openCrowd(site, options)
+  const servedAtAnswers: number[] = []
+  site.cluster
+    .store('n1')
+    .dispatch(list.added('local'))
+    .subscribe({ complete: () => servedAtAnswers.push(served('local')) })
+  const writer = pages.at(-1)!
+  writer.add('first')
+  await writer.settle()
+  writer.link.onServerWrite = (text) => void (text.includes('"Answer"') && servedAtAnswers.push(served('remote')))
+  writer.add('remote')
+  await writer.settle()
+  equal([servedAtAnswers, served('local'), served('remote')], [[0, 0], 48, 47])
+}
+
+const stalledPageHoldsUpNoOther = async (site: Site, options: Options): Promise<void> => {
+  const { pages, served } = await openCrowd(site, { ...options, maxBufferedBytes: 1_000 })
+  pages[0]!.link.isStalled = true
+  for (const text of ['.'.repeat(5_000), 'later']) {
+    site.cluster.store('n1').dispatch(list.added(text))
+    await site.run(100)
+  }
+  equal(served('later'), 47)
+}
+
 export const crowdStories: Readonly<Record<string, Story>> = {
   'the answer to a page follows its change': (site) => answerFollowsChange(site, {}),
 
   'the answer to a page follows the change of its view': (site) => answerFollowsChange(site, withView),
+
+  'the answer to a page follows its change behind other changes that fill several messages': async (site) => {
+    site.start(() => ({ maxBufferedBytes: 1 }))
+    const page = site.open(['n1'])
+    page.add('first')
+    await page.settle()
+    Object.assign(page.link, { hasBuffer: false, bytesPerTick: 10_000 })
+    const writes = recordWrites(page)
+    for (let n = 0; n < 4; n++) {
+      site.cluster.store('n1').dispatch(list.added('.'.repeat(70_000)))
+      await site.run(40)
+    }
+    page.add('mine')
+    await page.settle()
+    equal(writes.join('').match(/mine|Answer/g), ['mine', 'Answer'])
+  },
+
+  'the answer to a caller does not wait for other pages': (site) => callersGoFirst(site, {}),
+
+  'the answer to a caller does not wait for the views of other pages': (site) => callersGoFirst(site, withView),
+
+  'a page that reads nothing holds up no other': (site) => stalledPageHoldsUpNoOther(site, {}),
+
+  'a page that reads nothing holds up no other view': (site) => stalledPageHoldsUpNoOther(site, withView),
 
   'a page whose rights change halfway through a message does not get the rest': async (site) => {
     let isGuest = false

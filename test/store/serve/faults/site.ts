@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { interval, Subscription } from 'rxjs'
+import { interval, type SchedulerLike, Subscription } from 'rxjs'
 import { WebSocket } from 'ws'
 import type { ServeStoreOptions } from '../../../../streams/store/serve/options.js'
 import { serveStore } from '../../../../streams/store/serve/serveStore.js'
@@ -41,6 +41,11 @@ export class Site {
   readonly cluster = storeCluster({ list })
   readonly lifetime = new Subscription()
   readonly servers = new Map(ids.map((id) => [id, createServer()]))
+  /** For a server whose line takes time: each action waits a millisecond at least. */
+  readonly slowScheduler: SchedulerLike = {
+    now: () => this.cluster.scheduler.now(),
+    schedule: (work: never, delay = 0, state?: never) => this.cluster.scheduler.schedule(work, Math.max(1, delay), state),
+  }
 
   start(optionsOf: (id: string) => Partial<ServeStoreOptions<unknown, string, string | boolean>> = () => ({})): void {
     const { cluster, lifetime } = this
@@ -104,6 +109,12 @@ export class Site {
       add: (text: string, how?: WaitOptions) => page.dispatch(list.added(text), how).subscribe(({ _tag }) => (endings[text] = _tag)),
       settle: () => this.run(30_000, isSettled),
     }
+  }
+
+  /** A socket without a page. */
+  openBare(host: string): { readonly socket: WebSocket; readonly link: Link } {
+    const [url, link] = [`ws://${host}`, soundLink()]
+    return { socket: new WebSocket(url, { createConnection: () => this.connect(url, link) }), link }
   }
 
   private connect(url: string, link: Link): Socket {
