@@ -199,8 +199,7 @@ export class Evaluator {
 /** A packed result stays in memory, so none is packed once the budget is spent. */
 function* packWithinBudget(started: ReadonlyArray<StartedQuery>, max: ResultSize): TimeSliced<Record<string, WireResult>> {
   const used = { rows: 0, bytes: 0 }
-  function* pack(selected: Selected): TimeSliced<WireResult> {
-    const outcome = yield* selected.pack()
+  const spend = (outcome: either.Either<QueryRefused, SizedResult>): WireResult => {
     if (either.isLeft(outcome)) return outcome.left
     used.rows += outcome.right.size.rows
     used.bytes += outcome.right.size.bytes
@@ -208,7 +207,7 @@ function* packWithinBudget(started: ReadonlyArray<StartedQuery>, max: ResultSize
   }
   const results: Record<string, WireResult> = {}
   for (const { key, work, isSpare } of started) {
-    const result = 'pack' in work ? (refuseBeyond(used, max) ?? (yield* pack(work))) : work
+    const result = 'pack' in work ? (refuseBeyond(used, max) ?? spend(yield* work.pack())) : work
     if (!isSpare || reasonOf(result) !== 'TooLarge') results[key] = result
   }
   return results
