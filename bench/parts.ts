@@ -19,12 +19,13 @@ import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
 import { commandCost } from './cost/cost.js'
 import { archiveCosts } from './store/archive.js'
+import { crowdSpeed } from './store/crowd.js'
 import { dueSpeed } from './store/due.js'
 import { largeState } from './store/large.js'
 import { countMessages } from './store/messages.js'
 import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
 import { restartSpeed } from './store/restarts.js'
-import { queriesSpeed } from './store/rooms.js'
+import { roomsSpeed } from './store/rooms.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
 import { equalTimeouts, type EtcdFlags, type Servers, type StoreName, titleOf, withServers } from './stores.js'
 import { tls } from './tls.js'
@@ -48,7 +49,7 @@ export const parts = {
   cost: commandCost,
   archive: archiveCosts,
   due: dueSpeed,
-  queries: queriesSpeed,
+  queries: async (options) => ({ ...(await roomsSpeed(options)), ...(await crowdSpeed(options)) }),
   restarts: restartSpeed,
   messages: countMessages,
   distance,

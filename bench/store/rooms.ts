@@ -1,30 +1,21 @@
-import { fork } from 'node:child_process'
-import { join } from 'node:path'
 import { filter, firstValueFrom, timeout } from 'rxjs'
 import { WebSocket } from 'ws'
 import { connectStore, remoteQueries } from '../../streams/store.js'
-import { freePorts } from '../../test/e2e/processes.js'
-import { inDirectory } from '../processes.js'
 import { table, tell } from '../report.js'
 import { chat, type queriesOf, roomOf, rooms, users } from './chat.js'
-import { end, until } from './children.js'
+import { conditionOf, leaderFirst, type Replica, withChatReplicas } from './chatReplicas.js'
+import { until } from './children.js'
 import { ask } from './front.js'
-import type { Condition } from './roomsReplica.js'
 
 /* Live queries on three processes: 1,000 pages in 100 rooms, each with the last 50 messages of its room. */
 
 type Figures = Record<string, number>
 
-interface Replica {
-  readonly port: number
-  readonly pagesPort: number
-}
-
 const [fewRows, rowsPerRequest] = [1_000, 100_000]
 const writes = 300
 const withinMs = 120_000
 
-export const queriesSpeed = async ({ rows }: { readonly rows: number }): Promise<Record<string, Figures>> => {
+export const roomsSpeed = async ({ rows }: { readonly rows: number }): Promise<Record<string, Figures>> => {
   const all: Record<string, Figures> = {}
   const report = (title: string, figures: Figures): void => table(`store: ${title}`, (all[title] = figures), '')
   await withRooms(fewRows, async (pages, [, follower]) => report('a message, 1,000 rows', await message(pages, follower!, fewRows)))
@@ -39,33 +30,19 @@ export const queriesSpeed = async ({ rows }: { readonly rows: number }): Promise
   return all
 }
 
-const conditionOf = ({ port }: Replica): Promise<Condition> => ask<Condition>(port, 'condition')
-
 /** The first replica is the leader, and all pages are at the second. */
 const withRooms = (rows: number, use: (pages: ReadonlyArray<Page>, replicas: ReadonlyArray<Replica>) => Promise<void>): Promise<void> =>
-  inDirectory(async (folder) => {
-    const free = await freePorts(9)
-    const peers = [0, 1, 2].map((n) => `n${n}=127.0.0.1:${free[n]}`).join()
-    const replicas = [0, 1, 2].map((n): Replica => ({ port: free[3 + n]!, pagesPort: free[6 + n]! }))
-    const children = replicas.map(({ port, pagesPort }, n) =>
-      fork(new URL('roomsReplica.js', import.meta.url), [`n${n}`, peers, join(folder, `n${n}`), String(port), String(pagesPort)]),
-    )
-    const conditions = (): Promise<Condition[]> => Promise.all(replicas.map(conditionOf))
-    const pages: Page[] = []
+  withChatReplicas('queries', async (replicas) => {
+    tell(`filling ${rows.toLocaleString('en')} rows`)
+    for (let to = rowsPerRequest; to < rows + rowsPerRequest; to += rowsPerRequest) await ask(replicas[0]!.port, 'fill', Math.min(to, rows))
+    await until('all replicas have all rows', async () => (await Promise.all(replicas.map(conditionOf))).every((one) => one.rows === rows))
+    const ordered = await leaderFirst(replicas)
+    const pages = Array.from({ length: users }, (_, n) => new Page(n, ordered[1]!))
     try {
-      await until('all replicas are ready', async () => (await conditions()).every(({ isReady }) => isReady))
-      tell(`filling ${rows.toLocaleString('en')} rows`)
-      for (let to = rowsPerRequest; to < rows + rowsPerRequest; to += rowsPerRequest)
-        await ask(replicas[0]!.port, 'fill', Math.min(to, rows))
-      await until('all replicas have all rows', async () => (await conditions()).every((one) => one.rows === rows))
-      const leader = (await conditions()).findIndex(({ leads }) => leads)
-      const ordered = [0, 1, 2].map((n) => replicas[(leader + n) % 3]!)
-      while (pages.length < users) pages.push(new Page(pages.length, ordered[1]!))
       await Promise.all(pages.map((page) => page.has(String(rows - rooms + (page.n % rooms)))))
       await use(pages, ordered)
     } finally {
       for (const page of pages) page.store.close()
-      await end(children)
     }
   })
 
