@@ -18,7 +18,7 @@ const turnMs = 2
 
 /**
  * The pages of one server that wait to be served. One change may concern all of them, so they are served in turns. A
- * turn is one action of the scheduler, and a heartbeat or the answer to a caller waits for one turn at most.
+ * turn is one action of the scheduler, so a heartbeat or the answer to a caller does not wait for the whole line.
  *
  * The turns alternate between two lanes. So a crowd cannot starve a long message, and long messages cannot starve the
  * crowd.

@@ -58,7 +58,7 @@ export class Sender implements PageConnection, WaitingPage {
     this.isLegacy = !supports(hello, 'tables')
   }
 
-  /** True while a snapshot or another long message is on its way. A page that leaves now loses all of it. */
+  /** True while the page waits in the line, or a long message is on its way. A page that leaves now loses it. */
   get isInTransfer(): boolean {
     return this.context.line.has(this) || this.transfer !== null || this.parts.length > 0 || this.socket.bufferedAmount > partLength
   }

@@ -28,7 +28,7 @@ const answerFollowsChange = async (site: Site, options: Options): Promise<void> 
   equal(writes.join('').match(/mine|Answer/g), ['mine', 'Answer'])
 }
 
-/** 48 pages wait for three turns of the line. Returns them, and the number that the server has sent a text to. */
+/** 48 pages need three turns of the line. `served` counts the pages to which the server has sent a text. */
 const openCrowd = async (site: Site, options: Options) => {
   site.start(() => ({ ...options, scheduler: site.slowScheduler }))
   const pages = Array.from({ length: 48 }, (_, n) => site.open(['n1'], { token: `user-${n}` }))
