@@ -48,6 +48,7 @@ const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = 
       dispatch,
       runs,
       scheduler,
+      asyncContext: (work) => work(),
       log: { notes: [], isOpen$: of(false), write: () => of(true) },
       onOddTime: () => undefined,
       holder: () => ({}) as never,

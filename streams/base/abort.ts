@@ -2,6 +2,7 @@ import { catchError, defer, EMPTY, endWith, ignoreElements, NEVER, Observable, o
 import { having, optional, record } from '../../src/options/checks.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { checkSpelling } from '../../src/options/misspelt.js'
+import { outsideRequests, within } from './asyncContext.js'
 
 /** An `AbortSignal`. It is declared by its structure, so that you need the types of neither Node nor the DOM. */
 export interface Signal {
@@ -53,7 +54,7 @@ const abortOf = (signal: Signal): Observable<unknown> => {
     }
     signal.addEventListener('abort', abort)
     return () => signal.removeEventListener?.('abort', abort)
-  }).pipe(share())
+  }).pipe(within(outsideRequests), share())
   aborts.set(signal, abort$)
   return abort$
 }

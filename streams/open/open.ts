@@ -3,6 +3,7 @@ import { withDefaults } from '../../src/options/given.js'
 import { heapOf } from '../../src/store/log/heap.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { addedSettings } from '../../src/options/misspelt.js'
+import { outsideRequests } from '../base/asyncContext.js'
 import { warnOfMisspelling } from '../base/warn.js'
 import { createWiredRaft, type Raft } from '../raft/server/createRaft.js'
 import { drainingFollowers } from '../raft/server/draining.js'
@@ -51,7 +52,7 @@ type OpenStoreOptions = ReplicaOptions & {
  */
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
-): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => openStoreOn({ storeOf }, options)
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => outsideRequests(() => openStoreOn({ storeOf }, options))
 
 /** The same on a given platform: `simulateStore` has its own. Each part is made from the parts above it. */
 export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlice>>>(
@@ -136,7 +137,7 @@ export function openRaft<C = Uint8Array, R = undefined, Input = C>(
   options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own>,
 ): Promise<Raft<C, R, Input> & Replica>
 export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<unknown> {
-  return openRaftOn({}, options)
+  return outsideRequests(() => openRaftOn({}, options))
 }
 
 /** The same on a given platform, such as a simulated one. */

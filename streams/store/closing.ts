@@ -1,4 +1,5 @@
 import { concat, defer, merge, NEVER, type Observable, ReplaySubject, switchMap, takeUntil, timer } from 'rxjs'
+import { outsideRequests } from '../base/asyncContext.js'
 import { closingCondition, settle } from '../raft/server/closing.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
@@ -53,9 +54,11 @@ export const storeClosing = (
   }
   const closeServer$ = defer(() => raft.close())
   const beginClose = (): Observable<StopReason> => {
-    onClose?.()
-    const deadline = scheduler.now() + drainMs + electionTimeoutMs.max
-    runs.drain(() => concat(settleCommands(deadline), closeServer$)).subscribe()
+    outsideRequests(() => {
+      onClose?.()
+      const deadline = scheduler.now() + drainMs + electionTimeoutMs.max
+      runs.drain(() => concat(settleCommands(deadline), closeServer$)).subscribe()
+    })
     return raft.stopped$
   }
 
@@ -70,7 +73,7 @@ export const storeClosing = (
     },
     kill: () => {
       raft.kill()
-      killed$.next()
+      outsideRequests(() => killed$.next())
     },
   }
 }

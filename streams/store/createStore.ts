@@ -2,6 +2,7 @@ import { identity, merge, type Observable, takeUntil } from 'rxjs'
 import type { StoreResult } from '../../src/store/log/replica.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import type { State } from '../../src/store/values/state.js'
+import { outsideRequests } from '../base/asyncContext.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { once } from '../base/once.js'
 import { IterableObservable } from '../base/rx/iterable.js'
@@ -119,7 +120,7 @@ export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
     id: replicated.raft.id,
     raft: raftForUsers(replicated, closer, wiring),
     hashAlarm$: replicated.checks.alarm$,
-    start: once(() => start(parts)),
+    start: once(() => outsideRequests(() => start(parts))),
     close: closer.close,
     kill: closer.kill,
     stopped$: closer.stopped$,

@@ -1,7 +1,7 @@
 /** Puts a patched property back. */
 export type Undo = () => void
 
-export const define = (object: object, name: string, descriptor: PropertyDescriptor): Undo => {
+export const define = (object: object, name: PropertyKey, descriptor: PropertyDescriptor): Undo => {
   const before = Object.getOwnPropertyDescriptor(object, name)
   Object.defineProperty(object, name, { configurable: true, ...descriptor })
   return () => void (before === undefined ? Reflect.deleteProperty(object, name) : Object.defineProperty(object, name, before))

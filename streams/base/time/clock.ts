@@ -1,5 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
 import { check, fn, optional } from '../../../src/options/checks.js'
+import { outsideRequests } from '../asyncContext.js'
 import { HeapScheduler } from './heapScheduler.js'
 
 /**
@@ -39,6 +40,7 @@ interface FakeableHost extends ClockHost {
  *    cheap.
  *  - A timer lets one phase of input pass before it acts. After a stall the host runs timers before sockets, but an
  *    election timeout must not overtake a heartbeat that has already arrived.
+ *  - Actions have no async context, because one task runs the actions of all callers.
  */
 class Clock extends HeapScheduler {
   private armedFor = Infinity
@@ -94,13 +96,12 @@ class Clock extends HeapScheduler {
     if (due >= this.armedFor) return
     this.disarm()
     this.armedFor = due
-    this.disarm = this.host.startTimer(
-      () => {
-        this.armedFor = Infinity
-        this.letTimersAct()
-      },
-      Math.min(Math.max(0, Math.ceil(due - this.host.now())), maxTimeoutMs),
-    )
+    const ring = (): void => {
+      this.armedFor = Infinity
+      this.letTimersAct()
+    }
+    const delayMs = Math.min(Math.max(0, Math.ceil(due - this.host.now())), maxTimeoutMs)
+    this.disarm = outsideRequests(() => this.host.startTimer(ring, delayMs))
   }
 
   private letTimersAct(): void {
@@ -111,7 +112,7 @@ class Clock extends HeapScheduler {
   private takeTurn(): void {
     if (this.turnComing) return
     this.turnComing = true
-    this.host.soon(this.runTimeSlice)
+    outsideRequests(() => this.host.soon(this.runTimeSlice))
   }
 
   private readonly runTimeSlice = (): void => {

@@ -1,5 +1,6 @@
 import { defer, merge, type Observable, startWith } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
+import { outsideRequests, within } from '../../base/asyncContext.js'
 import { Routing } from './routing.js'
 import { type Inspection, run, type RunOptions } from './run.js'
 import type { Sink } from './sink.js'
@@ -36,6 +37,7 @@ export const raft = (initial: RunOptions['initial'], sinks: RaftSinks): Observab
 
     return merge(timer$, inbound$, command$, persisted$, applied$).pipe(
       startWith<RaftEvent>({ _tag: 'Started' }),
+      within(outsideRequests),
       run({ ...sinks, initial: routing.initial, moved: routing.moved, perform: routing.perform }),
     )
   })

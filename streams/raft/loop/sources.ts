@@ -1,6 +1,7 @@
 import { defer, EMPTY, merge, type Observable } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
+import { outsideRequests, within } from '../../base/asyncContext.js'
 import { filterMap } from '../../base/rx/hotInternals.js'
 import { watchAnonymousVotes } from '../network/anonymousVotes.js'
 import type { Network, NetworkEvent, NetworkUser, Rejected } from '../network/network.js'
@@ -57,6 +58,7 @@ export const fromNetwork = ({ toNetwork$, state$ }: Routing, { network, beside, 
   const outbound$ = toNetwork$.pipe(outbound())
   const checkVote = watchAnonymousVotes(rejected)
   return defer(() => network(beside === undefined ? outbound$ : merge(outbound$, beside.message$), user)).pipe(
+    within(outsideRequests),
     filterMap((event) => {
       if (beside?.takes(event) === true) return null
       if (event._tag === 'Received') checkVote(event, state$.value)

@@ -14,6 +14,7 @@ import {
   throwIfEmpty,
 } from 'rxjs'
 import type { Recovered } from '../../../src/raft/state/server.js'
+import { outsideRequests, within } from '../../base/asyncContext.js'
 import type { Inspection } from '../loop/run.js'
 import { endedBy } from '../../base/rx/hotInternals.js'
 import { completeSafely, tearDownSafely } from '../../base/rx/watcher.js'
@@ -56,6 +57,7 @@ export class Lifecycle {
     // Do not use `take(1)`: the storage is open only while it is subscribed to.
     defer(() => this.options.storage.open())
       .pipe(
+        within(outsideRequests),
         throwIfEmpty(() => new Error('The storage completed without an OpenStorage: open() must emit one.')),
         tap((opened) => this.#run(opened)),
         takeUntil(this.#releaseStorage$),
@@ -84,7 +86,9 @@ export class Lifecycle {
       concat(
         storage[givingUp]?.(this.#writing$) ?? this.#writing$,
         defer(() => storage.close()),
-      ).subscribe({ error: this.#fail, complete: () => this.#stop({ _tag: 'Closed' }) }),
+      )
+        .pipe(within(outsideRequests))
+        .subscribe({ error: this.#fail, complete: () => this.#stop({ _tag: 'Closed' }) }),
     )
   }
 

@@ -1,4 +1,5 @@
 import { ignoreElements, type Observable, tap } from 'rxjs'
+import { outsideRequests } from '../../base/asyncContext.js'
 import { disposing } from '../../base/dispose.js'
 import type { States } from '../loop/throughImmer.js'
 import { Asks } from './asks.js'
@@ -41,7 +42,7 @@ export const serverOf = <C, R>(options: RaftOptions<C, R>, wiring: Wiring, { loc
   const calls = callsOf(config, { clients, asks, closer, lifecycle })
   const streams = views(config, { states: statesForUsers(config.observed), machine, clients, calls, lifecycle })
   const close = (): Observable<StopReason> => {
-    closer.close()
+    outsideRequests(closer.close)
     return streams.stopped$
   }
   return {
@@ -49,7 +50,7 @@ export const serverOf = <C, R>(options: RaftOptions<C, R>, wiring: Wiring, { loc
     start: () => lifecycle.start(),
     close,
     ...disposing(close),
-    kill: () => lifecycle.kill(),
+    kill: () => outsideRequests(() => lifecycle.kill()),
     snapshot: machine.snapshot,
     ...calls,
     ...streams,

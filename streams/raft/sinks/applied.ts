@@ -12,6 +12,7 @@ import {
 import { contentIn, hasCommand, lacksOutcome } from '../../../src/raft/annotated.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type LogIndex, logIndex, type SnapshotRef, type Term } from '../../../src/raft/ids.js'
+import { outsideRequests, within } from '../../base/asyncContext.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { kindOf } from '../../../src/options/kind.js'
 import { Hot } from '../../base/rx/hotInternals.js'
@@ -249,7 +250,10 @@ class Applying<C, R> {
     const { snapshot, base } = restore
     this.subscriber.add(
       defer(() => readSnapshot(snapshot.ref, snapshot.size, base.index))
-        .pipe(throwIfEmpty(() => withoutValue(base.index)))
+        .pipe(
+          throwIfEmpty(() => withoutValue(base.index)),
+          within(outsideRequests),
+        )
         .subscribe({
           next: (data) => {
             this.#restoring = false
@@ -285,7 +289,7 @@ class Applying<C, R> {
   /** No closure in `begin` may name the snapshot: they share their variables, so the observer would keep its bytes. */
   #answersAfter(snapshot: Snapshot | null): Observable<Applied<R>> {
     const { stateMachine } = this.options
-    return defer(() => (stateMachine === null ? NEVER : stateMachine(this.#apply$, snapshot)))
+    return defer(() => (stateMachine === null ? NEVER : stateMachine(this.#apply$, snapshot))).pipe(within(outsideRequests))
   }
 
   #reportRestored(snapshot: Snapshot): void {

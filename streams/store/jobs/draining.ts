@@ -1,4 +1,5 @@
 import { signalIn, type WaitOptions } from '../../base/abort.js'
+import { outsideRequests } from '../../base/asyncContext.js'
 import { Abortable } from '../../raft/server/abortable.js'
 import { checkedId } from '../../raft/server/options.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -13,7 +14,7 @@ export const transferAfterRuns = (raft: Pick<Raft, 'transferLeadership'>, runs: 
     if (to !== undefined) checkedId(to, 'to')
     const begin = (): LeadershipTransfer => {
       const transfer = new LeadershipTransfer()
-      runs.drain(() => raft.transferLeadership(to)).subscribe((event) => transfer.tell(event))
+      outsideRequests(() => runs.drain(() => raft.transferLeadership(to)).subscribe((event) => transfer.tell(event)))
       return transfer
     }
     return signal === undefined ? begin() : new Abortable(signal, transferKind, begin)

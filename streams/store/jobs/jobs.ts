@@ -160,7 +160,7 @@ export const createJobs = (context: JobsContext): Jobs => {
           }
           const log = runLog(name, holding.term, propose, store$)
           const mark = markers.inTerm(holding.term, log)
-          return dueRuns(name, tuned, { ...context, holder: holding.holder, runs, log, mark, onCutOff, onOddTime: report.oddTime }).pipe(
+          return dueRuns(name, tuned, { ...context, ...holding, runs, log, mark, onCutOff, onOddTime: report.oddTime }).pipe(
             tap((event) => report.add(event)),
           )
         }).pipe(finalize(() => dueReports.delete(report)))

@@ -19,6 +19,7 @@ import { check, fn, oneOf, optional, record, whole } from '../../../src/options/
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
+import { within } from '../../base/asyncContext.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import { maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
@@ -207,7 +208,7 @@ export class ScheduleRunner {
     const { holding, mark } = this.context
     const recorded$: Observable<unknown> =
       isRepeat || this.options.runs === 'atLeastOnce' ? this.context.propose({ _tag: 'EndTick', name, at }) : of(null)
-    const work$ = defer(() => untilEnd(this.work({ at, isRepeat, ...holding.holder() })))
+    const work$ = defer(() => untilEnd(this.work({ at, isRepeat, ...holding.holder() }))).pipe(within(holding.asyncContext))
     return mark(work$, Number(isRepeat)).pipe(
       ignoreElements(),
       endWith<never, [ScheduleEvent]>({ _tag: 'Done', at }),

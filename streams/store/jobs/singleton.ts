@@ -20,6 +20,7 @@ import {
 import type { Server } from '../../../src/raft/state/server.js'
 import type { TickClaim } from '../../../src/store/log/jobs.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { type AsyncContext, presentContext, within } from '../../base/asyncContext.js'
 import { once } from '../../base/once.js'
 import { currentServer, milestonesOf } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -58,6 +59,8 @@ export interface HeldJob extends Omit<Holder, 'version'> {
   readonly term: number
   /** The last claimed tick of the schedule with this name. */
   readonly last: TickClaim | null
+  /** The async context in which the job was subscribed to. Each run begins in it. */
+  readonly asyncContext: AsyncContext
 }
 
 /** The term in which this server leads and does not hand over; else null. */
@@ -106,6 +109,7 @@ export class Singletons {
       if (this.#running.has(name))
         throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
       this.#running.add(name)
+      const context = presentContext()
       const free = once(() => this.#running.delete(name))
       const warning = turn$
         .pipe(
@@ -115,7 +119,7 @@ export class Singletons {
         )
         .subscribe()
       return combineLatest([this.term$, turn$.pipe(distinctUntilChanged())]).pipe(
-        switchMap(([term, turn]) => (term === null || turn === null ? EMPTY : this.#hold(name, term, work))),
+        switchMap(([term, turn]) => (term === null || turn === null ? EMPTY : this.#hold(name, term, work, context))),
         // The name is free before the end is passed on: after `share()`, a `retry()` subscribes again within that call.
         tap({ error: free }),
         takeUntil(this.raft.stopped$),
@@ -125,16 +129,19 @@ export class Singletons {
     })
   }
 
-  #hold<T>(name: string, term: number, work: (holding: HeldJob) => Work<T>): Observable<T> {
+  #hold<T>(name: string, term: number, work: (holding: HeldJob) => Work<T>, asyncContext: AsyncContext): Observable<T> {
     const controller = new AbortController()
     const { signal } = controller
+    const holderOf = (token: number) => (): Required<Holder> => ({ token, signal, version: this.version() })
+    const run = (holding: HeldJob): Observable<T> => defer(() => work(holding) ?? EMPTY).pipe(within(asyncContext))
     return this.time$.pipe(
       concatMap((now) => this.propose({ _tag: 'Hold', term, name, wallMs: Math.floor(now) })),
       filter(({ verdict }) => verdict === 'Granted'),
-      map(({ token, last }): HeldJob => ({ token, signal, term, last, holder: () => ({ token, signal, version: this.version() }) })),
+      map(({ token, last }): HeldJob => ({ token, signal, term, last, asyncContext, holder: holderOf(token) })),
       // Work that has completed holds on, so that its signal ends what it has started.
-      concatMap((holding) => concat(work(holding) ?? EMPTY, NEVER)),
+      concatMap((holding) => concat(run(holding), NEVER)),
       finalize(() => controller.abort()),
+      within(asyncContext),
     )
   }
 }

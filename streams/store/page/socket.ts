@@ -1,5 +1,6 @@
 import { Observable } from 'rxjs'
 import { closeCodes } from '../../../src/store/page/messages.js'
+import { outsideRequests } from '../../base/asyncContext.js'
 import type { PageSocket } from './options.js'
 
 /** A connection that has ended, with a sentence that says why. */
@@ -21,7 +22,7 @@ export class WrongState extends ConnectionLost {}
  */
 export const textsFrom = (connect: () => PageSocket, onOpen: () => void, outgoing$: Observable<string>): Observable<string> =>
   new Observable((subscriber) => {
-    const socket = connect()
+    const socket = outsideRequests(connect)
     const cut = (code: number, reason = ''): void => {
       if (code === closeCodes.outvoted) return subscriber.error(new WrongState(reason))
       const isRefused = code === closeCodes.tokenRefused || code === closeCodes.pageRefused

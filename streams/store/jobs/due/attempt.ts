@@ -17,6 +17,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
+import { type AsyncContext, within } from '../../../base/asyncContext.js'
 import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
 import type { Command } from '../../define/slice.js'
 import type { HostSignal } from '../singleton.js'
@@ -35,12 +36,14 @@ export interface AttemptContext {
   readonly drops: () => boolean
   readonly timeoutMs: number
   readonly scheduler: SchedulerLike
+  /** The work runs in this context. */
+  readonly asyncContext: AsyncContext
 }
 
 /** Runs work, and dispatches its commands one after the other. Emits once, at the end: its failure, or null. */
 export const attempt = (
   work: (signal: HostSignal) => unknown,
-  { dispatch, isDue, drops, timeoutMs, scheduler }: AttemptContext,
+  { dispatch, isDue, drops, timeoutMs, scheduler, asyncContext }: AttemptContext,
 ): Observable<Failure | null> =>
   defer(() => {
     const controller = new AbortController()
@@ -60,6 +63,7 @@ export const attempt = (
         return EMPTY
       }),
       finalize(() => isDone || controller.abort()),
+      within(asyncContext),
     )
     const send = (command: Command): Observable<unknown> => {
       if (drops()) return EMPTY

@@ -34,7 +34,7 @@ import { objectIn, oddNumberIn } from './oddTimes.js'
 import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
-export interface DueContext extends Pick<AttemptContext, 'dispatch' | 'scheduler'> {
+export interface DueContext extends Pick<AttemptContext, 'dispatch' | 'scheduler' | 'asyncContext'> {
   readonly store$: Observable<unknown> &
     Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>
   readonly holder: () => Required<Holder>
@@ -113,7 +113,7 @@ const turnMs = 50
 /** One run of an entry that the queue has given, or its pause. Emits its end. */
 const run = (entry: string, time: DueTime, options: TunedDue, context: RunContext): Observable<DueEvent> => {
   const { retryMs, timeoutMs, path } = options
-  const { store$, queue, suspects, holder, runs, scheduler, onCutOff, end } = context
+  const { store$, queue, suspects, holder, runs, scheduler, asyncContext, onCutOff, end } = context
   const lostRuns = suspects.lostRuns(entry)
   const note = queue.noteOf(entry) ?? { attempt: 1 + lostRuns }
   const { attempt: count, unsent } = note
@@ -147,7 +147,7 @@ const run = (entry: string, time: DueTime, options: TunedDue, context: RunContex
     if (hasDropped) return { _tag: 'Remade', ...time }
     return { _tag: isStillDue ? 'StillDue' : 'Done', ...time }
   }
-  const attempt$ = attempt(work, { dispatch: dispatchAfter(time.at, context), isDue, drops, timeoutMs, scheduler })
+  const attempt$ = attempt(work, { dispatch: dispatchAfter(time.at, context), isDue, drops, timeoutMs, scheduler, asyncContext })
   return (unsent === undefined ? suspects.watching(entry, count, attempt$) : attempt$).pipe(
     map(endOf),
     runs.counted(() => onCutOff({ _tag: 'CutOff', ...time })),

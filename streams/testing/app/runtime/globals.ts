@@ -1,6 +1,7 @@
 import { syncBuiltinESMExports } from 'node:module'
 import nodeTimers from 'node:timers'
 import { Subscription } from 'rxjs'
+import { isSimulated } from '../../../base/asyncContext.js'
 import { clocks } from './clocks.js'
 import { running } from './process.js'
 import { randomness } from './randomness.js'
@@ -18,6 +19,9 @@ const ofBrowsers = (): ReadonlyArray<Undo> =>
   ['indexedDB', 'IDBKeyRange', 'navigator', 'BroadcastChannel', 'addEventListener', 'removeEventListener'].map((name) =>
     replaceValue(globalThis, name, ({ globals }) => globals[name]),
   )
+
+/** A simulated server must not leave the async context that names its process. */
+const keptContexts = (): ReadonlyArray<Undo> => [replaceValue(globalThis, isSimulated, () => true)]
 
 /** The fakes of sinon, and so those of jest and vitest, have their clock as a field. */
 const isOfSinon = (fake: unknown): boolean => typeof fake === 'function' && 'clock' in fake
@@ -56,7 +60,7 @@ export const withSimulatedGlobals = async <T>(run: () => Promise<T>, tool = 'sim
   try {
     if (runs++ === 0) {
       installed = new Subscription(() => running.disable())
-      for (const install of [timers, fakedTicks, clocks, randomness, output, ofBrowsers, realWork])
+      for (const install of [timers, fakedTicks, clocks, randomness, output, ofBrowsers, keptContexts, realWork])
         for (const undo of install()) installed.add(undo)
       installed.add(syncBuiltinESMExports)
       syncBuiltinESMExports()

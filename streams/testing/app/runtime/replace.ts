@@ -24,7 +24,7 @@ export const replace = (object: object | undefined, name: string, simulated: (ca
 }
 
 /** The same for a property. `simulated` gives undefined where the real value counts. */
-export const replaceValue = (object: object, name: string, simulated: (caller: Process) => unknown): Undo => {
+export const replaceValue = (object: object, name: PropertyKey, simulated: (caller: Process) => unknown): Undo => {
   const real: unknown = Reflect.get(object, name)
   const get = (): unknown => {
     const caller = running.getStore()
