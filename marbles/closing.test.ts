@@ -1,8 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
-import { AsyncSubject, BehaviorSubject, delay, ignoreElements, NEVER, noop, of, Subject, timer } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, delay, ignoreElements, NEVER, noop, of, Subject, tap, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { closing } from '../streams/raft/server/closing.js'
 import { Conditions } from '../streams/raft/server/conditions.js'
+import { LeaderWork } from '../streams/raft/server/leaderWork.js'
 import { storeClosing } from '../streams/store/closing.js'
 import { Runs } from '../streams/store/jobs/runs.js'
 import { follower, leader } from '../test/raft/servers.js'
@@ -21,7 +22,7 @@ const expectStages = (marbles: string, closeOf: (begin: (stage: string) => void,
 
 const electionTimeoutMs = { min: 5, max: 10 }
 
-describe('a server ends the work (w), settles, hands over (h), lingers (l), and closes its storage (s)', () => {
+describe('a server finishes the work (w), settles, hands over (h), lingers (l), and closes its storage (s)', () => {
   it.each([
     ['in this order', '-w---h--l--s', {}],
     ['and a follower has nothing to hand over', '-w---l--s', { server: follower() }],
@@ -33,7 +34,9 @@ describe('a server ends the work (w), settles, hands over (h), lingers (l), and 
       const stage = (name: string, ms: number) => () => (begin(name), timer(ms))
       const calls = { counts: () => ({ pending: Number(scheduler.now() < busyUntil) }) }
       const clients = { proposals: calls, reads: calls, transfers: { transfer: stage('h', transferMs) } }
-      const observed = { endOfWork$: { next: () => begin('w') } }
+      const work = new LeaderWork()
+      work.run(of(1), (_, closing$) => closing$.pipe(tap(() => begin('w')))).subscribe()
+      const observed = { work }
       const config = { observed, state$: { value: server }, wiring: { linger: stage('l', 3) }, tuning: { electionTimeoutMs }, scheduler }
       return closing(config as never, { clients, lifecycle: { close: () => begin('s') } } as never).close
     })
@@ -59,7 +62,7 @@ describe('a store begins (c), lets runs end, stops its jobs (j), settles, closes
         { drainMs, electionTimeoutMs, scheduler } as never,
         { onClose: () => begin('c'), afterStop$: stopped$.pipe(delay(3), ignoreElements()) },
         {
-          replicated: { raft: raft as never, runs, conditions: new Conditions() },
+          replicated: { raft: raft as never, runs, work: new LeaderWork(), conditions: new Conditions() },
           jobs: { resign: () => begin('j') },
           commands: { isClosing$: new BehaviorSubject(false), isBusy: () => scheduler.now() < busyUntil },
         },

@@ -40,7 +40,7 @@ export type {
   Threw,
 } from './raft/server/scanRaft.js'
 export { concatMapWithBackpressure } from './base/rx/concatMapWithBackpressure.js'
-export { whileLeading } from './raft/server/whileLeading.js'
+export { type WhileLeading, whileLeading } from './raft/server/whileLeading.js'
 
 // Several groups on one machine.
 export { createHost, type Group, type Host, type HostOptions } from './raft/host/host.js'

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { logIndex, type NodeId } from '../raft/ids.js'
+import type { NodeId } from '../raft/ids.js'
 import { answers } from '../raft/rules/checkQuorum.js'
 import { voterSets } from '../raft/state/configuration.js'
 import { leads, type Server } from '../raft/state/server.js'
@@ -16,19 +16,6 @@ export const nextFinding = (finding: Finding, { value, origin, fields }: Replica
   if (finding === 'UpkeepDue' || finding === 'UpkeepTried') return 'UpkeepTried'
   return hasUpkeep && (origin === 'Reducer' || fields.added.length > 0) ? 'UpkeepDue' : 'Readable'
 }
-
-/**
- * The last command up to `last` that a new leader must apply before its state is current. Without
- * `leaderNoop`, entries that are not committed yet wait for the next proposal, so they do not count.
- */
-export const endOfPast = ({ log, commitIndex, settings }: Server, last: number = log.lastIndex): number => {
-  let index = settings.leaderNoop ? last : Math.min(last, commitIndex)
-  while (index > log.base.index && log.at(logIndex(index))!.kind !== 'command') index--
-  return index
-}
-
-/** The same at any time of a leader's term. */
-export const endOfFormerTerms = (server: Server): number => endOfPast(server, server.log.firstIndexOf(server.currentTerm) - 1)
 
 /**
  * The voter after the leader, among those that answer. Leaders that cannot decode the state pass the lead around this

@@ -13,6 +13,7 @@ import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { reporting } from '../raft/server/reports.js'
 import { withResigning } from '../raft/server/resigning.js'
 import type { InputOf, ScanRaftOptions, ScanServer } from '../raft/server/scanRaft.js'
+import type { WhileLeading } from '../raft/server/whileLeading.js'
 import { type Store, storeOf } from '../store/createStore.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { internalsOfStore, missingSlicesOf } from '../store/internals.js'
@@ -52,13 +53,14 @@ type OpenStoreOptions = ReplicaOptions & {
  */
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
-): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => outsideRequests(() => openStoreOn({ storeOf }, options))
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & WhileLeading & Replica> =>
+  outsideRequests(() => openStoreOn({ storeOf }, options))
 
 /** The same on a given platform: `simulateStore` has its own. Each part is made from the parts above it. */
 export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlice>>>(
   platform: Platform & { readonly storeOf: typeof storeOf<Slices> },
   given: OpenStoreOptions & Omit<StoreOptions<Slices>, Own>,
-): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => {
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & WhileLeading & Replica> => {
   const site = siteOf(platform, given)
   const options = storeOptionsIn(given, site)
   // The network is wrapped by the archive and then the abstention, and the machine by the restarts and the abstention.
@@ -135,7 +137,7 @@ export function openRaft<C, S, R, Input, E = never>(
  */
 export function openRaft<C = Uint8Array, R = undefined, Input = C>(
   options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own>,
-): Promise<Raft<C, R, Input> & Replica>
+): Promise<Raft<C, R, Input> & WhileLeading & Replica>
 export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<unknown> {
   return outsideRequests(() => openRaftOn({}, options))
 }

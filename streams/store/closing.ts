@@ -1,10 +1,9 @@
-import { concat, defer, merge, NEVER, type Observable, ReplaySubject, switchMap, takeUntil, timer } from 'rxjs'
+import { concat, defer, merge, NEVER, type Observable, ReplaySubject, Subscription, switchMap, takeUntil, timer } from 'rxjs'
 import { outsideRequests } from '../base/asyncContext.js'
-import { closingCondition, settle } from '../raft/server/closing.js'
+import { closingCondition, settle, settleAroundWork } from '../raft/server/closing.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { StopReason } from '../raft/server/stopReason.js'
-import { endWork } from '../raft/server/whileLeading.js'
 import type { Commands } from './commands.js'
 import type { Jobs } from './jobs/jobs.js'
 import type { TunedStore } from './options.js'
@@ -12,7 +11,7 @@ import type { ReplicatedStore } from './replicated.js'
 import type { StoreWiring } from './wiring.js'
 
 export interface StoreClosingParts {
-  readonly replicated: Pick<ReplicatedStore, 'raft' | 'runs' | 'conditions'>
+  readonly replicated: Pick<ReplicatedStore, 'raft' | 'runs' | 'work' | 'conditions'>
   readonly jobs: Pick<Jobs, 'resign'>
   readonly commands: Pick<Commands, 'isClosing$' | 'isBusy'>
 }
@@ -29,8 +28,8 @@ export interface StoreClosing {
  * The order in which a store closes. The first two stages share `drainMs`, and commands get an election timeout more.
  * While no leader is known, the wait for commands ends after two election timeouts.
  *
- *   runs        --^--|               the runs of jobs end, and may still dispatch
- *   commands    -----^--|            jobs stop for good, new commands are refused, and those in flight end
+ *   runs        --^--|               the runs of jobs and the work that listens to `closing$` end, and may dispatch
+ *   commands    -----^--|            jobs stop for good, the commands in flight end, and then all work. New ones fail
  *   server      --------^--|         raft/server/closing.ts. The storage of `openStore` writes a restart snapshot
  *   afterStop$  --------------|      the archive of `openStore` uploads the last changes
  *   stopped$    --------------(c|)
@@ -42,22 +41,27 @@ export const storeClosing = (
     scheduler,
   }: Pick<TunedStore, 'drainMs' | 'electionTimeoutMs' | 'scheduler'>,
   { onClose, afterStop$ }: StoreWiring,
-  { replicated: { raft, runs, conditions }, jobs, commands }: StoreClosingParts,
+  { replicated: { raft, runs, work, conditions }, jobs, commands }: StoreClosingParts,
 ): StoreClosing => {
   const noLeader$ = raft.leader$.pipe(switchMap((leader) => (leader === null ? timer(2 * electionTimeoutMs.max, scheduler) : NEVER)))
+  const reached = (deadline: number): Observable<unknown> => timer(deadline - scheduler.now(), scheduler)
+  const finishWork = (deadline: number): Observable<unknown> => settle(work.isAwaited, scheduler).pipe(takeUntil(reached(deadline)))
   const settleCommands = (deadline: number): Observable<unknown> => {
-    endWork(raft.role$)
     jobs.resign()
     if (!commands.isClosing$.value) conditions.follow(closingCondition(raft.id))
     commands.isClosing$.next(true)
-    return settle(commands.isBusy, scheduler).pipe(takeUntil(merge(timer(deadline - scheduler.now(), scheduler), noLeader$)))
+    // Reads end in their order, so this one ends after those of the work.
+    const lastRead = work.isRunning() ? raft.readIndex().subscribe() : Subscription.EMPTY
+    return settleAroundWork(work, () => commands.isBusy() || !lastRead.closed, merge(reached(deadline), noLeader$), scheduler)
   }
   const closeServer$ = defer(() => raft.close())
   const beginClose = (): Observable<StopReason> => {
     outsideRequests(() => {
       onClose?.()
-      const deadline = scheduler.now() + drainMs + electionTimeoutMs.max
-      runs.drain(() => concat(settleCommands(deadline), closeServer$)).subscribe()
+      work.finish()
+      const drainedAt = scheduler.now() + drainMs
+      const settle$ = defer(() => settleCommands(drainedAt + electionTimeoutMs.max))
+      runs.drain(() => concat(finishWork(drainedAt), settle$, closeServer$)).subscribe()
     })
     return raft.stopped$
   }

@@ -5,10 +5,11 @@ import { outdatedProblem } from '../../src/store/format/problems.js'
 import { checkUser } from '../../src/store/format/users.js'
 import { hasAppliedBatch } from '../../src/store/log/replica.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
-import { signalIn } from '../base/abort.js'
+import { aborted, type Signal, signalIn } from '../base/abort.js'
 import { present } from '../base/rx/present.js'
 import { warn } from '../base/warn.js'
 import { warnOfIgnoredKey } from '../raft/server/idempotencyKey.js'
+import type { LeaderWork } from '../raft/server/leaderWork.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import type { Command } from './define/slice.js'
@@ -30,7 +31,7 @@ export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosi
 }
 
 /** Checks each command, and adds it to the outbox unless this server must refuse it. */
-export const createCommands = (options: TunedStore, { raft, code, machine, checks }: ReplicatedStore, execute: Execute): Commands => {
+export const createCommands = (options: TunedStore, { raft, code, machine, checks, work }: ReplicatedStore, execute: Execute): Commands => {
   const { maxPending, lingerMs, maxCommandBytes, maxStateBytes, heap, scheduler } = options
   const { rootReducer } = code
   const { store$ } = machine
@@ -49,7 +50,7 @@ export const createCommands = (options: TunedStore, { raft, code, machine, check
       if (checks.isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
       if (isOutdated(code, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdatedProblem))
       const valid = rootReducer.validate(command, maxCommandBytes)
-      if (isClosing$.value && present(raft.stopped$) === null) return new Dispatched<V, E>().end(stopped)
+      if (isClosing$.value && !work.isTearingDown && present(raft.stopped$) === null) return refuse(work, signal) as Dispatched<V, E>
       if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
       const marked = origin ? { ...valid, sent: valid.sent && { ...valid.sent, origin } } : valid
       return outbox.add(marked, signal, user, madeFor) as Dispatched<V, E>
@@ -59,6 +60,13 @@ export const createCommands = (options: TunedStore, { raft, code, machine, check
     warning?.unsubscribe()
   }
   return { outbox, isClosing$, dispatchFrom, onStart, isBusy: () => hasStarted && outbox.size > 0 }
+}
+
+/** A closing store refuses a command when the work in `whileLeading` has ended. */
+const refuse = (work: LeaderWork, signal: Signal | undefined): Dispatched => {
+  const dispatched: Dispatched = new Dispatched(() => dispatched.end(aborted))
+  work.refuse(() => dispatched.end(stopped))
+  return dispatched.abortWith(signal)
 }
 
 /** A command that has waited this long for `start()` causes a warning, and waits on. */

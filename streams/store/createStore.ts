@@ -1,4 +1,4 @@
-import { identity, merge, type Observable, takeUntil } from 'rxjs'
+import { identity, map, merge, type Observable, takeUntil } from 'rxjs'
 import type { StoreResult } from '../../src/store/log/replica.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import type { State } from '../../src/store/values/state.js'
@@ -8,6 +8,8 @@ import { once } from '../base/once.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
 import { createStoreRaft, type Raft, type StopReason } from '../raft/server/createRaft.js'
+import { currentServer } from '../raft/server/milestones.js'
+import { type WhileLeading, whileLeadingAt } from '../raft/server/whileLeading.js'
 import type { MakeRaft } from '../raft/server/wiring.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
 import { type StoreClosing, storeClosing } from './closing.js'
@@ -22,7 +24,7 @@ import { codeSkewWarnings, sizeWarnings } from './log/warnings.js'
 import { type StoreOptions, type TunedStore, tunedStore } from './options.js'
 import { type CatchUp, watchCatchUp } from './read/caughtUp.js'
 import { stateChanges, type TimedChange } from './read/changes.js'
-import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
+import { awaitReadIndex, type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
 import { type StoreQueries, storeQueries } from './read/queries.js'
 import { createStoreReader, type StoreReader } from './read/storeReader.js'
 import { createReplicatedStore, type ReplicatedStore } from './replicated.js'
@@ -62,8 +64,9 @@ export interface Store<S, Type extends string = string>
   /** Opens the storage and joins the cluster. */
   start(): void
   /**
-   * Lets the runs of its jobs end. Then it refuses new commands as `Stopped`, lets those in flight end, and hands over
-   * if it leads. After `drainMs` and three times `electionTimeoutMs.max` at most, it closes the storage.
+   * Lets the runs of its jobs end, and the work that listens to `closing$`. Then it refuses new commands as `Stopped`,
+   * lets those in flight end, and hands over if it leads. After `drainMs` and three times `electionTimeoutMs.max` at
+   * most, it closes the storage.
    */
   close(): Observable<StopReason>
   /** Ends at once, like a killed process. */
@@ -97,14 +100,14 @@ export interface Store<S, Type extends string = string>
  */
 export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
-): Store<StateOf<Slices>, CommandTypeOf<Slices>> => storeOf(options, {})
+): Store<StateOf<Slices>, CommandTypeOf<Slices>> & WhileLeading => storeOf(options, {})
 
 /** Puts a store together. Each part is made from the parts above it, and nothing runs before `start()`. */
 export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
   wiring: StoreWiring,
   makeRaft: MakeRaft<Uint8Array, StoreResult> = createStoreRaft,
-): Store<StateOf<Slices>> => {
+): Store<StateOf<Slices>> & WhileLeading => {
   const tuned = tunedStore(options)
   const replicated = createReplicatedStore(makeRaft, tuned, wiring)
   const requests = requestsOf(replicated)
@@ -116,7 +119,7 @@ export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
   const queries = queriesOf(parts, core)
   const jobs = jobsOf(parts, core)
   const closer = storeClosing(tuned, wiring, { replicated, jobs, commands })
-  const store: Store<State> = Object.assign(core, {
+  const store: Store<State> & WhileLeading = Object.assign(core, {
     id: replicated.raft.id,
     raft: raftForUsers(replicated, closer, wiring),
     hashAlarm$: replicated.checks.alarm$,
@@ -127,9 +130,10 @@ export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...disposing(closer.close),
     ...queries,
     ...jobs.api,
+    whileLeading: whileLeadingOf(parts),
     ...versions.api,
   })
-  return attachInternals(store as Store<StateOf<Slices>>, internalsOf(parts, jobs))
+  return attachInternals(store as Store<StateOf<Slices>> & WhileLeading, internalsOf(parts, jobs))
 }
 
 interface Parts {
@@ -203,6 +207,12 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts, core: Pick<Sto
     execute: requests.execute,
     dispatch: (command) => core.dispatch(command),
   })
+
+/** The work begins after a read, which also waits for a snapshot that is being read, and for an activation. */
+const whileLeadingOf = ({ tuned: { scheduler }, replicated: { raft, work }, versions }: Parts): WhileLeading['whileLeading'] => {
+  const term$ = awaitReadIndex({ readIndex: versions.readIndex, scheduler }).pipe(map(() => currentServer(raft.state$)!.currentTerm))
+  return whileLeadingAt(raft.role$, work, term$)
+}
 
 /**
  * `store.raft` lets the runs of jobs end before it closes or hands over. The store's own parts use the plain server.

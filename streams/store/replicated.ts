@@ -5,6 +5,7 @@ import { replicatedService } from '../service/replicatedService.js'
 import type { Raft } from '../raft/server/createRaft.js'
 import { Conditions } from '../raft/server/conditions.js'
 import type { DataOwner } from '../raft/server/foreignData.js'
+import { LeaderWork } from '../raft/server/leaderWork.js'
 import { ServerStates } from '../raft/server/milestones.js'
 import type { MakeRaft } from '../raft/server/wiring.js'
 import { missingSlicesOf } from './internals.js'
@@ -35,6 +36,7 @@ export interface ReplicatedStore {
   readonly conditions: Conditions
   /** The runs of its jobs, which a hand-over lets end. */
   readonly runs: Runs
+  readonly work: LeaderWork
 }
 
 const dataOwner: DataOwner = { kind: 'Store', isOwn: (command) => decodeEntry(command) !== null, takesOver: () => false }
@@ -52,10 +54,11 @@ export const createReplicatedStore = (
   const writes = createWritePath({ ...options, ...code, ...leading, state$, machine })
   const snapshotLimits = given({ everyEntries: snapshots.everyEntries, everyBytes: snapshots.everyBytes }) as typeof snapshots
   const runs = new Runs(drainMs, scheduler)
+  const work = new LeaderWork()
   const countMissingSlices = (): number => missingSlicesOf({ replica$: store$, rootReducer: code.rootReducer }).length
   const { raft, checks } = replicatedService(
     { ...options, stateMachine, stateMachineVersion: version, snapshots: { ...snapshotLimits, take, check, readStored } },
-    { ...wiring.shared, state$, conditions, dataOwner, isPatient: writes.isPatient, store: { beside: writes.beside, holdsVersion } },
+    { ...wiring.shared, state$, conditions, work, dataOwner, isPatient: writes.isPatient, store: { beside: writes.beside, holdsVersion } },
     {
       makeRaft,
       store$,
@@ -68,7 +71,7 @@ export const createReplicatedStore = (
     },
   )
   conditions.follow(wrongClockCondition(raft, writes.clock))
-  return { raft, code, machine, writes, checks, trialCache, conditions, runs }
+  return { raft, code, machine, writes, checks, trialCache, conditions, runs, work }
 }
 
 type MachineParts = Pick<ReplicatedStore, 'code' | 'machine' | 'trialCache'> & Pick<WriteOptions, 'timed' | 'reducedHere'>

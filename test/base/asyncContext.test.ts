@@ -1,7 +1,18 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
-import { finalize, firstValueFrom, from, lastValueFrom, map, noop, type Observable, range, take, tap, timer } from 'rxjs'
-import { createRaft, leaderAmong, memoryNetwork, memoryStorage, type Network, realClock, scanMachine, type Storage, utf8 } from 'rxraft'
+import { defer, finalize, firstValueFrom, from, lastValueFrom, map, noop, type Observable, range, take, tap, timer } from 'rxjs'
+import {
+  createRaft,
+  leaderAmong,
+  memoryNetwork,
+  memoryStorage,
+  type Network,
+  realClock,
+  scanMachine,
+  type Storage,
+  utf8,
+  whileLeading,
+} from 'rxraft'
 import { createStore, slice, table } from 'rxraft/store'
 import { presentContext, within } from '../../streams/base/asyncContext.js'
 
@@ -94,7 +105,7 @@ describe('in a store', () => {
   const alarms = slice({
     name: 'alarms',
     initial: table<{ at: number }>().index('at'),
-    reducers: (reducer) => ({ set: reducer((draft) => void draft.set('tea', { at: 1 })) }),
+    reducers: (reducer) => ({ set: reducer((draft) => draft.set('tea', { at: 1 })) }),
   })
   const alone = () =>
     createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { alarms }, onTrouble: noop })
@@ -105,22 +116,32 @@ describe('in a store', () => {
     store.state$.subscribe(look)
     store.optimistic$.subscribe(look)
     start(store)
-    const request = async () => (await store.dispatch(alarms.set()).result(), await store.read(look), tenant.getStore())
+    const request = async () => {
+      await store.dispatch(alarms.set()).result()
+      await store.read(look)
+      return tenant.getStore()
+    }
     expect(await Promise.all([tenant.run('a', request), tenant.run('b', request)])).toEqual(['a', 'b'])
     expect(tenants()).toEqual([undefined])
   })
 
-  it('each job keeps the context of its subscription', async () => {
+  it('each job and the work of a leader keep the context of its subscription', async () => {
     const store = start(alone())
     tenant.run('request', () => store.dispatch(alarms.set()))
     const jobs: Record<string, (work: () => Promise<void>) => Observable<unknown>> = {
+      whileLeading: (work) => store.whileLeading(work),
+      function: (work) => whileLeading(store.raft.role$, defer(work)),
       singleton: (work) => store.singleton('singleton', work),
       schedule: (work) => store.schedule('schedule', { everyMs: 10 }, work),
       due: (work) => store.due('due', { rows: (state) => state.alarms, at: 'at', work }),
     }
     const tenantsOf = async (name: string) => {
       const { look, tenants } = witness()
-      const work = async () => (look(), await firstValueFrom(timer(1)), look())
+      const work = async () => {
+        look()
+        await firstValueFrom(timer(1))
+        look()
+      }
       await tenant.run(name, () => firstValueFrom(jobs[name]!(work).pipe(tap(look))))
       return tenants()
     }

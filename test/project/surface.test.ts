@@ -44,10 +44,10 @@ describe('the public names', () => {
     expect(names.join('')).toBe(readFileSync(fileOf(golden), 'utf8'))
   })
 
-  it('of the root entry are those that an application needs: at most 164, beside those of the first release', () => {
+  it('of the root entry are those that an application needs: at most 165, beside those of the first release', () => {
     const source = readFileSync(fileOf('../../streams/index.ts'), 'utf8')
     const names = linesOf('./surface/index.txt').map((name) => name.replace('type ', ''))
-    expect(names.filter((name) => new RegExp(`\\b${name}\\b`).test(source)).length).toBeLessThanOrEqual(164)
+    expect(names.filter((name) => new RegExp(`\\b${name}\\b`).test(source)).length).toBeLessThanOrEqual(165)
   })
 })
 

@@ -19,8 +19,8 @@ export interface KeyedCallsOptions {
   readonly server: () => Server | null
   /** The log time of the last entry that this server has applied. */
   readonly logTime: () => number
-  /** True if `whileLeading` has started work in this term. */
-  readonly hasWorked: (term: number) => boolean
+  /** The term in which a call that is made now must stay, because its leader runs work in `whileLeading`. */
+  readonly termOfWork: () => number | null
 }
 
 type Ending = ProposalEvent<Outcome>
@@ -83,10 +83,9 @@ class KeyedCall {
     /** False if too many calls pause already. */
     private readonly pause: (goOn: () => void) => boolean,
   ) {
-    const server = options.server()
     this.#fingerprint = fingerprintOf(command.value, command.bytes)
     this.#begunAt = options.scheduler.now()
-    this.#termOfWork = server !== null && leads(server) && options.hasWorked(server.currentTerm) ? server.currentTerm : null
+    this.#termOfWork = options.termOfWork()
   }
 
   begin(): Proposal<Outcome> {

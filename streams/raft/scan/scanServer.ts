@@ -1,23 +1,20 @@
-import { defer, EMPTY, filter, map, type Observable, startWith, take, tap } from 'rxjs'
 import { isOfScan } from '../../../src/dataKind.js'
 import { fn, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import { endOfFormerTerms } from '../../../src/scan/newLeader.js'
 import { stateIn } from '../../../src/scan/snapshot.js'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { completeSafely } from '../../base/rx/watcher.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
-import { plainSteps } from '../loop/throughImmer.js'
 import type { DataOwner } from '../server/foreignData.js'
 import { handOverFor } from '../server/handOver.js'
+import { LeaderWork } from '../server/leaderWork.js'
 import { tuned, type Tuning } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
 import type { ScanMembers, ScanRaftOptions, ScanServer, ScanTestWiring } from '../server/scanRaft.js'
 import { consoleOf } from '../server/warnings.js'
-import { caughtUp } from '../server/whileLeading.js'
 import type { MakeRaft, ScanWiring, Wiring } from '../server/wiring.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import { defaultSnapshots, type SnapshotOptions } from '../sinks/snapshotPolicy.js'
@@ -58,18 +55,18 @@ export const createScanServer = <C, S, R>(
   const maxEntryBytes = maxEntryBytesOf(tuning, options.snapshots)
   const keyLimits = keyLimitsOf(options.idempotencyKeys)
   let isAwaited = (): boolean => false
-  let termOfWork = 0
 
   const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, options.codec, warn)
   const scan = new RunningScan(code, scheduler, () => isAwaited(), judge)
-  const hasWorked = (term: number): boolean => term === termOfWork
+  const work = new LeaderWork()
+  const { hasWorked, termOfWork } = work
   conditions?.follow(unreadableCondition(scan))
   const openTerm = (): void => void server.readIndex().subscribe()
   const hasUpkeep = leaderNoop && !keepsIndexes
   const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep, openTerm, keyLimits })
   conditions?.follow(gate.codecWatch.condition$)
   const { handOver = handOverFor(gate.codecWatch.condition$) } = wiring
-  const keyedCalls = new KeyedCalls({ tuning, scheduler, hasWorked, server: () => gate.server, logTime: () => scan.keys.at })
+  const keyedCalls = new KeyedCalls({ tuning, scheduler, termOfWork, server: () => gate.server, logTime: () => scan.keys.at })
   const ofScan: ScanWiring = {
     message$: gate.message$,
     takes: gate.takes,
@@ -85,6 +82,7 @@ export const createScanServer = <C, S, R>(
     proposeOnce: keyedCalls.propose,
     keyMetrics: () => keyMetricsOf(scan, keyLimits),
     maxApplyMsPerTurn,
+    hasApplied: (index) => scan.index >= index && scan.isReadable$.value,
   }
   const isReplayLong = (): boolean => scan.replayMs >= maxReplayMs || (gate.server?.log.bytes ?? 0) + maxEntryBytes > maxLogBytes
   // With this wiring the state machine gets bytes. It has an outcome for each command that a client waits for.
@@ -92,12 +90,11 @@ export const createScanServer = <C, S, R>(
   const snapshots = { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true }
   const server = makeRaft(
     { ...options, codec, stateMachine, snapshots },
-    { ...wiring, handOver, dataOwner, scan: ofScan, isPatient: gate.isPatient },
+    { ...wiring, work, handOver, dataOwner, scan: ofScan, isPatient: gate.isPatient },
   )
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)
   server.role$.subscribe({ complete: keyedCalls.stop })
-  Object.assign(server.role$, { [caughtUp]: whenCaughtUp(server, gate, scan).pipe(tap((term) => (termOfWork = term))) })
   // A `ScanProposal` has all public members of a `Proposal`, so the server can stand where a `Raft` is expected.
   return { ...server, snapshot: refuseSnapshot, ...membersOf(server, scan) } as unknown as ScanServer<C, S, R>
 }
@@ -118,20 +115,6 @@ const membersOf = <C>(
   propose: (command: C, how?: WaitOptions) => new ScanProposal(server.propose(command, how)),
   whyUnreadable: () => whyUnreadable(scan),
 })
-
-/** Emits the term when a leader has applied the commands of earlier terms, and can decode its state. */
-const whenCaughtUp = ({ inspect$ }: Pick<Raft, 'inspect$'>, gate: Gate, scan: RunningScan): Observable<number> =>
-  defer(() => {
-    const { server } = gate
-    if (server === null) return EMPTY
-    const last = endOfFormerTerms(server)
-    return plainSteps(inspect$).pipe(
-      startWith(null),
-      filter(() => scan.index >= last && scan.isReadable$.value),
-      take(1),
-      map(() => server.currentTerm),
-    )
-  })
 
 /** A longer entry is cut into pieces, which shift indexes. A small `maxCommandBytes` alone must not cause that. */
 const maxEntryBytesOf = (tuning: Tuning, { everyBytes = defaultSnapshots.everyBytes }: SnapshotOptions = {}): number =>

@@ -33,7 +33,7 @@ interface CallParts<R> {
  * soon. A server that has stopped says so.
  */
 export const callsOf = <C, R>(
-  { codec, wiring: { scan } }: ServerConfig<C, R>,
+  { codec, wiring: { scan }, observed: { work } }: ServerConfig<C, R>,
   { clients, asks, closer, lifecycle }: CallParts<R>,
 ): Calls<R, C> => {
   const { proposals, reads, membership, transfers } = clients
@@ -47,11 +47,20 @@ export const callsOf = <C, R>(
     handle.server = lifecycle
     return handle
   }
-  const propose = (command: Uint8Array): Proposal<R> => (hasStopped() ? ended(new Proposal<R>(command)) : proposals.propose(command))
+  const asStopped = <Progress extends MembershipStory | LeadershipTransfer>(progress: Progress): Progress => {
+    work.refuse(() => progress.tell(stopped))
+    return progress
+  }
+  const propose = (command: Uint8Array): Proposal<R> => {
+    if (!hasStopped()) return proposals.propose(command)
+    const proposal = new Proposal<R>(command)
+    work.refuse(() => proposal.end(stopped))
+    return proposal
+  }
   const beginRead = <A>(read: (index: LogIndex) => A, how?: ReadOptions): Reading<A> => {
     if (!hasStopped()) return reads.read(read, how)
     const reading = new Reading(read)
-    reading.refuse(stopped)
+    work.refuse(() => reading.refuse(stopped))
     return reading
   }
   const read$ = (read: (index: LogIndex) => unknown, how?: ReadOptions & WaitOptions) => {
@@ -97,13 +106,3 @@ export type Calls<R, Input> = Pick<
 >
 
 const aConsistency = optional(oneOf('linearizable', 'lease', 'stale'))
-
-const ended = <R>(proposal: Proposal<R>): Proposal<R> => {
-  proposal.end(stopped)
-  return proposal
-}
-
-const asStopped = <Progress extends MembershipStory | LeadershipTransfer>(progress: Progress): Progress => {
-  progress.tell(stopped)
-  return progress
-}

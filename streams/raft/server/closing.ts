@@ -1,10 +1,24 @@
-import { concat, defer, EMPTY, interval, NEVER, type Observable, type SchedulerLike, startWith, takeUntil, takeWhile, timer } from 'rxjs'
+import {
+  concat,
+  defer,
+  EMPTY,
+  interval,
+  NEVER,
+  type Observable,
+  type SchedulerLike,
+  startWith,
+  take,
+  takeUntil,
+  takeWhile,
+  timer,
+} from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
 import { leads } from '../../../src/raft/state/server.js'
-import { runsOnFakeTimers } from '../../base/time/defaultClock.js'
+import { isMachineClock, runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from './config.js'
+import type { LeaderWork } from './leaderWork.js'
 import type { Lifecycle } from './lifecycle.js'
 import type { Draining } from './wiring.js'
 
@@ -21,9 +35,12 @@ export interface Closing {
   readonly refusesCalls: () => boolean
 }
 
-type Phase = 'serving' | 'settling' | 'handingOver' | 'lingering'
+type Phase = 'serving' | 'finishing' | 'settling' | 'handingOver' | 'lingering'
 
 const pollMs = 2
+
+/** The longest wait for work that listens to `closing$`. */
+const finishMs = 5_000
 
 /**
  * Completes as soon as `isBusy` is false, perhaps at once. Polling costs the path of a command nothing.
@@ -38,39 +55,67 @@ export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observa
   )
 
 /**
- * The order in which a server closes. Settling gets one election timeout, and the next two stages share another.
+ * Lets the calls in flight end, then the work in `whileLeading`, and then the calls of its teardown. The work also
+ * ends if `limit$` emits first.
+ */
+export const settleAroundWork = (
+  work: LeaderWork,
+  isBusy: () => boolean,
+  limit$: Observable<unknown>,
+  scheduler: SchedulerLike,
+): Observable<unknown> => {
+  const settle$ = settle(isBusy, scheduler)
+  // A promise gives the last outcome to the work only in a later task.
+  const lastOutcome$ = isMachineClock(scheduler) ? settle(work.isRunning, scheduler).pipe(take(1)) : EMPTY
+  const end$ = defer(() => {
+    work.end()
+    return EMPTY
+  })
+  return defer(() => {
+    work.holdCalls()
+    return concat(concat(settle$, lastOutcome$, end$, settle$).pipe(takeUntil(limit$)), end$)
+  })
+}
+
+/**
+ * The order in which a server closes. Finishing gets five seconds, and settling one election timeout. The next two
+ * stages share another election timeout.
  *
- *   work       --|               the users' work in `whileLeading` ends
- *   settle     --^--|            the proposals and reads in flight end
- *   hand over  -----^--|         a leader spares the others an election timeout (thesis §3.10)
- *   linger     --------^--|      a voter stays for the last commands of others that close too
- *   storage    -----------^      the loop ends, the write in flight finishes, and the files close
+ *   finish     -^--|               the work in `whileLeading` that listens to `closing$` completes
+ *   settle     ----^--|            the proposals and reads in flight end, and then all work
+ *   hand over  -------^--|         a leader spares the others an election timeout (thesis §3.10)
+ *   linger     ----------^--|      a voter stays for the last commands of others that close too
+ *   storage    -------------^      the loop ends, the write in flight finishes, and the files close
  */
 export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, lifecycle }: ClosingParts<R>): Closing => {
   const { id, wiring, observed, state$, tuning, scheduler } = config
+  const { work } = observed
   const { proposals, reads, transfers } = clients
   let phase: Phase = 'serving'
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)
   const isBusy = (): boolean => draining?.drainFollowers() === true || proposals.counts().pending + reads.counts().pending > 0
-  const inTime = takeUntil(timer(tuning.electionTimeoutMs.max, scheduler))
-  const enter = (next: Phase, work: () => Observable<unknown>): Observable<unknown> =>
+  const timeout$ = timer(tuning.electionTimeoutMs.max, scheduler)
+  const enter = (next: Phase, begin: () => Observable<unknown>): Observable<unknown> =>
     defer(() => {
       phase = next
-      return work()
+      return begin()
     })
-  const settle$ = enter('settling', () => settle(isBusy, scheduler))
+  const finish$ = enter('finishing', () => {
+    wiring.conditions?.follow(closingCondition(id))
+    work.finish()
+    return settle(work.isAwaited, scheduler).pipe(takeUntil(timer(finishMs, scheduler)))
+  })
+  const settle$ = enter('settling', () => settleAroundWork(work, isBusy, timeout$, scheduler))
   const handOver$ = enter('handingOver', () => (isLeader() ? transfers.transfer(null) : EMPTY))
   const linger$ = enter('lingering', () => wiring.linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
   // A store refuses new commands itself. If it is elected while it lingers, it must propose forwarded commands.
   const leadsStore = (): boolean => wiring.store !== undefined && isLeader()
   return {
     // During the hand-over, Raft refuses proposals itself, and names the successor.
-    refusesCalls: () => phase === 'settling' || (phase === 'lingering' && !leadsStore()),
+    refusesCalls: () => (phase === 'settling' && !work.isTearingDown) || (phase === 'lingering' && !leadsStore()),
     close: () => {
-      observed.endOfWork$.next()
       if (phase !== 'serving') return
-      wiring.conditions?.follow(closingCondition(id))
-      concat(inTime(settle$), inTime(concat(handOver$, linger$))).subscribe({ complete: () => lifecycle.close() })
+      concat(finish$, settle$, concat(handOver$, linger$).pipe(takeUntil(timeout$))).subscribe({ complete: () => lifecycle.close() })
     },
   }
 }

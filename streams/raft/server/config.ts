@@ -34,7 +34,7 @@ export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWai
   const id = checkedId(options.id)
   const { network, storage, stateMachine, group, answer, lost } = options
   const warn = wiring.warn ?? consoleOf(id)
-  const observed = new Observed(scheduler, group, wiring.state$)
+  const observed = new Observed(scheduler, group, wiring.state$, wiring.work)
   return {
     id,
     options: { network, storage, stateMachine, group, answer, lost },

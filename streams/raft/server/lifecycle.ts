@@ -126,9 +126,10 @@ export class Lifecycle {
     this.haltLoop$.next()
     tearDownSafely(() => this.#finishing.unsubscribe())
     tearDownSafely(() => this.#releaseStorage$.next())
-    const { state$, rejected$, inspect$ } = this.options.observed
+    const { state$, rejected$, inspect$, work } = this.options.observed
     const { apply$, restore$ } = this.options.applied
     for (const stream$ of [state$, apply$, restore$, rejected$, inspect$]) stream$.complete()
+    work.end()
     this.stopped$.next(reason)
     completeSafely(this.stopped$)
   }

@@ -1,13 +1,14 @@
-import { type Observable, ReplaySubject, type SchedulerLike } from 'rxjs'
+import type { Observable, SchedulerLike } from 'rxjs'
 import { byCodeUnit } from '../../../src/raft/ids.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { Run } from '../../../src/raft/state/runs.js'
-import type { Server } from '../../../src/raft/state/server.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import type { Inspection } from '../loop/run.js'
 import type { NetworkUser, Rejected } from '../network/network.js'
 import { changesOf, Hot } from '../../base/rx/hotInternals.js'
 import type { RunningStorage } from '../storage/runningStorage.js'
+import { LeaderWork } from './leaderWork.js'
 import { counting } from './metrics.js'
 import { ServerStates } from './milestones.js'
 
@@ -27,8 +28,6 @@ const copyReportedMs = 10_000
 export class Observed {
   /** Null until `start()` has opened the storage. */
   openStorage: RunningStorage | null = null
-  /** Emits when the work of users in `whileLeading` must end, and replays that. */
-  readonly endOfWork$ = new ReplaySubject<void>(1)
   readonly rejected$ = new Hot<Rejected>()
   readonly inspect$ = new Hot<Inspection>()
   readonly configuration$: Observable<Configuration>
@@ -41,6 +40,7 @@ export class Observed {
     private readonly scheduler: Pick<SchedulerLike, 'now'>,
     readonly group = 0,
     readonly state$ = new ServerStates(),
+    readonly work = new LeaderWork(),
   ) {
     this.configuration$ = state$.milestone$.pipe(changesOf(({ log }) => log.configuration))
     this.lastRuns$ = state$.milestone$.pipe(changesOf(({ lastRuns }) => lastRuns))
@@ -59,6 +59,7 @@ export class Observed {
   readonly onStep = (inspection: Inspection): void => {
     this.counters.watch(inspection)
     if (inspection.before !== inspection.after) this.state$.next(inspection.after)
+    if (!leads(inspection.after)) this.work.stepDown()
     if (this.inspect$.observed) this.inspect$.next(inspection)
   }
 

@@ -17,7 +17,7 @@ import { type Metrics, metricsOf } from './metrics.js'
 import { statesBehind } from './milestones.js'
 import type { Raft } from './raftServer.js'
 import { warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
-import { withEndOfWork } from './whileLeading.js'
+import { type Leader, whenCurrent, type WhileLeading, whileLeadingAt, withLeader } from './whileLeading.js'
 
 interface ViewParts<C, R> {
   /** The states as users get them. */
@@ -28,7 +28,7 @@ interface ViewParts<C, R> {
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
 }
 
-type Views<C> = Pick<Raft<C, never>, Exclude<keyof Raft & `${string}$`, 'read$'> | 'changes' | 'applyFrom'>
+type Views<C> = Pick<Raft<C, never>, Exclude<keyof Raft & `${string}$`, 'read$'> | 'changes' | 'applyFrom'> & WhileLeading
 
 /** The streams of a server for its users. Subscribing only watches. */
 export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>): Views<C> => {
@@ -47,12 +47,14 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
     }
   }
   const log = { state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }
-  const role$ = withEndOfWork(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), observed.endOfWork$)
+  const leader: Leader = { state$, inspect$: observed.inspect$, work: observed.work, hasApplied: scan?.hasApplied }
+  const role$ = withLeader(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), leader)
   const shown$ = replaying(states.state$)
   statesBehind.set(shown$, state$)
   return {
     state$: shown$,
     role$,
+    whileLeading: whileLeadingAt(role$, observed.work, whenCurrent(leader)),
     leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),
     configuration$: replaying(observed.configuration$),
     stateMachineVersion$: replaying(

@@ -12,6 +12,7 @@ import type { ChangesSources, ScanChanges } from './changes.js'
 import type { Conditions } from './conditions.js'
 import type { DataOwner } from './foreignData.js'
 import type { HungMachineWatch } from './hungMachine.js'
+import type { LeaderWork } from './leaderWork.js'
 import type { KeyMetrics } from './metrics.js'
 import type { ServerStates } from './milestones.js'
 import type { RaftOptions, Tuning } from './options.js'
@@ -40,6 +41,8 @@ export interface Wiring extends SharedWiring {
   readonly draining?: DrainingOf
   /** Default: a server that closes leaves at once. */
   readonly linger?: Linger | undefined
+  /** The work in `whileLeading`. A scan or a store makes it before its server, because its own parts need it. */
+  readonly work?: LeaderWork
   /** True while the leader may block for longer than an election timeout. */
   readonly isPatient?: () => boolean
   /** Says which data the server refuses. `createRaft` uses `plainOwner`. */
@@ -98,6 +101,8 @@ export interface ScanWiring extends Beside, ScanChanges {
   readonly proposals: <R>(options: ProposalsOptions<R>) => ProposalsSink<R>
   /** The state machine gets no more commands in a turn that has taken this long. */
   readonly maxApplyMsPerTurn: number
+  /** True if the state includes this index, and can be read. */
+  readonly hasApplied: (index: number) => boolean
   /** Proposes a command with an idempotency key until it has an outcome. Each attempt goes through `propose`. */
   readonly proposeOnce: (command: KeyedCommand, propose: (bytes: Uint8Array) => Proposal) => Proposal
   /** The further members of the server that read its log. */

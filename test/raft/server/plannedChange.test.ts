@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { finalize, interval, last, map, mergeMap, NEVER, tap } from 'rxjs'
+import { finalize, interval, last, map, mergeMap, NEVER, of, tap } from 'rxjs'
 import { whileLeading } from '../../../streams/index.js'
 import { duringLead } from '../../../streams/raft/server/whileLeading.js'
 import { counter, storeCluster } from '../../store/cluster.js'
@@ -164,7 +164,7 @@ describe('the work in whileLeading', () => {
   it('does not begin after close(), unlike that of the library', () => {
     const { leader } = scanWithLeader()
     leader.close()
-    expect([whileLeading, duringLead].map((operator) => seen(operator(leader.role$, () => ['begun'])))).toEqual([[], ['begun']])
+    expect([whileLeading, duringLead].map((operator) => seen(operator(leader.role$, of('begun'))))).toEqual([[], ['begun']])
   })
 
   it('ends before a store refuses a command', () => {

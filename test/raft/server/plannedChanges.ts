@@ -1,10 +1,10 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
-import { scanMachine, type ScanRaft } from '../../../streams/index.js'
+import { scanMachine, type ScanServer } from '../../../streams/index.js'
 import { drainingFollowers } from '../../../streams/raft/server/draining.js'
 import { withResigning } from '../../../streams/raft/server/resigning.js'
 import { cluster, now, seen } from './cluster.js'
 
-type Sum = ScanRaft<number, number>
+type Sum = ScanServer<number, number>
 type Tagged = Readonly<Record<'_tag', string>>
 
 export const tagOf = ({ _tag }: Tagged): string => _tag
