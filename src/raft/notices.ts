@@ -15,6 +15,8 @@ import type { Server } from './state/server.js'
 export type Notice =
   /** A leader asks its followers to forward no more proposals. */
   | { readonly _tag: 'LeaderClosing' }
+  /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
+  | { readonly _tag: 'Pause'; readonly ms: number }
   /** The receiver is not a member of the configuration that the sender has committed. */
   | { readonly _tag: 'Removed'; readonly commitIndex: number }
   /** The leader's state machine hangs. A follower returns this notice if it has applied more. */
@@ -77,6 +79,7 @@ export const encodeNotice = (notice: Notice): Uint8Array => {
       view.setFloat64(13, notice.lastIndex)
       return new Uint8Array(view.buffer)
     }
+    case 'Pause':
     case 'LossWanted':
     case 'Loss':
     case 'Conditions':
@@ -109,7 +112,8 @@ export const decodeNotice = (data: Uint8Array): Notice | null => {
 
 const decodeTagged = (data: Uint8Array): Notice | null => {
   try {
-    const { _tag, rank, stores, index, erases, loss } = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
+    const { _tag, rank, stores, index, erases, loss, ms } = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
+    if (_tag === 'Pause' && typeof ms === 'number') return { _tag, ms }
     if (_tag === 'LossWanted' && typeof index === 'number') return { _tag, index, erases: erases === true }
     if (_tag === 'Loss' && (typeof loss === 'number' || loss === null)) return { _tag, loss }
     return _tag === 'Conditions' && typeof rank === 'number' && typeof stores === 'boolean' ? { _tag, rank, stores } : null

@@ -10,6 +10,7 @@ import { drainingFollowers } from '../raft/server/draining.js'
 import { createHandOver } from '../raft/server/handOver.js'
 import { linger } from '../raft/server/lingering.js'
 import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
+import { withPlannedTransfers } from '../raft/server/plannedTransfer.js'
 import { reporting } from '../raft/server/reports.js'
 import { withResigning } from '../raft/server/resigning.js'
 import type { InputOf, ScanRaftOptions, ScanServer } from '../raft/server/scanRaft.js'
@@ -147,7 +148,7 @@ export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Pa
   const site = siteOf(platform, given)
   const options = raftOptionsIn(given, site)
   const handOver = createHandOver({ conditions: site.wiring.conditions, reports: reporting() })
-  const draining = withResigning(drainingFollowers)
+  const draining = withPlannedTransfers(withResigning(drainingFollowers))
   const server: Raft = createWiredRaft(
     { ...options, id: site.id, network: site.network, storage: site.storage },
     { ...site.wiring, handOver, draining, linger },

@@ -22,6 +22,7 @@ it.each(released)('%j keeps the bytes of 0.6.0', (notice, hex) => {
 it.each<Notice>([
   { _tag: 'Conditions', rank: 2, stores: false },
   { _tag: 'LossWanted', index: 1, erases: true },
+  { _tag: 'Pause', ms: 0 },
   { _tag: 'Loss', loss: 0 },
   { _tag: 'Loss', loss: null },
 ])('%j is longer than any notice that a former release reads', (notice) => {

@@ -36,7 +36,7 @@ export const callsOf = <C, R>(
   { codec, wiring: { scan }, observed: { work } }: ServerConfig<C, R>,
   { clients, asks, closer, lifecycle }: CallParts<R>,
 ): Calls<R, C> => {
-  const { proposals, reads, membership, transfers } = clients
+  const { proposals, reads, membership, plannedTransfer } = clients
   const hasStopped = (): boolean => lifecycle.isEnding || closer.refusesCalls()
   const call = <Failure>(
     signal: Signal | undefined,
@@ -90,7 +90,7 @@ export const callsOf = <C, R>(
     transferLeadership: (to?: string, how?: WaitOptions) => {
       const signal = signalIn(how)
       const id = to === undefined ? null : checkedId(to, 'to')
-      const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : transfers.transfer(id))
+      const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : plannedTransfer(id))
       return call(signal, transferKind, begin)
     },
     ask: (to: string, question: Uint8Array) => {

@@ -7,7 +7,7 @@ import { transfers, type TransfersSink } from '../sinks/transfer.js'
 import type { ServerConfig } from './config.js'
 import { leasing } from './leasing.js'
 import type { Tuning } from './options.js'
-import type { Draining, HandOver } from './wiring.js'
+import type { Draining, HandOver, Transfer } from './wiring.js'
 
 /** The sinks of the four kinds of calls. Each keeps its calls until their outcomes are known. */
 export interface ClientSinks<R> {
@@ -16,6 +16,8 @@ export interface ClientSinks<R> {
   readonly reads: ReadsSink
   readonly membership: MembershipSink
   readonly transfers: TransfersSink
+  /** A transfer for which the writes of the followers wait, if the server has a `draining`. */
+  readonly plannedTransfer: Transfer
   /** The settings of leases, which must be equal at all servers. The network compares them. */
   readonly constants: Readonly<Record<string, number>>
 }
@@ -26,28 +28,29 @@ interface ClientParts<R> extends Pick<ProposalsOptions<R>, 'result$'> {
 }
 
 export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOver, draining }: ClientParts<R>): ClientSinks<R> => {
-  const { tuning, wiring, leaderWaitMs, scheduler } = config
+  const { tuning, wiring, observed, leaderWaitMs, scheduler } = config
   const { maxProposals, maxCommandBytes, maxReads, catchUpTimeoutMs, electionTimeoutMs } = tuning
   const proposalsOf = wiring.scan?.proposals ?? proposals
   const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: draining?.isLeaderClosing }
   const leases = leasing(tuning, scheduler)
   const calls = {
-    proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, ...forwarding }),
+    proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, termOfWork: observed.work.termOfWork, ...forwarding }),
     reads: reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers }),
     membership: membership({ scheduler, catchUpTimeoutMs }),
     transfers: transfers({ scheduler, newLeaderWithinMs: electionTimeoutMs.max, successor: handOver.successor }),
   }
   const { transfer } = calls.transfers
+  const plannedTransfer = draining?.aroundTransfers?.(transfer) ?? transfer
   const sinks = [
     calls.proposals.sink,
     calls.reads.sink,
     draining?.aroundMembers?.(calls.membership.sink, transfer) ?? calls.membership.sink,
     ...leases.sinks,
     calls.transfers.sink,
-    sinkOf([], () => handOver.run(transfer)),
+    sinkOf([], () => handOver.run(plannedTransfer)),
     flush({ scheduler }),
   ]
-  return { ...calls, sinks, constants: leases.constants }
+  return { ...calls, plannedTransfer, sinks, constants: leases.constants }
 }
 
 /** The bounds of a batch that a follower forwards, if it may. */

@@ -101,9 +101,9 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
   transferLeadership(to: string | undefined, options: WaitOptions | undefined): Call<TransferEvent | Aborted, NewLeader>
   /**
    * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
-   * once and only once; `TransferEvent` reports the progress. Meanwhile proposals are refused as `Transferring`. Throws
-   * `InvalidOption` if `to` is not a valid name. Replicas and key/value servers prefer a voter that has applied the
-   * log, and then the highest `electionPriority`.
+   * once and only once; `TransferEvent` reports the progress. Meanwhile proposals are refused as `Transferring`, but
+   * those at the followers of `openRaft` wait. Throws `InvalidOption` if `to` is not a valid name. Replicas and
+   * key/value servers prefer a voter that has applied the log, and then the highest `electionPriority`.
    */
   transferLeadership(to?: string): LeadershipTransfer
   /**

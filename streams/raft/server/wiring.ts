@@ -84,10 +84,16 @@ export type HandOverOf = (context: ServerContext, hung: HungMachineWatch) => Han
 export interface Draining extends Beside {
   /** Asks the followers to forward nothing more. True until all that they have forwarded has ended. */
   readonly drainFollowers: () => boolean
-  /** True if the leader of this term has asked for that. */
+  /** Asks the followers to forward nothing for this time. Unlike a drain, such a pause can end within the term. */
+  readonly pauseFollowers: (ms: number) => void
+  /** True until all that the followers have forwarded before the last of those requests has ended. */
+  readonly areFollowersBusy: () => boolean
+  /** True if the leader of this term has asked for a drain or a pause. */
   readonly isLeaderClosing: (term: number) => boolean
   /** Wraps the sink `membership`: see `withResigning`. */
   readonly aroundMembers?: (members: Sink, transfer: Transfer) => Sink
+  /** Wraps each transfer that does not follow a drain: see `withPlannedTransfers`. */
+  readonly aroundTransfers?: (transfer: Transfer) => Transfer
 }
 
 export type DrainingOf = (context: ServerContext) => Draining

@@ -39,6 +39,8 @@ export interface ProposalsOptions<R = unknown> {
   readonly leaderWaitMs?: number | undefined
   /** @internal True if proposals should wait for the leader after that of this term. */
   readonly isLeaderClosing?: ((term: number) => boolean) | undefined
+  /** @internal The term in which a proposal that is made now must stay, or null. */
+  readonly termOfWork?: (() => number | null) | undefined
 }
 
 /**
@@ -98,6 +100,8 @@ class Clients<R> {
   readonly #appended: ProposalQueue<R>
   readonly #leaderless: LeaderWait<Proposal<R>>
   readonly #early: EarlyResults<R>
+  /** The proposals that a transfer has refused once. A second refusal ends them, so that none circles for ever. */
+  readonly #returned = new WeakSet<Proposal<R>>()
   /** The last index that this server's state machine has applied, or has from a snapshot. */
   #reached = logIndex(0)
   #requests = 0
@@ -138,6 +142,7 @@ class Clients<R> {
     if (this.#out === null) this.#end(proposal, { _tag: 'NotLeader', leader: null })
     else if (command.length > maxCommandBytes) this.#end(proposal, { _tag: 'Overloaded', limit: 'maxCommandBytes' })
     else if (this.#pending > maxProposals) this.#end(proposal, { _tag: 'Overloaded', limit: 'maxProposals' })
+    else if (this.#isOfEndedLead()) this.#refuseInTurn(proposal)
     else {
       this.#gathered.push(proposal)
       this.#offerInTurn()
@@ -149,6 +154,16 @@ class Clients<R> {
     return { pending: this.#pending, ...this.#ended }
   }
 
+  /** True for a call of a leader's work, which learns only after this sink that the lead is lost. */
+  #isOfEndedLead(): boolean {
+    return this.#server?.role._tag !== 'Leader' && (this.options.termOfWork?.() ?? null) !== null
+  }
+
+  /** Work that repeats a refused call at once would otherwise never let its server end it. */
+  #refuseInTurn(proposal: Proposal<R>): void {
+    this.options.scheduler.schedule(() => this.#end(proposal, { _tag: 'NotLeader', leader: this.#server && leaderOf(this.#server) }))
+  }
+
   #offerInTurn(): void {
     const { forwards, scheduler } = this.options
     const isWaiting = forwards !== undefined && this.#asked.size > 0
@@ -157,13 +172,18 @@ class Clients<R> {
 
   readonly #offerGathered = (): void => {
     this.#turn = undefined
-    if (this.#leaderless.isEnabled && this.#server !== null && this.#lacksLeader(this.#server)) {
+    // A pause may have ended since the last state, and these proposals must not overtake those that still wait.
+    if (this.#mustWait() || !this.#leaderless.isEmpty) {
       for (const proposal of this.#gathered.splice(0)) this.#leaderless.add(proposal)
       return
     }
     const batch = this.#gathered.splice(0, this.#batchLength())
     this.#asked.set(++this.#requests, batch)
     this.#out?.next({ _tag: 'Proposed', request: this.#requests, commands: batch.map(({ command }) => command) })
+  }
+
+  #mustWait(): boolean {
+    return this.#leaderless.isEnabled && this.#server !== null && this.#lacksLeader(this.#server)
   }
 
   #lacksLeader(server: Server): boolean {
@@ -215,6 +235,7 @@ class Clients<R> {
         this.#onAppended(effect)
         break
       case 'Refused':
+        if (effect.refusal._tag === 'Transferring') this.#keepForSuccessor(effect.request)
         this.#endAsked(effect.request, effect.refusal)
         break
       case 'Unanswered':
@@ -250,6 +271,15 @@ class Clients<R> {
     if (!isLed) return this.#endAsked(request, { _tag: 'NotLeader', leader: leaderOf(server) })
     this.#asked.delete(request)
     this.#gathered = [...batch.slice(count), ...this.#gathered]
+  }
+
+  /** A leader refuses the forwarded commands that it still holds when its transfer begins. They are in no log. */
+  #keepForSuccessor(request: RequestId): void {
+    const batch = this.#asked.get(request) ?? []
+    if (this.#server?.role._tag !== 'Follower' || !this.#mustWait() || batch.some((proposal) => this.#returned.has(proposal))) return
+    for (const proposal of batch) this.#returned.add(proposal)
+    this.#asked.delete(request)
+    this.#gathered = [...batch, ...this.#gathered]
   }
 
   #endAsked(request: RequestId, event: ProposalFailure): void {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { finalize, interval, last, map, mergeMap, NEVER, of, tap } from 'rxjs'
+import { defer, EMPTY, finalize, interval, last, map, mergeMap, NEVER, of, repeat, take, tap, timer } from 'rxjs'
 import { whileLeading } from '../../../streams/index.js'
 import { duringLead } from '../../../streams/raft/server/whileLeading.js'
 import { counter, storeCluster } from '../../store/cluster.js'
@@ -138,6 +138,84 @@ describe('a leader that gives up its vote', () => {
     const changes = [leader, followers[0]!].map(({ id }) => seen(leader.changeMembership({ remove: [id] }), tagOf))
     run(1_000)
     expect(changes.map((stages) => stages.at(-2))).toEqual(['Committed', 'ChangeInFlight'])
+  })
+})
+
+describe('a transfer', () => {
+  it.each(seeds)('fails no write of a follower, and hides no outcome of the leader, with seed %i', (seed) => {
+    const { leader, followers, run, keepCalling } = scanWithLeader({ seed, size: seed % 2 === 0 ? 5 : 3 })
+    const forwarded = keepCalling(followers)
+    const own = keepCalling([leader])
+    const transfer = seen(leader.transferLeadership(followers[0]!.id), tagOf)
+    run(200)
+    expect(transfer).toEqual(['Started', 'Transferred', '|'])
+    run(1_000)
+    expect(forwarded()).toEqual(['Applied', '|'])
+    expect(own()).not.toContain('Indeterminate')
+  })
+
+  it.each([true, false])('that fails lets the writes go on in their order, and the notice of that arrives: %s', (arrives) => {
+    const { leader, followers, network, scheduler, run } = scanWithLeader({ size: 5 })
+    const [stays, target] = [followers[0]!, followers[1]!]
+    const applied = seen(leader.apply$, ({ command }) => command)
+    interval(5, scheduler)
+      .pipe(take(500))
+      .subscribe((n) => stays.propose(n))
+    run(50)
+    leader.inspect$.subscribe(({ effects }) => {
+      if (effects.some(({ _tag }) => _tag === 'TransferStarted')) network.isolate(target.id)
+      if (arrives || !effects.some(({ _tag }) => _tag === 'TransferTimedOut')) return
+      network.cutOneWay(leader.id, stays.id)
+      scheduler.schedule(() => network.mend(leader.id, stays.id), 10)
+    })
+    const transfer = seen(leader.transferLeadership(target.id), tagOf)
+    run(1_400)
+    expect([transfer, applied.length > 200]).toEqual([['Started', 'TimedOut', '|'], arrives])
+    run(2_000)
+    expect([now(leader.role$), applied]).toEqual(['Leader', Array.from({ length: 500 }, (_, n) => n)])
+  })
+
+  it('that Raft would refuse is refused at once, and so is a second one', () => {
+    const { leader, followers } = scanWithLeader()
+    const transfer = (server: typeof leader, to: string) => seen(server.transferLeadership(to), tagOf)[0]
+    expect([transfer(leader, leader.id), transfer(leader, 'n9'), transfer(followers[0]!, leader.id)]).toEqual([
+      'LeadsAlready',
+      'NotVoter',
+      'NotLeader',
+    ])
+    expect(followers.map(({ id }) => transfer(leader, id))).toEqual([undefined, 'Transferring'])
+  })
+
+  it('is not overtaken by close()', () => {
+    const { leader, followers, run, keepCalling } = scanWithLeader()
+    const forwarded = keepCalling(followers)
+    const transfer = seen(leader.transferLeadership(followers[1]!.id), tagOf)
+    leader.close()
+    run(1_000)
+    expect([now(followers[1]!.role$), transfer[0], forwarded()]).toEqual(['Leader', 'Started', ['Applied', '|']])
+  })
+})
+
+describe('a leader with work', () => {
+  const changes = ['transfer', 'removal', 'election'] as const
+
+  it.each(changes)('passes no call to its successor at a %s, although the work answers each refusal with a call', (change) => {
+    const { leader, followers, network, run, scheduler } = scanWithLeader()
+    // A transfer refuses without a delay, so the time would stand still.
+    const pause = ({ _tag }: Readonly<Record<'_tag', string>>) => (_tag === 'Transferring' ? timer(1, scheduler) : EMPTY)
+    const claim$ = defer(() => leader.propose(1)).pipe(last(), mergeMap(pause), repeat())
+    leader.whileLeading(claim$.pipe(finalize(() => leader.propose(1)))).subscribe()
+    const terms = seen(followers[0]!.apply$, ({ term }) => term)
+    run(100)
+    if (change === 'transfer') leader.transferLeadership()
+    else if (change === 'removal') leader.changeMembership({ demote: [leader.id] })
+    else network.isolate(leader.id)
+    scheduler.schedule(() => network.heal(), 2_000)
+    run(4_000)
+    expect([now(leader.role$), new Set(terms).size]).toEqual(['Follower', 1])
+    const later = seen(leader.propose(1), tagOf)
+    run(100)
+    expect(later.at(-2)).toBe('Applied')
   })
 })
 

@@ -1,6 +1,7 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
 import { scanMachine, type ScanServer } from '../../../streams/index.js'
 import { drainingFollowers } from '../../../streams/raft/server/draining.js'
+import { withPlannedTransfers } from '../../../streams/raft/server/plannedTransfer.js'
 import { withResigning } from '../../../streams/raft/server/resigning.js'
 import { cluster, now, seen } from './cluster.js'
 
@@ -22,7 +23,7 @@ export const scanWithLeader = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forw
     network: { delayMs: { min: delayMs, max: delayMs } },
     storage: { writeMs: 3 },
     server: { stateMachine: sum, codec: undefined, leaderWaitMs, forwardProposals } as never,
-    wiring: { draining: withResigning(drainingFollowers) },
+    wiring: { draining: withPlannedTransfers(withResigning(drainingFollowers)) },
   })
   const servers = plain.servers as unknown as ReadonlyArray<Sum>
 

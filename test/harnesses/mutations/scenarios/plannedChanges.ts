@@ -1,9 +1,9 @@
-import { interval, mergeMap } from 'rxjs'
-import { whileLeading } from '../../../../streams/index.js'
+import { finalize, interval, mergeMap } from 'rxjs'
+import { now } from '../../../raft/server/cluster.js'
 import { scanWithLeader } from '../../../raft/server/plannedChanges.js'
 import { findings, type Scenario } from './scenario.js'
 
-const changes = ['close', 'removal', 'refused removal'] as const
+const changes = ['close', 'removal', 'refused removal', 'transfer'] as const
 
 /** The leader of a scan leaves by plan, while it works and a follower reads and proposes. */
 export const plannedChanges: Scenario = {
@@ -14,12 +14,19 @@ export const plannedChanges: Scenario = {
     const { leader, followers, network, scheduler, run, keepCalling } = scanWithLeader({ seed })
     const change = changes[seed % changes.length]!
     const work$ = interval(5, scheduler).pipe(mergeMap(() => leader.propose(1)))
-    whileLeading(leader.role$, work$).subscribe(({ _tag }) => _tag === 'Stopped' && say('work', 'close() has refused the work'))
+    const lastClaim = (): void => {
+      const isLeader = now(leader.role$) === 'Leader'
+      leader.propose(1).subscribe(({ _tag }) => _tag === 'Applied' && !isLeader && say('work', 'a successor has applied a claim'))
+    }
+    leader
+      .whileLeading(work$.pipe(finalize(lastClaim)))
+      .subscribe(({ _tag }) => _tag === 'Stopped' && say('work', 'close() has refused the work'))
     const reads = keepCalling([followers[0]!], (server) => server.readValue())
     if (change === 'refused removal') network.isolate(followers[1]!.id)
     const proposals = keepCalling([followers[0]!])
 
     if (change === 'close') leader.close()
+    else if (change === 'transfer') leader.transferLeadership()
     else leader.changeMembership({ remove: [leader.id] })
     run(3_000)
 
