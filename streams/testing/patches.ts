@@ -23,6 +23,17 @@ export const patchMethod = (
   return define(object, name, { writable: true, value })
 }
 
+/* eslint-disable no-restricted-syntax -- this replaces the clock, and does not read it */
+/** Lets `new Date()` and `Date()` ask `Date.now`, so that a patch of that function covers them. */
+export const datesFromNow = (): ReadonlyArray<Undo> => {
+  const value = new Proxy(Date, {
+    construct: (real, args, target) => Reflect.construct(real, args.length === 0 ? [real.now()] : args, target) as Date,
+    apply: (real) => new real(real.now()).toString(),
+  })
+  return [define(Date.prototype, 'constructor', { writable: true, value }), define(globalThis, 'Date', { writable: true, value })]
+}
+/* eslint-enable no-restricted-syntax */
+
 /** Runs `work`, and then takes the patches back. */
 export const withPatches = <A>(undos: ReadonlyArray<Undo>, work: () => A): A => {
   try {

@@ -1,9 +1,10 @@
-import { defer, Observable, type Observer, type SchedulerLike, Subject, Subscription } from 'rxjs'
+import { asyncScheduler, defer, Observable, type Observer, type SchedulerLike, Subject, Subscription } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import type { Row } from './file.js'
 import { type Marble, marbleOf, type Marbles } from './legend.js'
 import { withPatches } from '../patches.js'
 import { PromiseWatch } from './promiseWatch.js'
+import { watchRealDate } from './realDate.js'
 import { columnIn, momentsOf, type Span, spansOf, valueRow } from './row.js'
 import { resultOfRun, type Runs, stepsUntil } from './runs.js'
 import type { Wait } from './waits.js'
@@ -62,7 +63,8 @@ export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, tim
     atOnce: () => {
       const scheduler = new TestScheduler(() => undefined)
       const promises = new PromiseWatch(scheduler)
-      const finish = withPatches(promises.patch(), () => scheduler.run(() => schedule(rows, streams, time, scheduler, promises)))
+      const patches = [...watchRealDate(scheduler, asyncScheduler), ...promises.patch()]
+      const finish = withPatches(patches, () => scheduler.run(() => schedule(rows, streams, time, scheduler, promises)))
       return { results: finish(), unresolvable: [...promises.waits] }
     },
     *awaited(scheduler, promises) {

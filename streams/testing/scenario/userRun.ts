@@ -9,6 +9,7 @@ import type { MarbleCluster, MergedRows, RowValue } from './options.js'
 import { withPatches } from '../patches.js'
 import { play } from './play.js'
 import { PromiseWatch } from './promiseWatch.js'
+import { watchRealDate } from './realDate.js'
 import { resultOfRun, type Runs, type Steps, withoutPauses } from './runs.js'
 import { patchRxjsTime } from './rxjsTime.js'
 import { noProcess, type Spawn } from './serverProcess.js'
@@ -38,7 +39,7 @@ export const playWith = (setup: Setup, options: MarbleCluster): Runs<UserRun> =>
       const scheduler = new VirtualScheduler()
       const promises = new PromiseWatch(scheduler)
       const steps = stepsOf(setup, options, { scheduler, promises, spawn: () => noProcess, isAwaited: false })
-      return withPatches([...patchRxjsTime(scheduler), ...promises.patch()], () => withoutPauses(steps))
+      return withPatches([...watchRealDate(scheduler), ...patchRxjsTime(scheduler), ...promises.patch()], () => withoutPauses(steps))
     },
     awaited: (scheduler, promises, spawn) => stepsOf(setup, options, { scheduler, promises, spawn, isAwaited: true }),
   })

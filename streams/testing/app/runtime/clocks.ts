@@ -1,18 +1,8 @@
-import { define } from '../../patches.js'
+import { datesFromNow, define } from '../../patches.js'
 import { type Process, running } from './process.js'
 import { type Callback, replace, replaceValue, type Undo } from './replace.js'
 
-const dates = (): ReadonlyArray<Undo> => {
-  const value = new Proxy(Date, {
-    construct: (real, args, target) => Reflect.construct(real, args.length === 0 ? [real.now()] : args, target) as Date,
-    apply: (real) => new real(real.now()).toString(),
-  })
-  return [
-    replace(Date, 'now', ({ caller }) => caller.scheduler.wallNow()),
-    define(Date.prototype, 'constructor', { writable: true, value }),
-    define(globalThis, 'Date', { writable: true, value }),
-  ]
-}
+const dates = (): ReadonlyArray<Undo> => [replace(Date, 'now', ({ caller }) => caller.scheduler.wallNow()), ...datesFromNow()]
 
 const nanosecondsOf = ({ scheduler }: Process): bigint => BigInt(Math.round(scheduler.now() * 1e6))
 
