@@ -83,9 +83,10 @@ export interface Store<S, Type extends string = string>
    * Every command after a position, once and in order, with its patches and the state after it. Where the log no longer
    * has the next one, and where a migration replaces the state, the whole state comes. `for await` reads at its own
    * pace, without a buffer. It completes only when the server is closed or killed, and fails with a `ChangesError`.
-   * Throws `InvalidOption` if `after` is not a position.
+   * With `fromNow` and without `after`, it begins with the present `State`, and not with the log. Throws
+   * `InvalidOption` if `after` is not a position.
    */
-  changes(options?: ChangesOptions): IterableObservable<TimedChange<S>>
+  changes(options?: ChangesOptions & { readonly fromNow?: boolean | undefined }): IterableObservable<TimedChange<S>>
 }
 
 /**
@@ -178,7 +179,7 @@ const readsOf = ({ tuned, replicated, versions, commands: { outbox } }: Parts): 
     ...reader,
     ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : reader.getState()), scheduler, maxReads }),
     size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
-    changes: (options) => stateChanges({ raft, code, store$, isStopped$, scheduler }, options),
+    changes: (options) => stateChanges({ raft, readIndex: versions.readIndex, code, store$, isStopped$, scheduler }, options),
   }
 }
 

@@ -1,12 +1,15 @@
 import type { Patch } from 'immer'
-import { type BehaviorSubject, type SchedulerLike, skip } from 'rxjs'
+import { type BehaviorSubject, merge, type SchedulerLike, skip, takeUntil, tap } from 'rxjs'
+import { flag, optional } from '../../../src/options/checks.js'
+import { logIndex } from '../../../src/raft/ids.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { aborted, type Signal } from '../../base/abort.js'
+import { aborted, type Signal, whenAborted } from '../../base/abort.js'
 import { type Cursor, CursorObservable, type Step } from '../../base/rx/cursor.js'
 import { present } from '../../base/rx/present.js'
-import { type Change, type ChangesOptions, changesOptions, type ReplayOptions } from '../../raft/server/changes.js'
+import { type Change, type ChangesOptions, changesOptions, isFromNow, type ReplayOptions } from '../../raft/server/changes.js'
 import { ChangesError } from '../../raft/server/changesError.js'
-import { isAfter, type Position, positionIn, positionText } from '../../raft/server/position.js'
+import { currentServer } from '../../raft/server/milestones.js'
+import { isAfter, type Position, positionIn, positionText, statePosition } from '../../raft/server/position.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
 import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
@@ -16,6 +19,8 @@ import { addChanges, noChangesSince } from '../../../src/store/log/recentChanges
 import { restoreReplica } from '../log/snapshots.js'
 import { type AppliedEntries, applyEntriesSliced } from '../../../src/store/log/apply.js'
 import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
+import type { ReadIndex } from '../log/machine.js'
+import { awaitReadIndex } from './linearizableReads.js'
 
 /**
  * A value of `changes`: a command, or a whole state that replaces all that came before. `state` is the state after it.
@@ -62,7 +67,8 @@ type ChangeWith<S, Time> = { readonly position: string; readonly index: number; 
 )
 
 interface ChangesContext {
-  readonly raft: Pick<Raft, 'changes' | 'stopped$'>
+  readonly raft: Pick<Raft, 'changes' | 'state$' | 'stopped$'>
+  readonly readIndex: ReadIndex
   readonly code: MachineConfig
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while this server must not serve its state. */
@@ -75,25 +81,62 @@ interface ChangesContext {
  * from the last snapshot on, with a replica of its own. One that has caught up takes the server's replica and its
  * changes.
  */
-export const stateChanges = (context: ChangesContext, options?: ChangesOptions): CursorObservable<TimedChange<State>> => {
+export const stateChanges = (
+  context: ChangesContext,
+  options: ChangesOptions & { readonly fromNow?: boolean | undefined } = {},
+): CursorObservable<TimedChange<State>> => {
   const { after, signal } = changesOptions(options)
-  const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
-  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- `createRaft` makes one
-  const { cursor } = context.raft.changes(replay) as CursorObservable<Change>
-  return new CursorObservable(whileServed(replayChanges(cursor, context, after), context, signal), context.scheduler)
+  warnOfMisspelling(options, ['fromNow'])
+  optional(flag)('fromNow', options.fromNow)
+  const cursor =
+    after === null && options.fromNow === true
+      ? changesFromNow(context, signal)
+      : replayChanges(entriesOf(context, { after: options.after, signal, isReplay: true }), context, after)
+  return new CursorObservable(whileServed(cursor, context, signal), context.scheduler)
 }
+
+const entriesOf = ({ raft }: ChangesContext, options: ReplayOptions): Cursor<Change> =>
+  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- `createRaft` makes one
+  (raft.changes(options) as CursorObservable<Change>).cursor
+
+/**
+ * The server's own state, and then the changes after it. That state follows a linearizable read, because a server that
+ * has just started would else give an old state, and then its whole log.
+ */
+const changesFromNow =
+  (context: ChangesContext, signal: Signal | undefined): Cursor<TimedChange<State>> =>
+  (reader) => {
+    const { raft, code, store$ } = context
+    let readIndex: number | null = null
+    let later: (() => Step<TimedChange<State>>) | null = null
+    const read$ = awaitReadIndex(context).pipe(tap((index) => (readIndex = index)))
+    reader.lifetime.add(merge(read$.pipe(takeUntil(raft.stopped$)), raft.stopped$, whenAborted(signal)).subscribe(reader.wake))
+    return () => {
+      if (later !== null) return later()
+      const stop = present(raft.stopped$)
+      if (stop !== null && 'message' in stop) throw new ChangesError(stop)
+      if (stop !== null) return 'ended'
+      if (readIndex === null) return 'idle'
+      const replica = store$.value
+      // The entries of Raft itself do not reach the replica, but a snapshot may end with one.
+      const index = logIndex(Math.max(replica.appliedIndex, readIndex))
+      const position = statePosition(index, currentServer(raft.state$)?.log.termAt(index) ?? null)
+      later = replayChanges(entriesOf(context, { after: position, signal }), context, null, replica)(reader)
+      return { value: { _tag: 'State', position, index, state: createStateCompleter(code.rootReducer.initial, code.version)(replica) } }
+    }
+  }
 
 /** The server's latest changes that are kept for a reader, unless more have come at once. */
 const maxRecent = 2_048
 
 const replayChanges =
-  (entries: Cursor<Change>, { code, store$ }: ChangesContext, after: Position | null): Cursor<TimedChange<State>> =>
+  (entries: Cursor<Change>, { code, store$ }: ChangesContext, after: Position | null, first?: ReplicaState): Cursor<TimedChange<State>> =>
   (reader) => {
     const step = entries(reader)
     const complete = createStateCompleter(code.rootReducer.initial, code.version)
     let latest = store$.value
     let recent = noChangesSince(latest.appliedIndex)
-    let replica = emptyReplica(code.rootReducer)
+    let replica = first ?? emptyReplica(code.rootReducer)
     let work: Iterator<TimedChange<State> | undefined, void> | null = null
     let skipUpTo = after
 

@@ -1,4 +1,4 @@
-import { defer, filter, firstValueFrom, merge, mergeMap, Observable, type SchedulerLike, take, throwError, timer } from 'rxjs'
+import { defer, filter, firstValueFrom, map, merge, mergeMap, Observable, type SchedulerLike, take, throwError, timer } from 'rxjs'
 import { aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn } from '../../../src/options/checks.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
@@ -63,13 +63,14 @@ export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: ReadO
   }
 }
 
-/** Emits once, when this server has all that was committed at the subscription (thesis §6.4). */
+/** Emits an index once, when this server has all that was committed at the subscription (thesis §6.4). */
 export const awaitReadIndex = ({
   readIndex,
   scheduler,
-}: ReadOptions<unknown>['raft'] & { readonly scheduler: SchedulerLike }): Observable<unknown> =>
+}: ReadOptions<unknown>['raft'] & { readonly scheduler: SchedulerLike }): Observable<number> =>
   defer(readIndex).pipe(
-    filter(({ _tag }) => _tag === 'Read'),
+    filter((event) => event._tag === 'Read'),
+    map(({ index }) => index),
     repeatAfter(retryMs, scheduler),
     take(1),
   )

@@ -66,7 +66,8 @@ export const catchUp = ({ has, asks }: Hello, { store, options, hasLeader$ }: Pa
   const { view, queries, scheduler } = options
   const mayBeStale = store.hasCaughtUp$.value && (asks !== true || queries === undefined)
   const outage$ = hasLeader$.pipe(switchMap((hasLeader) => (mayBeStale && !hasLeader ? timer(outageMs, scheduler) : EMPTY)))
-  const present$ = view === undefined && store.hasCaughtUp$.value ? of(null) : race(awaitReadIndex(store), outage$).pipe(take(1))
+  const present$: Observable<unknown> =
+    view === undefined && store.hasCaughtUp$.value ? of(null) : race(awaitReadIndex(store), outage$).pipe(take(1))
   return present$.pipe(
     map(() => reachPage(has, store, scheduler)),
     timeout({ first: behindMs, scheduler, with: () => of(of(failed('noMajority'))) }),
