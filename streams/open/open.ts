@@ -139,6 +139,10 @@ export function openRaft<C, S, R, Input, E = never>(
 export function openRaft<C = Uint8Array, R = undefined, Input = C>(
   options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own>,
 ): Promise<Raft<C, R, Input> & WhileLeading & Replica>
+/** No call reaches this signature. It keeps `ReturnType` without `whileLeading`, which a mock may lack. */
+export function openRaft<C = Uint8Array, R = undefined, Input = C>(
+  options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own>,
+): Promise<Raft<C, R, Input> & Replica>
 export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<unknown> {
   return outsideRequests(() => openRaftOn({}, options))
 }

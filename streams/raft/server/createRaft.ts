@@ -55,6 +55,12 @@ export function createRaft<C, S, R, Input, E = never>(
  * Creates a Raft server (§5) from options that may or may not have a codec. `propose` checks each command at run time.
  */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R> & WhileLeading
+/** No call reaches this signature. It keeps `ReturnType` with three type arguments a `Raft`, which a mock can be. */
+export function createRaft<C = Uint8Array, R = undefined, Input = C>(
+  options: RaftOptions<C, R, Input> & { readonly codec: Codec<C, Input> },
+): Raft<C, R, Input>
+/** No call reaches this signature. It keeps `ReturnType` a `Raft`, which a mock can be. */
+export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R> | AnyScanOptions<C, R>): Raft<C, R> | NeedsCodec {
   return createWiredRaft(options, {})
 }
