@@ -11,7 +11,7 @@ const retryMs = 100
  * Emits once, when this server has every command that was acknowledged before. `fromNow` waits for that, because a
  * server that has just started would else give an old state, and then its whole log.
  */
-export const whenCurrent = (readIndex: LogSources['readIndex'], scheduler: SchedulerLike): Observable<unknown> =>
+export const afterReadIndex = (readIndex: LogSources['readIndex'], scheduler: SchedulerLike): Observable<unknown> =>
   defer(readIndex).pipe(
     repeat({ delay: () => timer(retryMs, scheduler) }),
     first(({ _tag }) => _tag === 'Read'),
@@ -19,7 +19,7 @@ export const whenCurrent = (readIndex: LogSources['readIndex'], scheduler: Sched
 
 /** The first state of `changes({ fromNow: true })`. */
 export const presentState = (scan: RunningScan, { readIndex, scheduler }: LogSources): Observable<Snapshot> =>
-  whenCurrent(readIndex, scheduler).pipe(
+  afterReadIndex(readIndex, scheduler).pipe(
     map(() => {
       if (!canSnapshot(scan.replica)) throw new Error(whyUnreadable(scan)!)
       return { index: scan.index, data: snapshotOf(scan.code, scan.replica) }

@@ -15,7 +15,7 @@ import { LogCursor, type LogReading } from '../server/logCursor.js'
 import { entryPosition, firstIndexAfter, statePosition } from '../server/position.js'
 import type { ScanChangesOptions, ScanOutcome } from '../server/scanRaft.js'
 import type { Snapshot } from '../storage/storage.js'
-import { whenCurrent } from './fromNow.js'
+import { afterReadIndex } from './fromNow.js'
 import type { Application, Checkpoint, History } from './history.js'
 import type { RunningScan } from './runningScan.js'
 
@@ -59,7 +59,7 @@ export const outcomesOf = (
       defer(() => (first > 1 && first <= scan.keepHistory().since ? backfill$ : EMPTY)),
       defer(() => of(scan.keepHistory().checkpointAt(first - 1))),
     )
-  const present$ = whenCurrent(sources.readIndex, sources.scheduler).pipe(map(() => ({ index: scan.index, replica: scan.replica })))
+  const present$ = afterReadIndex(sources.readIndex, sources.scheduler).pipe(map(() => ({ index: scan.index, replica: scan.replica })))
 
   return (options) => {
     const { after, signal } = changesOptions(options)

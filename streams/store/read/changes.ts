@@ -1,6 +1,5 @@
 import type { Patch } from 'immer'
 import { type BehaviorSubject, merge, type SchedulerLike, skip, takeUntil, tap } from 'rxjs'
-import { flag, optional } from '../../../src/options/checks.js'
 import { logIndex } from '../../../src/raft/ids.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { aborted, type Signal, whenAborted } from '../../base/abort.js'
@@ -86,10 +85,8 @@ export const stateChanges = (
   options: ChangesOptions & { readonly fromNow?: boolean | undefined } = {},
 ): CursorObservable<TimedChange<State>> => {
   const { after, signal } = changesOptions(options)
-  warnOfMisspelling(options, ['fromNow'])
-  optional(flag)('fromNow', options.fromNow)
   const cursor =
-    after === null && options.fromNow === true
+    isFromNow(options) && after === null
       ? changesFromNow(context, signal)
       : replayChanges(entriesOf(context, { after: options.after, signal, isReplay: true }), context, after)
   return new CursorObservable(whileServed(cursor, context, signal), context.scheduler)
