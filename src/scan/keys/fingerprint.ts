@@ -50,7 +50,7 @@ const textOf = (value: unknown, depth: number): string | null => {
 /** An instance without public fields keeps its contents where only its codec finds them. */
 const partsOf = (value: object): Iterable<unknown> | null => {
   if (Array.isArray(value) || /^(Map|Set)$/.test(classOf(value))) return value as Iterable<unknown>
-  const fields = Object.entries(value).filter(([, field]) => field !== undefined && typeof field !== 'function')
+  const fields = Object.entries(value as Record<string, unknown>).filter(([, field]) => field !== undefined && typeof field !== 'function')
   if (fields.length === 0 && !isObjectLiteral(value)) return null
   return fields.sort(([a], [b]) => (a < b ? -1 : 1)).flat()
 }

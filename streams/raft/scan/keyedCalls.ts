@@ -4,21 +4,21 @@ import { logIndex } from '../../../src/raft/ids.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { allowsIdempotencyKeys } from '../../../src/raft/state/version.js'
-import { fingerprintOf } from '../../../src/scan/keys/fingerprint.js'
+import { fingerprintOf, isSameCommand } from '../../../src/scan/keys/fingerprint.js'
 import { withKey } from '../../../src/scan/keys/request.js'
 import { afterWork, type Attempt, firstTry, type Retry, type Setback, stepRetry } from '../../../src/scan/keys/retry.js'
 import type { Tuning } from '../server/options.js'
 import type { KeyedCommand, ScanWiring } from '../server/wiring.js'
 import { Proposal, type ProposalEvent } from '../sinks/proposal.js'
 import type { Outcome } from './outcome.js'
+import type { KeyedEntry, RunningScan } from './runningScan.js'
 
 export interface KeyedCallsOptions {
   readonly tuning: Tuning
   readonly scheduler: SchedulerLike
   /** Null unless the server runs. */
   readonly server: () => Server | null
-  /** The log time of the last entry that this server has applied. */
-  readonly logTime: () => number
+  readonly scan: Pick<RunningScan, 'keys' | 'keyed$'>
   /** The term in which a call that is made now must stay, because its leader runs work in `whileLeading`. */
   readonly termOfWork: () => number | null
 }
@@ -36,15 +36,26 @@ const notInForce: Ending = { _tag: 'Applied', index: logIndex(0), result: { _tag
 
 /** The calls with an idempotency key. Each proposes its command until it has an outcome, and emits only that. */
 export class KeyedCalls {
+  /** The first open call of each key. */
+  readonly #open = new Map<string, KeyedCall>()
   /** The calls between two attempts. Raft does not count them, so they are bounded here. */
   readonly #paused: (() => void)[] = []
   #timer: Subscription | undefined
   #hasStopped = false
 
-  constructor(private readonly options: KeyedCallsOptions) {}
+  constructor(private readonly options: KeyedCallsOptions) {
+    options.scan.keyed$.subscribe((entry) => this.#open.get(entry.key)?.witness(entry))
+  }
 
-  readonly propose: ScanWiring['proposeOnce'] = (command, propose) =>
-    new KeyedCall(this.options, command, propose as Propose, this.#pause).begin()
+  readonly propose: ScanWiring['proposeOnce'] = (command, propose) => {
+    const call = new KeyedCall(this.options, command, propose as Propose, this.#pause)
+    if (!this.#open.has(command.key)) {
+      this.#open.set(command.key, call)
+      call.proposal.subscribe(() => this.#open.delete(command.key))
+    }
+    call.attempt()
+    return call.proposal
+  }
 
   /** The calls of a server that has stopped end without a pause, because its timers may have ended too. */
   readonly stop = (): void => {
@@ -69,12 +80,13 @@ export class KeyedCalls {
 }
 
 class KeyedCall {
-  readonly #proposal = new Proposal<Outcome>(noBytes)
+  readonly proposal = new Proposal<Outcome>(noBytes)
   readonly #fingerprint: string
   readonly #begunAt: number
   /** The term of a leader that ran work when the call was made. */
   readonly #termOfWork: number | null
   #retry: Retry = firstTry
+  #witnessed: KeyedEntry | undefined
 
   constructor(
     private readonly options: KeyedCallsOptions,
@@ -88,18 +100,18 @@ class KeyedCall {
     this.#termOfWork = options.termOfWork()
   }
 
-  begin(): Proposal<Outcome> {
-    this.#attempt()
-    return this.#proposal
+  /** This server has applied an entry with the key. It can compute any result of that entry, which a repeat cannot. */
+  witness(entry: KeyedEntry): void {
+    if (isSameCommand(entry.fingerprint, this.#fingerprint)) this.#witnessed = entry
   }
 
-  #attempt(): void {
+  attempt(): void {
     const server = this.options.server()
     if (server !== null && !allowsIdempotencyKeys(versionOf(server.log.configurationAt(server.commitIndex))))
       return this.#awaitVersion(server)
     const retry = this.#retry
     const { key, bytes } = this.command
-    const attempt: Attempt = { since: retry._tag === 'Unapplied' ? this.options.logTime() : retry.since, term: server?.currentTerm ?? 0 }
+    const attempt: Attempt = { since: retry._tag === 'Unapplied' ? this.options.scan.keys.at : retry.since, term: server?.currentTerm ?? 0 }
     const request = { key, fingerprint: this.#fingerprint, since: attempt.since }
     const command = retry._tag === 'Suspect' ? withKey(noBytes, { ...request, isInquiry: true }) : withKey(bytes, request)
     this.propose(command).subscribe((event) => {
@@ -115,7 +127,8 @@ class KeyedCall {
 
   #attempted(attempt: Attempt, ending: Ending): void {
     const setback = setbackOf(ending, this.options.tuning)
-    if (setback === null) return this.#proposal.end(ending)
+    if (setback === null && this.#retry._tag === 'Unapplied') return this.proposal.end(ending)
+    if (setback === null || this.#witnessed !== undefined) return this.#end(ending)
     const [retry, goesOn] = stepRetry(this.#retry, attempt, setback, this.options.server()?.currentTerm ?? -1)
     this.#retry = retry
     // Only this call can tell `Late` from a loss.
@@ -130,7 +143,7 @@ class KeyedCall {
       const retry = this.#termOfWork === null || this.#leadsIn(this.#termOfWork) ? this.#retry : afterWork(this.#retry, this.#termOfWork)
       if (retry === null || this.command.signal?.aborted === true || scheduler.now() - this.#begunAt >= withinMs) return this.#giveUp(last)
       this.#retry = retry
-      this.#attempt()
+      this.attempt()
     }
     if (!this.pause(goOn)) this.#giveUp({ _tag: 'Overloaded', limit: 'maxProposals' })
   }
@@ -142,7 +155,12 @@ class KeyedCall {
 
   /** Once an attempt may have applied, no later refusal can say that nothing has changed. */
   #giveUp(last: Ending): void {
-    this.#proposal.end(this.#retry._tag === 'Unapplied' ? last : indeterminate)
+    this.#end(this.#retry._tag === 'Unapplied' ? last : indeterminate)
+  }
+
+  #end(ending: Ending): void {
+    const entry = this.#witnessed
+    this.proposal.end(entry === undefined ? ending : { _tag: 'Applied', index: entry.index, result: entry.outcome() })
   }
 }
 

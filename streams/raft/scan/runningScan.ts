@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject, type SchedulerLike } from 'rxjs'
+import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject, type SchedulerLike, Subject } from 'rxjs'
 import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
@@ -27,12 +27,21 @@ export interface Judged extends Pick<Followed<unknown>, 'replica' | 'verdict'> {
   readonly outcome: Outcome | undefined
 }
 
+export interface KeyedEntry {
+  readonly key: string
+  readonly fingerprint: string
+  readonly index: LogIndex
+  readonly outcome: () => Outcome
+}
+
 /** A `scanMachine` at one server: its state, and the options `stateMachine` and `take` that it stands for. */
 export class RunningScan<S = unknown> {
   /** Each new state that this server can decode. Replays the last. */
   readonly value$ = new ReplaySubject<S>(1)
   readonly isReadable$ = new BehaviorSubject(true)
   readonly hasKeys$ = new BehaviorSubject(false)
+  /** Each command with an idempotency key that has reached the reducer. */
+  readonly keyed$ = new Subject<KeyedEntry>()
   /** The last entry that `replica` has. */
   index = logIndex(0)
   replica: Replica<S>
@@ -138,6 +147,10 @@ export class RunningScan<S = unknown> {
     if (either.isLeft(before.value) || either.isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
     const outcome = this.judge !== undefined || this.isAwaited() ? outcomeOf(this.code, index, entry, before, followed) : undefined
     this.judge?.({ index, before, replica, verdict, outcome })
+    if (verdict.keys?.add !== undefined) {
+      const [key, fingerprint] = verdict.keys.add
+      this.keyed$.next({ key, fingerprint, index, outcome: () => outcome ?? outcomeOf(this.code, index, entry, before, followed)! })
+    }
     return { index, result: outcome }
   }
 

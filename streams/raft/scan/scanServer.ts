@@ -66,7 +66,7 @@ export const createScanServer = <C, S, R>(
   const gate = new Gate({ scan, conditions, scheduler, now, heartbeatMs, maxEntryBytes, hasWorked, hasUpkeep, openTerm, keyLimits })
   conditions?.follow(gate.codecWatch.condition$)
   const { handOver = handOverFor(gate.codecWatch.condition$) } = wiring
-  const keyedCalls = new KeyedCalls({ tuning, scheduler, termOfWork, server: () => gate.server, logTime: () => scan.keys.at })
+  const keyedCalls = new KeyedCalls({ tuning, scheduler, termOfWork, scan, server: () => gate.server })
   const ofScan: ScanWiring = {
     message$: gate.message$,
     takes: gate.takes,

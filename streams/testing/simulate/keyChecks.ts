@@ -32,7 +32,7 @@ export class KeyChecks {
     this.latest.set(client, { serial, index, result: plainResult(outcome) })
   }
 
-  /** A repeat counts as a further answer for the entry of its first command, so all other checks compare the two. */
+  /** Each outcome counts as a further answer for the entry of its first command, so the other checks compare it. */
   eventForClient(event: ProposalEvent<Outcome>, operation: Operation, { observer, options }: Host): ProposalEvent {
     if (event._tag !== 'Applied') return event
     const { result: outcome } = event
@@ -40,13 +40,15 @@ export class KeyChecks {
       if (outcome.why !== 'TooManyKeys') observer.fail(name, `the key ${keyOf(operation)} is refused as ${outcome.why}`)
       return { _tag: 'Overloaded', limit: 'maxProposals' }
     }
-    if (outcome._tag !== 'Repeat') return { ...event, result: plainResult(outcome) }
+    const told = (answer: Applied): ProposalEvent => {
+      observer.answered(nodeId(options.id), answer)
+      return { _tag: 'Applied', ...answer }
+    }
+    if (outcome._tag !== 'Repeat') return told({ index: event.index, result: plainResult(outcome) })
     const first = this.latest.get(operation.client)
     if (first === undefined || first.serial < operation.serial) observer.fail(name, `the new key ${keyOf(operation)} counts as a repeat`)
     // The client has gone on, and no longer waits for this answer.
     if (first?.serial !== operation.serial) return { _tag: 'Indeterminate', index: null }
-    const answer = { index: first.index, result: outcome.first._tag === 'AppliedEarlier' ? first.result : plainResult(outcome.first) }
-    observer.answered(nodeId(options.id), answer)
-    return { _tag: 'Applied', ...answer }
+    return told({ index: first.index, result: outcome.first._tag === 'AppliedEarlier' ? first.result : plainResult(outcome.first) })
   }
 }

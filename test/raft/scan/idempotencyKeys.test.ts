@@ -2,7 +2,7 @@ import { describe, expect, it, jest } from '@jest/globals'
 import { filter, mergeMap, NEVER, type Observable, of } from 'rxjs'
 import { z } from 'zod'
 import { createRaft, IdempotencyError, json, memoryNetwork, memoryStorage, scanMachine, type ScanServer, whileLeading } from 'rxraft'
-import { answer, createStore, decline, reducer, slice } from 'rxraft/store'
+import { answer, createStore, decline, slice } from 'rxraft/store'
 import { annotationIn, kindIn } from '../../../src/raft/annotated.js'
 import { KeyedResent } from '../../../src/raft/annotatedKinds.js'
 import type { Message } from '../../../src/raft/messages.js'
@@ -159,6 +159,17 @@ describe('a call with a key', () => {
     const { once, link, values } = keyedCluster()
     link.route = losingFirst(tag)
     expect([once(1, 1, 'a', 5_000), values()]).toMatchObject([{ _tag: 'Applied', result: 1 }, [1, 1, 1]])
+  })
+
+  it.each(['ProposeReply', 'AppendEntriesReply'] as const)('gets the state after its own command although it has retried: %s', (tag) => {
+    const { call, link, run, send, server } = keyedCluster({ stateMachine: scanMachine((total: number, n: number) => total + n, 0) })
+    link.route = (message) => (message._tag === tag ? [] : [message])
+    const events = seen(call(1, 1, 'a'))
+    run(30)
+    server(0).kill()
+    link.route = (message) => [message]
+    send(2, [10], 5_000)
+    expect(events).toMatchObject([{ _tag: 'Applied', result: 1 }])
   })
 
   it('applies once, whenever the leader is cut off or hands over', () => {
@@ -399,7 +410,7 @@ describe('a key that cannot be honoured', () => {
     const counter = slice({
       name: 'counter',
       initial: { n: 0 },
-      reducers: { added: reducer(z.number(), (state, n) => void (state.n += n)) },
+      reducers: (reducer) => ({ added: reducer(z.number(), (state, n) => void (state.n += n)) }),
     })
     const [server, store] = [createRaft({ ...parts(), codec: json() }), createStore({ ...parts(), slices: { counter } })]
     for (const options of [{ idempotencyKey: 'a' }, { idempotencyKey: 'b' }, { idempotencykey: 'c' }] as object[]) {

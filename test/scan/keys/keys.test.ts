@@ -24,16 +24,14 @@ describe('the table of idempotency keys', () => {
       const key = `${['', '"\t\n', 'ü🗝', '\ud800'][Math.floor(4 * random())]}${Math.floor(1_000 * random())}`
       const admission = admit(table, { key, fingerprint: 'f', since: table.at }, at, limits)
       const known = model.get(key)
-      if (admission._tag === 'Answered') {
-        expect(admission.verdict).toEqual({ ...known!.verdict, isRepeat: true, keys: { at } })
-        expect(at - known!.at).toBeLessThan(1_102)
-        table = tableAfter(table, admission.verdict)
-      } else {
-        expect(at - (known?.at ?? -Infinity)).toBeGreaterThanOrEqual(1_000)
-        const verdict = random() < 0.5 ? { answer: { value: `${key}\t${at}` } } : { declined: { reason: { $bytes: at } } }
-        model.set(key, { at, verdict })
-        table = tableAfter(table, { ...verdict, keys: admission.keys })
-      }
+      const ageMs = at - (known?.at ?? -Infinity)
+      const isRepeat = admission._tag === 'Answered'
+      const fresh = random() < 0.5 ? { answer: { value: `${key}\t${at}` } } : { declined: { reason: { $bytes: at } } }
+      const verdict = isRepeat ? admission.verdict : { ...fresh, keys: admission.keys }
+      expect(isRepeat ? ageMs < 1_102 : ageMs >= 1_000).toBe(true)
+      expect(verdict).toMatchObject(isRepeat ? { ...known!.verdict, isRepeat, keys: { at } } : { keys: { at } })
+      if (!isRepeat) model.set(key, { at, verdict: fresh })
+      table = tableAfter(table, verdict)
       if (random() < 0.005) table = throughSnapshot(table)
       expect(table.generations.length).toBeLessThanOrEqual(11)
     }
