@@ -3,6 +3,7 @@ import { optional, record, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { defaultKeyLimits, generationMs, type KeyLimits } from '../../../src/scan/keys/admit.js'
 import { bytesOf, countOf } from '../../../src/scan/keys/table.js'
+import { warnOfMisspelling } from '../../base/warn.js'
 import type { KeyMetrics } from '../server/metrics.js'
 import type { ScanRaftOptions } from '../server/scanRaft.js'
 import type { RunningScan } from './runningScan.js'
@@ -11,7 +12,9 @@ import type { RunningScan } from './runningScan.js'
 const maxMaxBytes = 1 << 30
 
 /** The option `idempotencyKeys`, with its defaults. Throws `InvalidOption`. */
-export const keyLimitsOf = (given: ScanRaftOptions<never, unknown>['idempotencyKeys']): KeyLimits => {
+export const keyLimitsOf = (options: Pick<ScanRaftOptions<never, unknown>, 'idempotencyKeys'>): KeyLimits => {
+  const given = options.idempotencyKeys
+  warnOfMisspelling(options, ['idempotencyKeys'])
   optional(record)('idempotencyKeys', given)
   const unknown = Object.keys(given ?? {}).find((name) => !Object.hasOwn(defaultKeyLimits, name))
   if (unknown !== undefined) throw new InvalidOption(`idempotencyKeys.${unknown}`, 'is not an option: there are keepMs and maxBytes')

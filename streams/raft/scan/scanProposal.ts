@@ -40,20 +40,33 @@ type Settled<R> = AppliedEvent<R> | AppliedEarlier | Declined<unknown>
 export class ScanProposal<R> extends NotAPromise<ScanEvent<R>> implements KeyedCall<R, unknown> {
   protected readonly kind = proposalKind
 
-  constructor(private readonly call$: Call<Progress<Outcome<R>>, Outcome<R>>) {
+  constructor(
+    private readonly call$: Call<Progress<Outcome<R>>, Outcome<R>>,
+    private readonly hasKey: boolean,
+  ) {
     super((subscriber) => call$.pipe(map((event) => (event._tag === 'Applied' ? eventOf(event.result) : event))).subscribe(subscriber))
   }
 
   async outcome(options?: WaitOptions): Promise<Settled<R>> {
-    return verdictOf(await this.call$.result(options))
+    return verdictOf(await this.ending(options))
   }
 
   async result(options?: WaitOptions): Promise<R> {
-    const verdict = verdictOf(await this.call$.result(options))
+    const verdict = verdictOf(await this.ending(options))
     if (verdict._tag === 'Declined') throw new ReducerError(verdict)
     if (verdict._tag === 'AppliedEarlier') throw new IdempotencyError(verdict)
     return verdict.result
   }
+
+  private ending(options: WaitOptions | undefined): Promise<Outcome<R>> {
+    const ending = this.call$.result(options)
+    return this.hasKey ? ending.catch(adviseRepeat) : ending
+  }
+}
+
+const adviseRepeat = (error: unknown): never => {
+  if (error instanceof ProposalError && error.mayBeApplied) error.message += ' Repeat the call with the same idempotency key.'
+  throw error
 }
 
 const threwOf = ({ index, error }: Extract<Outcome, { readonly _tag: 'Threw' }>): Threw => ({ _tag: 'Threw', index, error: error() })

@@ -53,7 +53,7 @@ export const createScanServer = <C, S, R>(
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const now = wallNowOf(scheduler)
   const maxEntryBytes = maxEntryBytesOf(tuning, options.snapshots)
-  const keyLimits = keyLimitsOf(options.idempotencyKeys)
+  const keyLimits = keyLimitsOf(options)
   let isAwaited = (): boolean => false
 
   const code = userCodeOf(options.stateMachine as ScanMachine<C, unknown>, options.codec, warn)
@@ -112,7 +112,8 @@ const membersOf = <C>(
       return read(index)
     }, how)
   },
-  propose: (command: C, how?: WaitOptions) => new ScanProposal(server.propose(command, how)),
+  propose: (command: C, how?: WaitOptions & { readonly idempotencyKey?: unknown }) =>
+    new ScanProposal(server.propose(command, how), how?.idempotencyKey !== undefined),
   whyUnreadable: () => whyUnreadable(scan),
 })
 

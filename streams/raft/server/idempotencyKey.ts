@@ -1,21 +1,28 @@
 import { must } from '../../../src/options/checks.js'
 import { findMisspelling } from '../../../src/options/misspelt.js'
-import { once } from '../../base/once.js'
 import { warn } from '../../base/warn.js'
 
 const maxKeyLength = 255
 
 const aKey = /* @__PURE__ */ must(
-  `a string of 1 to ${maxKeyLength} characters, or undefined`,
+  `a string with a length of 1 to ${maxKeyLength}, or undefined`,
   (key) => typeof key === 'string' && key.length > 0 && key.length <= maxKeyLength,
 )
 
-const warnOfMisspeltKey = /* @__PURE__ */ once(warn)
+const maxWarnings = 16
+const warned = new Set<string>()
+
+/** These mistakes only warn, because a released program may pass such a field. */
+const warnOnce = (message: string): void => {
+  if (warned.has(message) || warned.size >= maxWarnings) return
+  warned.add(message)
+  warn(message)
+}
 
 const givenKey = (options: object | undefined): unknown => {
   if (typeof options !== 'object') return undefined
   const mistake = findMisspelling(options, ['idempotencyKey'])
-  if (mistake !== null) warnOfMisspeltKey(mistake.message)
+  if (mistake !== null) warnOnce(`${mistake.message} Without that option, a repeated call applies again.`)
   return Reflect.get(options, 'idempotencyKey')
 }
 
@@ -31,11 +38,8 @@ const advice = {
   dispatch: 'Let the reducer remember the key, as in docs/production.md.',
 }
 
-const warned = new Set<string>()
-
-/** For a method without keys. It only warns, and only once, because a released program may pass such a field. */
+/** For a method without keys. */
 export const warnOfIgnoredKey = (method: keyof typeof advice, options: object | undefined): void => {
-  if (givenKey(options) === undefined || warned.has(method)) return
-  warned.add(method)
-  warn(`${method} ignores the option idempotencyKey, so a repeated call applies again. ${advice[method]}`)
+  if (givenKey(options) !== undefined)
+    warnOnce(`${method} ignores the option idempotencyKey, so a repeated call applies again. ${advice[method]}`)
 }

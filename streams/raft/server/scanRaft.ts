@@ -95,7 +95,7 @@ export interface ScanOutcomes<C, S, R = S, Input = C, E = never> {
   outcomes(options?: ScanChangesOptions): IterableObservable<ScanOutcome<C, S, R, E>>
   /**
    * Proposes a command that applies at most once for its key, and retries for up to 30 seconds. A repeat gets the first
-   * outcome. The call emits only its last event. Throws `InvalidOption` unless the key has 1 to 255 characters.
+   * outcome. The call emits only its last event. Throws `InvalidOption` unless the key's length is 1 to 255.
    */
   propose(command: Input, options: WaitOptions & { readonly idempotencyKey: string | undefined }): KeyedCall<R, E>
 }

@@ -210,9 +210,12 @@ describe('a call with a key', () => {
     return { ...cluster, runs }
   }
 
-  it('does not take a command that has crashed its leader to the next one', () => {
-    const { once, runs } = harmful(({ server }, i) => server(i).kill())
-    expect([once(1, 1, 'a', 40_000), runs]).toEqual([indeterminate, [0]])
+  it('does not take a command that has crashed its leader to the next one', async () => {
+    const { call, run, runs } = harmful(({ server }, i) => server(i).kill())
+    const crashing = call(1, 1, 'a')
+    run(40_000)
+    expect([now(crashing), runs]).toEqual([indeterminate, [0]])
+    await expect(crashing.result()).rejects.toThrow('Repeat the call with the same idempotency key.')
   })
 
   it.each([0, 1])('sends a command that has blocked its leader once more, with its key: server %d', (at) => {
@@ -281,7 +284,7 @@ describe('a call with a key', () => {
   })
 
   it.each([null, '', 7, 'x'.repeat(256)])('throws for the key %p', (key) => {
-    expect(() => keyedCluster().call(0, 1, key as string)).toThrow(/idempotencyKey.*1 to 255 characters/)
+    expect(() => keyedCluster().call(0, 1, key as string)).toThrow(/idempotencyKey.*length of 1 to 255/)
   })
 })
 
