@@ -29,7 +29,7 @@ const fnv1a = (text: string): number => {
 /** A cycle ends here too. */
 const maxDepth = 64
 
-/** Equal values have the same text, whatever the order of their fields. Null if a part of the value is hidden. */
+/** Equal values have the same text, whatever the order of their fields. Null if a part of it is not plain data. */
 const textOf = (value: unknown, depth: number): string | null => {
   if (typeof value === 'string') return JSON.stringify(value)
   if (typeof value !== 'object' || value === null) return String(value)
@@ -47,10 +47,12 @@ const textOf = (value: unknown, depth: number): string | null => {
   return Array.isArray(value) ? `[${texts.join()}]` : `{${texts.join()}}`
 }
 
-/** An instance without public fields keeps its contents where only its codec finds them. */
+/** The class of an instance and its private fields may tell two commands apart, and only its codec knows them. */
 const partsOf = (value: object): Iterable<unknown> | null => {
   if (Array.isArray(value) || /^(Map|Set)$/.test(classOf(value))) return value as Iterable<unknown>
+  if (!isPlain(value)) return null
   const fields = Object.entries(value as Record<string, unknown>).filter(([, field]) => field !== undefined && typeof field !== 'function')
-  if (fields.length === 0 && !isObjectLiteral(value)) return null
   return fields.sort(([a], [b]) => (a < b ? -1 : 1)).flat()
 }
+
+const isPlain = (value: object): boolean => isObjectLiteral(value) || Object.getPrototypeOf(value) === null

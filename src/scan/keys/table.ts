@@ -19,7 +19,7 @@ export interface Generation {
 }
 
 export interface KeyTable {
-  /** The log time of the last entry that has changed the table. */
+  /** The log time of the last entry that concerns the keys. */
   readonly at: number
   readonly generations: ReadonlyArray<Generation>
 }

@@ -85,6 +85,8 @@ class KeyedCall {
   readonly #begunAt: number
   /** The term of a leader that ran work when the call was made. */
   readonly #termOfWork: number | null
+  /** When the call began, or last waited for the cluster version without a leader. */
+  #leaderlessAt: number
   #retry: Retry = firstTry
   #witnessed: KeyedEntry | undefined
 
@@ -97,6 +99,7 @@ class KeyedCall {
   ) {
     this.#fingerprint = fingerprintOf(command.value, command.bytes)
     this.#begunAt = options.scheduler.now()
+    this.#leaderlessAt = this.#begunAt
     this.#termOfWork = options.termOfWork()
   }
 
@@ -119,10 +122,13 @@ class KeyedCall {
     })
   }
 
-  /** A server that starts must first learn the version, and a leader raises it only with a heartbeat. */
+  /** A server that starts must first learn the version from a leader, which raises it only with a heartbeat. */
   #awaitVersion(server: Server): void {
-    if (leaderOf(server) === null) this.#again(noLeader, maxRetryMs)
-    else this.#again(notInForce, 2 * this.options.tuning.electionTimeoutMs.max)
+    const { scheduler, tuning } = this.options
+    const now = scheduler.now()
+    if (leaderOf(server) === null) this.#leaderlessAt = now
+    if (now - this.#leaderlessAt >= 2 * tuning.electionTimeoutMs.max) this.#giveUp(notInForce)
+    else this.#again(noLeader)
   }
 
   #attempted(attempt: Attempt, ending: Ending): void {
@@ -133,15 +139,16 @@ class KeyedCall {
     this.#retry = retry
     // Only this call can tell `Late` from a loss.
     const last = setback === 'Late' ? indeterminate : ending
-    if (goesOn) this.#again(last, maxRetryMs)
+    if (goesOn) this.#again(last)
     else this.#giveUp(last)
   }
 
-  #again(last: Ending, withinMs: number): void {
+  #again(last: Ending): void {
     const { scheduler } = this.options
     const goOn = (): void => {
       const retry = this.#termOfWork === null || this.#leadsIn(this.#termOfWork) ? this.#retry : afterWork(this.#retry, this.#termOfWork)
-      if (retry === null || this.command.signal?.aborted === true || scheduler.now() - this.#begunAt >= withinMs) return this.#giveUp(last)
+      if (retry === null || this.command.signal?.aborted === true || scheduler.now() - this.#begunAt >= maxRetryMs)
+        return this.#giveUp(last)
       this.#retry = retry
       this.attempt()
     }

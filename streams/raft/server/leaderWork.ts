@@ -20,7 +20,7 @@ type Stage =
 /** The last term in which work has begun. */
 type Lead = { readonly _tag: 'None' } | { readonly _tag: 'Leading' | 'Over'; readonly term: number }
 
-/** One more call ends the work at once. */
+/** If more calls than this are held, the work ends at once. */
 export const maxHeldCalls = 65_536
 
 /** The work that users run in `whileLeading` at one server. `closing.ts` moves it through its stages. */

@@ -13,7 +13,7 @@ export interface StateText {
   readonly parts: ReadonlyArray<string>
 }
 
-/** One page's share in a text. The cache keeps the text until all its shares are released. */
+/** One page's share in a text. The cache keeps the text until all its shares are released and the line is empty. */
 export interface SnapshotShare {
   readonly text: TimeSliced<StateText>
   release(): void
@@ -28,12 +28,13 @@ interface CacheEntry {
   readonly appliedIndex: number
   readonly position: number
   readonly write: () => TimeSliced<StateText>
-  readonly shares: Set<SnapshotShare>
+  /** The line has a share too, for the pages that have not had their turn. */
+  readonly shares: Set<SnapshotShare | 'Line'>
 }
 
 /**
- * Serializes the state for pages. Pages that need the same slices at the same time share one snapshot, as long as the
- * ring buffer still has all changes after it.
+ * Serializes the state for pages. Pages that wait for the same slices share one snapshot, as long as the ring
+ * buffer still has all changes after it.
  */
 export class SnapshotCache {
   private readonly latest = new Map<string, CacheEntry>()
@@ -53,14 +54,20 @@ export class SnapshotCache {
     const isUsable =
       cached !== undefined && cached.appliedIndex >= minIndex && (isPresent ? cached.position === ring.end : ring.has(cached.position))
     const entry = isUsable ? cached : entryOf({ ...replica, state: Object.fromEntries(slices) }, ring)
-    const release = (): void => {
-      entry.shares.delete(share)
-      if (entry.shares.size === 0 && this.latest.get(key) === entry) this.latest.delete(key)
-    }
-    const share = { text: entry.write(), release }
-    entry.shares.add(share)
+    const share: SnapshotShare = { text: entry.write(), release: () => this.release(key, entry, share) }
+    entry.shares.add(share).add('Line')
     this.latest.set(key, entry)
     return share
+  }
+
+  /** Call it when no page waits in the line. */
+  onIdle(): void {
+    for (const [key, entry] of this.latest) this.release(key, entry, 'Line')
+  }
+
+  private release(key: string, entry: CacheEntry, share: SnapshotShare | 'Line'): void {
+    entry.shares.delete(share)
+    if (entry.shares.size === 0 && this.latest.get(key) === entry) this.latest.delete(key)
   }
 }
 

@@ -75,6 +75,10 @@ export class WholeStateFeeds implements Feeds {
     if (replica.changes.length > 0) for (const page of this.pages) page.pump()
   }
 
+  onIdle(): void {
+    this.snapshots.onIdle()
+  }
+
   private advance(replica: ReplicaState): void {
     const { changes, state } = replica
     // A larger change would hardly fit the ring, and its text could fill the heap. Pages get a snapshot instead.

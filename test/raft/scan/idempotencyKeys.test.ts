@@ -379,6 +379,18 @@ describe('a key that cannot be honoured', () => {
     expect(honoured).toMatchObject([{ result: 1 }])
   })
 
+  it('is honoured as soon as a cluster that was upgraded all at once has a leader', () => {
+    for (let seed = 1; seed <= 5; seed++) {
+      const { start, run, network } = scanCluster({ version: 7, seed, delayMs: { min: 20, max: 20 } })
+      const [server] = ['n1', 'n2', 'n3'].map((id, i) => (network.isolate(id), start(i, { stateMachine: sum })))
+      const events = seen((server as ScanServer<number, unknown>).propose(1, { idempotencyKey: 'a' }))
+      run(2_000)
+      network.heal()
+      run(3_000)
+      expect(events).toMatchObject([{ result: 1 }])
+    }
+  })
+
   const plain = { codec: json(), snapshots: { everyEntries: 3, take: (index: number) => of({ index, data: json().encode(7) }) } }
 
   it('is refused under a leader without the scanMachine, which skips the command too', () => {

@@ -46,28 +46,23 @@ describe('the table of idempotency keys', () => {
 })
 
 describe('the fingerprints of two commands with different bytes', () => {
-  class Hidden {
-    readonly #n = 1
-    get n() {
-      return this.#n
-    }
-  }
-  class Booking {
+  class Deposit {
     constructor(readonly cents: number) {}
   }
+  class Withdrawal extends Deposit {}
   const cycle: Record<string, unknown> = {}
   cycle['self'] = cycle
 
   it.each<[string, unknown, unknown, boolean]>([
     ['the order of fields', { a: 1, b: [{ c: 2, d: 3 }] }, { b: [{ d: 3, c: 2 }], a: 1, e: undefined }, true],
-    ['an instance and its fields', new Booking(5), { cents: 5 }, true],
+    ['an object without a prototype', Object.assign(Object.create(null), { cents: 5 }), { cents: 5 }, true],
     ['equal dates, maps and bytes', [new Date(1), new Map([[1n, Uint8Array.of(1)]])], [new Date(1), new Map([[1n, Buffer.of(1)]])], true],
     ['a number and its text', 1, '1', false],
     ['the order of items', [1, 2], [2, 1], false],
     ['other dates', new Date(1), new Date(2), false],
     ['other sets', new Set([1]), new Set([2]), false],
     ['other bytes', Uint8Array.of(1), Uint8Array.of(2), false],
-    ['hidden contents', { a: new Hidden() }, { a: new Hidden() }, false],
+    ['instances of two classes', { a: new Deposit(5) }, { a: new Withdrawal(5) }, false],
     ['cycles', cycle, cycle, false],
   ])('%s', (_, a, b, isSame) => {
     expect(isSameCommand(fingerprintOf(a, Uint8Array.of(1)), fingerprintOf(b, Uint8Array.of(2)))).toBe(isSame)

@@ -17,19 +17,31 @@ const texts = () => {
     const share = texts.share(null)
     return { text: atOnce(share.text), leave: () => share.release() }
   }
-  return { ring, take, written: () => written }
+  return { ring, take, written: () => written, idle: () => texts.onIdle() }
 }
 
 it('pages that need the state at the same time share one text; when all have left, the next one gets the present state', () => {
-  const { take, written } = texts()
+  const { take, written, idle } = texts()
   const [first, second] = [take(), take()]
   expect(first.text.parts.join('')).toContain('{"written":1}')
   expect([second.text, written()]).toEqual([first.text, 1])
   first.leave()
   take().leave()
+  idle()
+  take().leave()
+  idle()
   expect(written()).toBe(1)
   second.leave()
   expect(take().text.parts.join('')).toContain('{"written":2}')
+})
+
+it('pages that get their turns one after another share one text, until the line is empty', () => {
+  const { take, written, idle } = texts()
+  for (let page = 0; page < 3; page++) take().leave()
+  expect(written()).toBe(1)
+  idle()
+  take()
+  expect(written()).toBe(2)
 })
 
 it('a text from which the ring no longer leads on is written anew, and its end leaves the new one', () => {
