@@ -1,3 +1,4 @@
+import * as t from 'io-ts'
 import { decodeUtf8, encodeUtf8 } from '../platform.js'
 import type { Answer } from './askMessages.js'
 import { messageSeq, type NodeId } from './ids.js'
@@ -12,11 +13,28 @@ import type { Server } from './state/server.js'
  * length that no former release reads (docs/inside/formats.md).
  */
 
+/** The fields of each notice that travels as JSON. A new notice is a line here. */
+const taggedNotices = {
+  /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
+  Conditions: { rank: t.number, stores: t.boolean },
+  /**
+   * The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. `erases` is true if
+   * the leader's own codec would erase fields.
+   */
+  LossWanted: { index: t.number, erases: t.union([t.boolean, t.undefined]) },
+  /** The voter's answer. Null: it has not applied that index yet. */
+  Loss: { loss: t.union([t.number, t.null]) },
+  /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
+  Pause: { ms: t.number },
+}
+
+type Fields = typeof taggedNotices
+type TaggedNotice = { [Tag in keyof Fields]: Readonly<{ _tag: Tag } & t.TypeOf<t.TypeC<Fields[Tag]>>> }[keyof Fields]
+
 export type Notice =
+  | TaggedNotice
   /** A leader asks its followers to forward no more proposals. */
   | { readonly _tag: 'LeaderClosing' }
-  /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
-  | { readonly _tag: 'Pause'; readonly ms: number }
   /** The receiver is not a member of the configuration that the sender has committed. */
   | { readonly _tag: 'Removed'; readonly commitIndex: number }
   /** The leader's state machine hangs. A follower returns this notice if it has applied more. */
@@ -27,15 +45,6 @@ export type Notice =
   | { readonly _tag: 'Grace' | 'Deposed'; readonly serial: number; readonly ms: number; readonly lastIndex: number }
   /** A follower would need time to take over, or lacks code. */
   | { readonly _tag: 'Fitness'; readonly missingSlices: number; readonly unapplied: number; readonly electionPriority: number }
-  /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
-  | { readonly _tag: 'Conditions'; readonly rank: number; readonly stores: boolean }
-  /**
-   * The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. `erases` is true if
-   * the leader's own codec would erase fields.
-   */
-  | { readonly _tag: 'LossWanted'; readonly index: number; readonly erases: boolean }
-  /** The voter's answer. Null: it has not applied that index yet. */
-  | { readonly _tag: 'Loss'; readonly loss: number | null }
 
 const lengths = { LeaderClosing: 0, Removed: 8, Hung: 9, SnapshotWanted: 10, SlowWork: 21, Fitness: 24 }
 const slowWorkKinds = { Grace: 1, Deposed: 2 }
@@ -79,10 +88,7 @@ export const encodeNotice = (notice: Notice): Uint8Array => {
       view.setFloat64(13, notice.lastIndex)
       return new Uint8Array(view.buffer)
     }
-    case 'Pause':
-    case 'LossWanted':
-    case 'Loss':
-    case 'Conditions':
+    default:
       return encodeUtf8(JSON.stringify(notice).padEnd(taggedBytes.min))
   }
 }
@@ -110,13 +116,13 @@ export const decodeNotice = (data: Uint8Array): Notice | null => {
   }
 }
 
+/** Leaves out the fields that a later release has added. */
 const decodeTagged = (data: Uint8Array): Notice | null => {
   try {
-    const { _tag, rank, stores, index, erases, loss, ms } = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
-    if (_tag === 'Pause' && typeof ms === 'number') return { _tag, ms }
-    if (_tag === 'LossWanted' && typeof index === 'number') return { _tag, index, erases: erases === true }
-    if (_tag === 'Loss' && (typeof loss === 'number' || loss === null)) return { _tag, loss }
-    return _tag === 'Conditions' && typeof rank === 'number' && typeof stores === 'boolean' ? { _tag, rank, stores } : null
+    const json = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
+    const [_tag, fields] = Object.entries<t.Props>(taggedNotices).find(([tag]) => tag === json['_tag']) ?? []
+    if (fields === undefined || !Object.entries(fields).every(([name, type]) => type.is(json[name]))) return null
+    return { _tag, ...Object.fromEntries(Object.keys(fields).map((name) => [name, json[name]])) } as Notice
   } catch {
     return null
   }

@@ -29,7 +29,8 @@ export interface SlowVotes {
   readonly lateElections: number
 }
 
-interface Step {
+/** A step of Raft. */
+export interface RaftStep {
   readonly at: number
   readonly event: RaftEvent
   readonly before: Server
@@ -40,7 +41,7 @@ export const noSlowVotes: SlowVotes = { ballot: { _tag: 'None' }, candidacies: [
 
 const maxCandidacies = 64
 
-export const stepSlowVotes = (votes: SlowVotes, step: Step): SlowVotes => {
+export const stepSlowVotes = (votes: SlowVotes, step: RaftStep): SlowVotes => {
   const { at, event, before, after } = step
   if (leaderOf(after) !== null) return noSlowVotes
   const hasStood = after.currentTerm !== before.currentTerm && after.votedFor === after.id
@@ -49,7 +50,7 @@ export const stepSlowVotes = (votes: SlowVotes, step: Step): SlowVotes => {
   return event._tag === 'Received' && event.message._tag === 'RequestVoteReply' ? withVote(next, event.message, step) : next
 }
 
-const nextBallot = (ballot: Ballot, { at, event, before, after }: Step): Ballot => {
+const nextBallot = (ballot: Ballot, { at, event, before, after }: RaftStep): Ballot => {
   const { currentTerm, votedFor, writeProgress } = after
   if (votedFor === null) return noSlowVotes.ballot
   if (currentTerm !== before.currentTerm || votedFor !== before.votedFor)
@@ -69,7 +70,7 @@ const settles = (event: RaftEvent, voter: NodeId, term: Term): boolean => {
 }
 
 /** A partition that heals may deliver a very old vote. So one election at most doubles the estimate. */
-const withVote = (votes: SlowVotes, { term, voteGranted }: RequestVoteReply, { at, after }: Step): SlowVotes => {
+const withVote = (votes: SlowVotes, { term, voteGranted }: RequestVoteReply, { at, after }: RaftStep): SlowVotes => {
   const candidacy = votes.candidacies.find((one) => one.term === term)
   const isInTime = term === after.currentTerm && after.role._tag === 'Candidate'
   if (!voteGranted || isInTime || candidacy === undefined) return votes

@@ -58,7 +58,15 @@ export const createReplicatedStore = (
   const countMissingSlices = (): number => missingSlicesOf({ replica$: store$, rootReducer: code.rootReducer }).length
   const { raft, checks } = replicatedService(
     { ...options, stateMachine, stateMachineVersion: version, snapshots: { ...snapshotLimits, take, check, readStored } },
-    { ...wiring.shared, state$, conditions, work, dataOwner, isPatient: writes.isPatient, store: { beside: writes.beside, holdsVersion } },
+    {
+      ...wiring.shared,
+      state$,
+      conditions,
+      work,
+      dataOwner,
+      electionWaiting: writes.electionWaiting,
+      store: { beside: writes.beside, holdsVersion },
+    },
     {
       makeRaft,
       store$,

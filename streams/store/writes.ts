@@ -21,6 +21,7 @@ import { supports } from '../../src/store/format/formats.js'
 import type { ReducedBatch, ReplicaState, StoreResult } from '../../src/store/log/replica.js'
 import { isPaused } from '../../src/store/versions/rollout.js'
 import { changesOf } from '../base/rx/hotInternals.js'
+import { ElectionWaiting } from '../raft/server/electionWaiting.js'
 import { milestonesOf, type ServerStates } from '../raft/server/milestones.js'
 import { defaultTuning, type Tuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
@@ -33,7 +34,7 @@ import { ClockCheck } from './lead/clockCheck.js'
 import { wrongClockWarnings } from './lead/wrongClock.js'
 import { reduceWhileLeading } from './lead/lead.js'
 import { proposeSweeps } from './lead/sweeping.js'
-import { createElectionGrace } from './lead/electionGrace.js'
+import { electionGraces } from './lead/electionGrace.js'
 import { dutyTriggers, ownFieldWarnings, performDuties } from './lead/upkeep.js'
 import { type Beside, bothBeside } from '../raft/loop/sources.js'
 import { storeMilestones } from './log/milestones.js'
@@ -57,7 +58,7 @@ export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electi
 export interface WritePath {
   /** The Raft server is made from these two, and then given to the functions below. */
   readonly beside: Beside
-  readonly isPatient: () => boolean
+  readonly electionWaiting: ElectionWaiting
   readonly executorOf: (raft: StoreRaft) => Execute
   readonly clock: ClockCheck
   /** Subscribe to it before anything is executed. Emits warnings. */
@@ -84,8 +85,11 @@ export const createWritePath = (options: WriteOptions): WritePath => {
     filter(({ _tag }) => _tag === 'Read'),
   )
   const submit = createSubmitter({ ...channel, route$, restored$, result$, roundTrip$, resendMs: electionTimeoutMs.max, scheduler })
+  const electionWaiting = new ElectionWaiting(server, scheduler)
   // The milestones subscribe after `restored$`. Otherwise a batch that a snapshot releases would seem sent before it.
-  const grace = createElectionGrace(storeMilestones(store$), server, scheduler)
+  storeMilestones(store$)
+    .pipe(electionGraces())
+    .subscribe((graces) => electionWaiting.grant(graces))
 
   const isReducible = (replica: ReplicaState): boolean =>
     supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)
@@ -117,8 +121,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   }
   return {
     clock,
-    beside: bothBeside(clock, bothBeside(channel, grace))!,
-    isPatient: grace.isPatient,
+    beside: bothBeside(clock, channel)!,
+    electionWaiting,
     executorOf: (raft) => createExecutor({ propose: (entry) => raft.propose(entry), submit, store$, scheduler }),
     run,
   }

@@ -8,7 +8,20 @@ import { counter, storeCluster } from '../store/cluster.js'
 const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
 afterEach(() => void warn.mockClear())
 
-const ofWiring = ['linger', 'handOver', 'draining', 'scan', 'store', 'beside', 'isPatient', 'conditions', 'warn', 'logWarning', 'state$']
+const ofWiring = [
+  'linger',
+  'handOver',
+  'draining',
+  'scan',
+  'store',
+  'beside',
+  'protocols',
+  'electionWaiting',
+  'conditions',
+  'warn',
+  'logWarning',
+  'state$',
+]
 const ownKeys = Object.fromEntries([...ofWiring, 'createMachine', 'abstains', 'reporting', 'onClose'].map((name) => [name, 5]))
 const warningsOf = (names: ReadonlyArray<string>) => names.map((name) => [expect.stringContaining(`The option ${name} is ignored`)])
 

@@ -1,4 +1,5 @@
-import { firstGraceMs, type Grace, maxGraceMs } from '../../service/grace.js'
+import type { Grace } from '../../raft/electionWait.js'
+import { firstGraceMs, maxGraceMs } from '../../service/grace.js'
 import * as shape from '../format/shape.js'
 import type { Jobs } from './jobs.js'
 

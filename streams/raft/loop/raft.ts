@@ -1,6 +1,7 @@
 import { defer, merge, type Observable, startWith } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { outsideRequests, within } from '../../base/asyncContext.js'
+import { router } from './router.js'
 import { Routing } from './routing.js'
 import { type Inspection, run, type RunOptions } from './run.js'
 import type { Sink } from './sink.js'
@@ -30,7 +31,7 @@ export const raft = (initial: RunOptions['initial'], sinks: RaftSinks): Observab
     const routing = new Routing(initial, sinks.rejected)
 
     const timer$ = fromSinks(routing, sinks.timers)
-    const inbound$ = fromNetwork(routing, sinks)
+    const inbound$ = fromNetwork(routing, sinks).pipe(router(routing.state$, sinks.protocols))
     const command$ = fromSinks(routing, sinks.sinks)
     const persisted$ = fromStorage(routing, sinks)
     const applied$ = fromSinks(routing, sinks.stateMachine)

@@ -10,6 +10,7 @@ import { groupCommit, type GroupCommitOptions } from '../storage/groupCommit.js'
 import { refuse } from '../storage/refuse.js'
 import { type SnapshotCheck, snapshotStore } from '../storage/snapshotStore.js'
 import type { SnapshotStorage, StorageError } from '../storage/storage.js'
+import { type Protocol, withProtocols } from './router.js'
 import type { Routing } from './routing.js'
 import type { Sink } from './sink.js'
 
@@ -33,6 +34,8 @@ export interface NetworkSink {
   readonly network: Network
   /** Takes the messages that are not Raft's, and sends its own. Default: there are none. */
   readonly beside?: Beside | undefined
+  /** @internal The protocols that the library runs beside Raft. They get what `beside` does not take. */
+  readonly protocols?: ReadonlyArray<Protocol>
   /** The facts about this server that the network may use. Default: none. */
   readonly user?: NetworkUser
   /** Called for each message and each snapshot that was refused. */
@@ -54,8 +57,9 @@ export const fromSinks = ({ effect$, state$ }: Routing, sinks: ReadonlyArray<Sin
     ...sinks.map((sink) => (sink.byTag === undefined ? sink(effect$, state$) : sink.byTag.sink(effect$.ofTag(sink.byTag.tags), state$))),
   )
 
-export const fromNetwork = ({ toNetwork$, state$ }: Routing, { network, beside, user, rejected }: NetworkSink): Observable<RaftEvent> => {
-  const outbound$ = toNetwork$.pipe(outbound())
+export const fromNetwork = ({ toNetwork$, state$ }: Routing, sink: NetworkSink): Observable<RaftEvent> => {
+  const { network, beside, protocols, user, rejected } = sink
+  const outbound$ = withProtocols(toNetwork$.pipe(outbound()), protocols)
   const checkVote = watchAnonymousVotes(rejected)
   return defer(() => network(beside === undefined ? outbound$ : merge(outbound$, beside.message$), user)).pipe(
     within(outsideRequests),

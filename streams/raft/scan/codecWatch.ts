@@ -119,7 +119,7 @@ export class CodecWatch {
     const server = this.ports.server()
     if (server?.currentTerm !== term || !isMember(server, from, incarnation)) return true
     if (notice._tag === 'LossWanted') {
-      this.isAwaited = notice.erases
+      this.isAwaited = notice.erases === true
       const loss = scan.index < notice.index ? null : lossOf(this.look(scan.replica))
       this.ports.send(noticeTo(server, from, { _tag: 'Loss', loss }))
     } else {

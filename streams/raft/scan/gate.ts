@@ -11,6 +11,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
+import { ElectionWaiting } from '../server/electionWaiting.js'
 import { CodecWatch, type CodecWatchOptions } from './codecWatch.js'
 import { expiryDue } from './keyUpkeep.js'
 import { Leading, type LeadingOptions } from './leading.js'
@@ -26,7 +27,7 @@ import { SlowNotices } from './slowNotices.js'
  */
 export class Gate implements Beside {
   readonly message$ = new Subject<Message>()
-  readonly isPatient: () => boolean
+  readonly electionWaiting: ElectionWaiting
   readonly codecWatch: CodecWatch
   /** Null unless the server runs. */
   server: Server | null = null
@@ -46,8 +47,8 @@ export class Gate implements Beside {
     const { submit, wake, giveBack } = this
     const server = (): Server | null => this.server
     const send = (message: Message): void => this.message$.next(message)
-    this.notices = new SlowNotices(server, send, options.scheduler)
-    this.isPatient = this.notices.grace.isPatient
+    this.electionWaiting = new ElectionWaiting(server, options.scheduler)
+    this.notices = new SlowNotices(server, send, options.scheduler, this.electionWaiting)
     this.codecWatch = new CodecWatch(options, { server, send, wake })
     this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices, this.codecWatch)
   }
@@ -110,8 +111,9 @@ export class Gate implements Beside {
   }
 
   private stepResend(event: ResendEvent): void {
-    const { server, isPatient } = this
+    const { server } = this
     if (server === null) return
+    const isPatient = this.electionWaiting.isInGrace
     const [resend, effects] = stepResend(this.resend, event, { server, now: this.options.scheduler.now(), isPatient })
     this.resend = resend
     for (const effect of effects)
@@ -167,7 +169,7 @@ export class Gate implements Beside {
   }
 
   private beat(server: Server): void {
-    const copy = this.isPatient() ? null : copyOfResent(this.resend, server)
+    const copy = this.electionWaiting.isInGrace() ? null : copyOfResent(this.resend, server)
     if (copy !== null) this.message$.next(this.forLeader(server, copy))
     this.notices.dispatch({ _tag: 'HeartbeatDue' })
     this.leading.beat(server)

@@ -90,7 +90,7 @@ export const createScanServer = <C, S, R>(
   const snapshots = { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true }
   const server = makeRaft(
     { ...options, codec, stateMachine, snapshots },
-    { ...wiring, work, handOver, dataOwner, scan: ofScan, isPatient: gate.isPatient },
+    { ...wiring, work, handOver, dataOwner, scan: ofScan, electionWaiting: gate.electionWaiting },
   )
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)

@@ -1,13 +1,13 @@
-import { type SchedulerLike, Subject } from 'rxjs'
+import type { SchedulerLike } from 'rxjs'
 import type { Message } from '../../../src/raft/messages.js'
 import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { noSlowWork, type SlowEvent, type SlowNotice, stepSlowWork } from '../../../src/scan/slowWork.js'
-import { type Grace, maxGraceMs } from '../../../src/service/grace.js'
+import { maxGraceMs } from '../../../src/service/grace.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isMember } from '../server/asks.js'
-import { type ElectionGrace, electionGrace } from '../server/electionGrace.js'
+import type { ElectionWaiting } from '../server/electionWaiting.js'
 
 /*
  * The notices about slow work travel beside Raft. They are not in the log, because they must not shift its indexes.
@@ -16,33 +16,30 @@ import { type ElectionGrace, electionGrace } from '../server/electionGrace.js'
 
 /** Runs `stepSlowWork`, and sends and receives its notices. */
 export class SlowNotices {
-  readonly grace: ElectionGrace
   work = noSlowWork
-  private readonly graces$ = new Subject<ReadonlyArray<Grace>>()
   private sent = 0
 
   constructor(
     private readonly server: () => Server | null,
     private readonly send: (message: Message) => void,
     private readonly scheduler: SchedulerLike,
-  ) {
-    this.grace = electionGrace(this.graces$, server, scheduler)
-  }
+    private readonly electionWaiting: ElectionWaiting,
+  ) {}
 
   dispatch(event: SlowEvent): void {
     const [work, effects] = stepSlowWork(this.work, event, this.scheduler.now())
     this.work = work
     for (const effect of effects)
       if (effect._tag === 'Tell') this.tellAll(effect.notice)
-      else this.graces$.next(effect.grace === null ? [] : [{ ...effect.grace, marker: effect.grace }])
+      else this.electionWaiting.grant(effect.grace === null ? [] : [{ ...effect.grace, marker: effect.grace }])
   }
 
-  /** True for a notice, and for a pre-vote during a grace. */
+  /** True for a notice. */
   takes(event: NetworkEvent): boolean {
     if (event._tag !== 'Received') return false
     const { message, incarnation = null } = event
     const notice = noticeIn(message)
-    if (notice?._tag !== 'Grace' && notice?._tag !== 'Deposed') return this.grace.takes(event)
+    if (notice?._tag !== 'Grace' && notice?._tag !== 'Deposed') return false
     if (isMember(this.server(), message.from, incarnation))
       this.dispatch({ ...notice, term: message.term, ms: Math.min(maxGraceMs, notice.ms) })
     return true

@@ -49,5 +49,6 @@ export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWai
     warn,
     observed,
     state$: observed.state$,
+    server: () => observed.state$.current,
   }
 }

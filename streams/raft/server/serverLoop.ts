@@ -10,9 +10,9 @@ import type { Sink } from '../loop/sink.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { heartbeat } from '../sinks/heartbeat.js'
-import { awaitingVotes } from './awaitingVotes.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from './config.js'
+import { ElectionWaiting } from './electionWaiting.js'
 import type { LifecycleOptions } from './lifecycle.js'
 import type { MachineSinks } from './machineSinks.js'
 
@@ -27,23 +27,24 @@ interface LoopParts<C, R> {
 export const serverLoop =
   <C, R>(config: ServerConfig<C, R>, { clients, machine, besideRaft }: LoopParts<C, R>): LifecycleOptions['loop'] =>
   (recovered, storage) => {
-    const { options, snapshots, tuning, step, observed, scheduler } = config
+    const { options, snapshots, tuning, wiring, step, observed, server, scheduler, warn } = config
     const initial = firstState(config, recovered)
-    const votes = awaitingVotes(config)
+    const waiting = wiring.electionWaiting ?? new ElectionWaiting(server, scheduler)
     observed.state$.next(initial)
     return raft(givenAway(initial), {
       step,
-      timers: timersOf(config, votes.isPatient),
+      timers: timersOf(config, waiting),
       sinks: clients.sinks,
       stateMachine: machine.sinks,
       storage: { ...storage, maxWaitingSends: tuning.maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       network: options.network,
       user: observed.user(initial, clients.constants, options.answer !== undefined),
-      beside: [...besideRaft, votes].reduce(bothBeside),
+      beside: besideRaft.reduce(bothBeside),
+      protocols: [waiting],
       rejected: observed.onRejected,
       maxEffectsPerTurn: tuning.maxEffectsPerTurn,
       scheduler,
-    }).pipe(tap(votes.onStep))
+    }).pipe(tap((stepped) => waiting.follow(stepped, warn)))
   }
 
 const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerConfig<C, R>, recovered: Recovered): Server => {
@@ -52,13 +53,7 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
   return step === checkedStep ? restarted : frozen(restarted)
 }
 
-const timersOf = <C, R>(
-  { options, tuning, wiring, random, scheduler }: ServerConfig<C, R>,
-  awaitsVotes: () => boolean,
-): ReadonlyArray<Sink> => {
-  const isPatient = (): boolean => wiring.isPatient?.() === true || awaitsVotes()
-  return [
-    electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
-    heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient: wiring.isPatient }),
-  ]
-}
+const timersOf = <C, R>({ options, tuning, random, scheduler }: ServerConfig<C, R>, waiting: ElectionWaiting): ReadonlyArray<Sink> => [
+  electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient: waiting.waits }),
+  heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient: waiting.isInGrace }),
+]

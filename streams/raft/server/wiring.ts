@@ -10,6 +10,7 @@ import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
 import type { TransfersSink } from '../sinks/transfer.js'
 import type { ChangesSources, ScanChanges } from './changes.js'
 import type { Conditions } from './conditions.js'
+import type { ElectionWaiting } from './electionWaiting.js'
 import type { DataOwner } from './foreignData.js'
 import type { HungMachineWatch } from './hungMachine.js'
 import type { LeaderWork } from './leaderWork.js'
@@ -43,8 +44,8 @@ export interface Wiring extends SharedWiring {
   readonly linger?: Linger | undefined
   /** The work in `whileLeading`. A scan or a store makes it before its server, because its own parts need it. */
   readonly work?: LeaderWork
-  /** True while the leader may block for longer than an election timeout. */
-  readonly isPatient?: () => boolean
+  /** A scan or a store makes it, in order to grant graces. Default: the server waits only for slow votes. */
+  readonly electionWaiting?: ElectionWaiting
   /** Says which data the server refuses. `createRaft` uses `plainOwner`. */
   readonly dataOwner?: DataOwner
   readonly scan?: ScanWiring
@@ -62,6 +63,8 @@ export type MakeRaft<C, R> = (options: RaftOptions<C, R>, wiring: Wiring) => Raf
 /** A server gives this to the parts in its wiring. */
 export interface ServerContext {
   readonly state$: ServerStates
+  /** The present state. Null unless the server runs. */
+  readonly server: () => Server | null
   readonly tuning: Tuning
   readonly scheduler: SchedulerLike
   readonly warn: Warn
