@@ -52,21 +52,14 @@ export const createReplicatedStore = (
   const { stateMachine, store$, take, check, readStored, isRestoring, mayHash$ } = machine
   const leading = { reduces$: conditions.reduces$, defaultMaxStateBytes: defaultStateLimit(heap), reducedHere, timed }
   const writes = createWritePath({ ...options, ...code, ...leading, state$, machine })
+  const { protocols, electionWaiting } = writes
   const snapshotLimits = given({ everyEntries: snapshots.everyEntries, everyBytes: snapshots.everyBytes }) as typeof snapshots
   const runs = new Runs(drainMs, scheduler)
   const work = new LeaderWork()
   const countMissingSlices = (): number => missingSlicesOf({ replica$: store$, rootReducer: code.rootReducer }).length
   const { raft, checks } = replicatedService(
     { ...options, stateMachine, stateMachineVersion: version, snapshots: { ...snapshotLimits, take, check, readStored } },
-    {
-      ...wiring.shared,
-      state$,
-      conditions,
-      work,
-      dataOwner,
-      electionWaiting: writes.electionWaiting,
-      store: { beside: writes.beside, holdsVersion },
-    },
+    { ...wiring.shared, state$, conditions, work, dataOwner, protocols, electionWaiting, store: { holdsVersion } },
     {
       makeRaft,
       store$,

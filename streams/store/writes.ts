@@ -36,7 +36,7 @@ import { reduceWhileLeading } from './lead/lead.js'
 import { proposeSweeps } from './lead/sweeping.js'
 import { electionGraces } from './lead/electionGrace.js'
 import { dutyTriggers, ownFieldWarnings, performDuties } from './lead/upkeep.js'
-import { type Beside, bothBeside } from '../raft/loop/sources.js'
+import type { Protocol } from '../raft/loop/router.js'
 import { storeMilestones } from './log/milestones.js'
 
 type StoreRaft = Raft<Uint8Array, StoreResult>
@@ -57,7 +57,7 @@ export interface WriteOptions extends LeaderConfig, Partial<Pick<Tuning, 'electi
 /** Wires up a server's writes: it sends batches to the leader, and while it leads, it reduces and proposes them. */
 export interface WritePath {
   /** The Raft server is made from these two, and then given to the functions below. */
-  readonly beside: Beside
+  readonly protocols: ReadonlyArray<Protocol>
   readonly electionWaiting: ElectionWaiting
   readonly executorOf: (raft: StoreRaft) => Execute
   readonly clock: ClockCheck
@@ -71,7 +71,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   const { store$, result$, isRestoring } = machine
   const server = (): Server | null => options.state$.current
   const channel = createBatchChannel(server)
-  const clock = new ClockCheck(server, scheduler)
+  const clock = new ClockCheck({ server, scheduler })
   const route$ = new ReplaySubject<Route | null>(1)
   route$.next(null)
   const restored$ = store$.pipe(
@@ -121,7 +121,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
   }
   return {
     clock,
-    beside: bothBeside(clock, channel)!,
+    protocols: [clock.protocol, channel],
     electionWaiting,
     executorOf: (raft) => createExecutor({ propose: (entry) => raft.propose(entry), submit, store$, scheduler }),
     run,

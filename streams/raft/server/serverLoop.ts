@@ -6,6 +6,7 @@ import { settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { givenAway } from '../../base/givenAway.js'
 import { raft } from '../loop/raft.js'
+import type { Protocol } from '../loop/router.js'
 import type { Sink } from '../loop/sink.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
 import { electionTimer } from '../sinks/electionTimer.js'
@@ -21,11 +22,12 @@ interface LoopParts<C, R> {
   readonly machine: MachineSinks<C, R>
   /** The protocols that share the connections with Raft. They see each message in this order, and before Raft does. */
   readonly besideRaft: ReadonlyArray<Beside | undefined>
+  readonly protocols: ReadonlyArray<Protocol>
 }
 
 /** The loop of a server with all its sinks. It begins with what the storage has recovered. */
 export const serverLoop =
-  <C, R>(config: ServerConfig<C, R>, { clients, machine, besideRaft }: LoopParts<C, R>): LifecycleOptions['loop'] =>
+  <C, R>(config: ServerConfig<C, R>, { clients, machine, besideRaft, protocols }: LoopParts<C, R>): LifecycleOptions['loop'] =>
   (recovered, storage) => {
     const { options, snapshots, tuning, wiring, step, observed, server, scheduler, warn } = config
     const initial = firstState(config, recovered)
@@ -40,7 +42,7 @@ export const serverLoop =
       network: options.network,
       user: observed.user(initial, clients.constants, options.answer !== undefined),
       beside: besideRaft.reduce(bothBeside),
-      protocols: [waiting],
+      protocols: [...protocols, waiting],
       rejected: observed.onRejected,
       maxEffectsPerTurn: tuning.maxEffectsPerTurn,
       scheduler,

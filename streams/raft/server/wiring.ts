@@ -2,6 +2,7 @@ import type { Observable, SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Signal } from '../../base/abort.js'
+import type { Protocol } from '../loop/router.js'
 import type { Sink } from '../loop/sink.js'
 import type { Beside } from '../loop/sources.js'
 import type { Rejected } from '../network/network.js'
@@ -49,9 +50,9 @@ export interface Wiring extends SharedWiring {
   /** Says which data the server refuses. `createRaft` uses `plainOwner`. */
   readonly dataOwner?: DataOwner
   readonly scan?: ScanWiring
+  /** The protocols that this kind of server runs beside those of every server. */
+  readonly protocols?: ReadonlyArray<Protocol>
   readonly store?: {
-    /** The messages between the replicas of a store. */
-    readonly beside: Beside
     /** True if the store raises `stateMachineVersion` itself, after the trials of a migration. */
     readonly holdsVersion: boolean
   }

@@ -1,21 +1,17 @@
 import { type Observable } from 'rxjs'
 import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
-import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
+import { messageTo } from '../../../src/raft/beside/messages.js'
+import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { transferMs } from '../../../src/raft/thinLink.js'
 import type { ReceivedBatch } from '../../../src/store/lead/inflight.js'
 import { decodeRequest } from '../../../src/store/log/entry.js'
 import { Hot } from '../../base/rx/hotInternals.js'
-import type { Beside } from '../../raft/loop/sources.js'
-import { isMember } from '../../raft/server/asks.js'
+import type { Protocol } from '../../raft/loop/router.js'
 
-/**
- * Carries batches to the leader, which must reduce them before Raft gets anything. They travel as a `Propose` whose
- * first command is empty, because every network carries that message. Nothing answers: the dispatcher reads the log. So
- * a message may be lost, or come twice.
- */
-export interface BatchChannel extends Beside {
+/** Carries each `Batch` to the leader. Nothing answers, because the dispatcher reads the log. */
+export interface BatchChannel extends Protocol {
   /** The batches that reach this server while it leads, also its own. */
   readonly request$: Observable<ReceivedBatch>
   /** Sends the JSON of a batch. */
@@ -24,8 +20,6 @@ export interface BatchChannel extends Beside {
   readonly uploadMs: (leader: NodeId, bytes: number) => number
   readonly unreachable$: Observable<NodeId>
 }
-
-const mark = new Uint8Array(0)
 
 export const createBatchChannel = (server: () => Server | null): BatchChannel => {
   const message$ = new Hot<Message>()
@@ -45,28 +39,18 @@ export const createBatchChannel = (server: () => Server | null): BatchChannel =>
       return to !== id && settings.tolerateSlowness === true ? transferMs(bytes) : 0
     },
     send: (to, text) => {
-      const { id, currentTerm: term, counters } = server()!
-      if (to === id) receive(id, text)
-      else
-        message$.next({
-          _tag: 'Propose',
-          from: id,
-          to,
-          seq: messageSeq(1),
-          term,
-          heard: counters.heard,
-          commands: [mark, encodeUtf8(text)],
-        })
+      const own = server()!
+      if (to === own.id) receive(to, text)
+      else message$.next(messageTo(own, to, { _tag: 'Batch', requests: [encodeUtf8(text)] }))
     },
-    takes: (event) => {
-      if (event._tag === 'Unreachable') unreachable$.next(event.peer)
-      if (event._tag !== 'Received' || event.message._tag !== 'Propose' || event.message.commands[0]?.length !== 0) return false
-      const { from, term, commands } = event.message
-      const current = server()
-      const isWanted =
-        current !== null && leads(current) && current.currentTerm === term && isMember(current, from, event.incarnation ?? null)
-      if (isWanted) for (const command of commands.slice(1)) receive(from, decodeUtf8(command))
-      return true
+    owns: {
+      Batch: ({ from, term, requests }) => {
+        const own = server()
+        if (own !== null && leads(own) && own.currentTerm === term) for (const request of requests) receive(from, decodeUtf8(request))
+      },
+    },
+    watch: (arrived) => {
+      if (arrived._tag === 'Unreachable') unreachable$.next(arrived.peer)
     },
   }
 }

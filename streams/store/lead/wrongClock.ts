@@ -33,7 +33,7 @@ export const wrongClockCondition = (raft: Pick<Raft, 'role$' | 'stopped$'>, cloc
  */
 export const rankByClock = (clock: ClockCheck, id: NodeId): number => {
   const verdict = clock.verdict()
-  const isSuspect = isWrong(verdict) ? !verdict.majority.includes(id) : verdict._tag === 'Confirmed' && clock.farAskers.has(id)
+  const isSuspect = isWrong(verdict) ? !verdict.majority.includes(id) : verdict._tag === 'Confirmed' && clock.isFarAsker(id)
   return isSuspect ? ranks.yielding : ranks.wanted
 }
 

@@ -1,0 +1,123 @@
+import { absurd } from '../../absurd.js'
+import type { BesideOf } from '../../raft/beside/messages.js'
+import { type Moment, type Tell, tell } from '../../raft/beside/protocol.js'
+import type { NodeId } from '../../raft/ids.js'
+import { voterSets } from '../../raft/state/configuration.js'
+import type { Transition } from '../../transition.js'
+import { type ClockOffset, type ClockVerdict, isFar, judgeClock, maxClockSkewMs } from './clockVerdict.js'
+
+/*
+ * A store compares its wall clock with those of the voters, by Cristian's algorithm: a question has the time of its
+ * sender, and the answer adds the time of the voter. The traffic of the server starts each round, so it needs no timer.
+ */
+
+/** Between two rounds of questions. */
+const roundMs = 1_000
+/** The same while the verdict is `Pending` or `Unknown`. */
+export const retryMs = 100
+/** A later answer is too inexact. */
+const maxRoundTripMs = 1_000
+/** A voter's last answer outlasts a failover, and is forgotten after this many rounds. */
+const maxSilentRounds = 60
+/** The time that voters have for their first answers. */
+const startMs = 2_000
+
+/** `now` is the monotonic clock. */
+export interface Clocks extends Moment {
+  readonly wallNow: number
+}
+
+interface Sample {
+  readonly round: number
+  readonly aheadMs: number
+  readonly originMs: number
+}
+
+/** What a server knows of the clocks of the others. */
+export interface Comparison {
+  readonly samples: ReadonlyMap<NodeId, Sample>
+  /** The senders whose last question had a time far from this clock. */
+  readonly farAskers: ReadonlyArray<NodeId>
+  readonly round: number
+  readonly firstRoundAt: number
+  readonly lastRoundAt: number
+  readonly lookedAt: number
+}
+
+export const noComparison: Comparison = {
+  samples: new Map(),
+  farAskers: [],
+  round: 0,
+  firstRoundAt: Infinity,
+  lastRoundAt: -Infinity,
+  lookedAt: -Infinity,
+}
+
+export type ClockEvent = BesideOf<'ClockAsked' | 'ClockAnswered'> | { readonly _tag: 'TrafficSeen' }
+
+/** `Measured`: an answer has counted, so the verdict may have changed. */
+export type ClockEffect = Tell | { readonly _tag: 'Measured' }
+
+export const stepClockCheck = (comparison: Comparison, event: ClockEvent, clocks: Clocks): Transition<Comparison, ClockEffect> => {
+  const { now, wallNow } = clocks
+  switch (event._tag) {
+    case 'TrafficSeen': {
+      if (!mayLook(comparison, now)) return [comparison, []]
+      const looked = { ...comparison, lookedAt: now }
+      const { _tag } = verdictOn(comparison, clocks)
+      const isSettled = _tag === 'Confirmed' || _tag === 'Wrong'
+      return isSettled && now < comparison.lastRoundAt + roundMs ? [looked, []] : beginRound(looked, clocks)
+    }
+    case 'ClockAsked': {
+      const { from, askedAt } = event
+      // The margin covers the delay of the question, and the error of its sender's own measurement.
+      const isFarAsker = Math.abs(wallNow - askedAt) > maxClockSkewMs - maxRoundTripMs
+      const others = comparison.farAskers.filter((id) => id !== from)
+      const answer = tell(from, { _tag: 'ClockAnswered', askedAt, answeredAt: wallNow })
+      return [{ ...comparison, farAskers: isFarAsker ? [...others, from] : others }, [answer]]
+    }
+    case 'ClockAnswered': {
+      const roundTripMs = wallNow - event.askedAt
+      const aheadMs = event.askedAt + roundTripMs / 2 - event.answeredAt
+      if (!Number.isFinite(aheadMs) || roundTripMs < 0 || roundTripMs > maxRoundTripMs) return [comparison, []]
+      const sample = { round: comparison.round, aheadMs, originMs: originOf(clocks) }
+      return [{ ...comparison, samples: new Map(comparison.samples).set(event.from, sample) }, [{ _tag: 'Measured' }]]
+    }
+    default:
+      return absurd(event)
+  }
+}
+
+/** False while traffic changes nothing. */
+export const mayLook = ({ lookedAt }: Comparison, now: number): boolean => now >= lookedAt + retryMs
+
+const beginRound = (comparison: Comparison, { server, now, wallNow }: Clocks): Transition<Comparison, Tell> => {
+  const round = comparison.round + 1
+  const voters = [...new Set(voterSets(server.log.configuration).flat())]
+  const samples = new Map([...comparison.samples].filter(([id, sample]) => voters.includes(id) && round <= sample.round + maxSilentRounds))
+  const farAskers = comparison.farAskers.filter((id) => voters.includes(id))
+  return [
+    { ...comparison, samples, farAskers, round, firstRoundAt: Math.min(comparison.firstRoundAt, now), lastRoundAt: now },
+    voters.filter((id) => id !== server.id).map((id) => tell(id, { _tag: 'ClockAsked', askedAt: wallNow })),
+  ]
+}
+
+/** The verdict at this moment. It shows a jump of this server's clock before any voter has answered. */
+export const verdictOn = ({ samples, firstRoundAt }: Comparison, clocks: Clocks): ClockVerdict => {
+  const { server, now } = clocks
+  const offsets = new Map<string, ClockOffset>([[server.id, { measuredMs: 0, estimatedMs: 0 }]])
+  for (const [id, sample] of samples) offsets.set(id, { measuredMs: sample.aheadMs, estimatedMs: estimateAhead(sample, originOf(clocks)) })
+  return judgeClock(voterSets(server.log.configuration), offsets, now < firstRoundAt + startMs)
+}
+
+/** True if the clock of any voter is far from this one. */
+export const hasFarSample = ({ samples }: Comparison, clocks: Omit<Clocks, 'server'>): boolean => {
+  for (const sample of samples.values()) if (isFar(estimateAhead(sample, originOf(clocks)))) return true
+  return false
+}
+
+/** The wall time at which the monotonic clock showed 0. It changes when the wall clock jumps. */
+const originOf = ({ wallNow, now }: Omit<Clocks, 'server'>): number => wallNow - now
+
+/** By how much this clock is ahead now: the measured offset, and each jump that this clock has made since. */
+const estimateAhead = ({ aheadMs, originMs }: Sample, presentOriginMs: number): number => aheadMs + presentOriginMs - originMs
