@@ -1,11 +1,11 @@
 import { filter, from, merge, type Observable, Subject } from 'rxjs'
+import { isMember } from '../../src/raft/beside/senders.js'
 import { decodeUtf8, encodeUtf8 } from '../../src/platform.js'
 import { messageSeq, term } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
 import { members } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { carryingAsk, type Network, type NetworkEvent } from '../raft/network/network.js'
-import { isMember } from '../raft/server/asks.js'
 
 /** Carries short texts to the other members, beside the log. A text may be lost, come late, or come twice. */
 export interface Gossip {

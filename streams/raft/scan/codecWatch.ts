@@ -12,6 +12,7 @@ import {
   switchMap,
   timer,
 } from 'rxjs'
+import { isMember } from '../../../src/raft/beside/senders.js'
 import type { Condition } from '../../../src/raft/conditions.js'
 import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import type { Message } from '../../../src/raft/messages.js'
@@ -23,7 +24,6 @@ import { noPoll, type PollContext, type PollEvent, type PollResult, reachableVot
 import { dataOf, type Replica } from '../../../src/scan/replica.js'
 import { printable } from '../../base/text/printable.js'
 import type { NetworkEvent } from '../network/network.js'
-import { isMember } from '../server/asks.js'
 import type { Conditions } from '../server/conditions.js'
 import type { RunningScan } from './runningScan.js'
 

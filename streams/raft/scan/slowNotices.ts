@@ -1,4 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
+import { isMember } from '../../../src/raft/beside/senders.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { members } from '../../../src/raft/state/configuration.js'
@@ -6,7 +7,6 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { noSlowWork, type SlowEvent, type SlowNotice, stepSlowWork } from '../../../src/scan/slowWork.js'
 import { maxGraceMs } from '../../../src/service/grace.js'
 import type { NetworkEvent } from '../network/network.js'
-import { isMember } from '../server/asks.js'
 import type { ElectionWaiting } from '../server/electionWaiting.js'
 
 /*

@@ -2,11 +2,10 @@ import { catchError, defer, EMPTY, filter, Observable, type ObservableInput, typ
 import type { Answer, Ask } from '../../../src/raft/askMessages.js'
 import { type MessageSeq, messageSeq, type NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
-import { incarnationOf, type Member, memberOf, stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
+import { type Member, memberOf, stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { lastRunOf, type Run } from '../../../src/raft/state/runs.js'
-import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import type { Beside } from '../loop/sources.js'
-import type { NetworkEvent } from '../network/network.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import type { Arrived, Protocol } from '../loop/router.js'
 import { isBytes } from '../../../src/options/kind.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 
@@ -35,7 +34,7 @@ interface Waiting {
 }
 
 /** The requests that the servers of a group send each other over the connections of the log, beside Raft. */
-export class Asks implements Beside {
+export class Asks implements Protocol {
   /** Questions and answers to send. */
   readonly message$ = new Hot<Message>()
   readonly #waiting = new Map<MessageSeq, Waiting>()
@@ -66,18 +65,15 @@ export class Asks implements Beside {
     })
   }
 
-  /** True if the event is for this module, and not for Raft. */
-  takes(event: NetworkEvent): boolean {
-    if (event._tag === 'Unreachable')
-      for (const { to, subscriber } of [...this.#waiting.values()]) if (to === event.peer) subscriber.complete()
-    if (event._tag !== 'Received') return false
-    const { message, incarnation = null } = event
-    if (message._tag === 'AppendEntriesReply') this.#hear(message.from, event.run)
-    if (message._tag === 'Answer') this.#answered(message)
-    else if (message._tag === 'Ask') {
-      if (isMember(this.options.server(), message.from, incarnation)) this.#answer(message)
-    } else return false
-    return true
+  readonly owns = {
+    Ask: (question: Ask): void => this.#answer(question),
+    Answer: (answer: Answer): void => this.#answered(answer),
+  }
+
+  readonly watch = (arrived: Arrived): void => {
+    if (arrived._tag === 'Received' && arrived.message._tag === 'AppendEntriesReply') this.#hear(arrived.message.from, arrived.run)
+    if (arrived._tag === 'Unreachable')
+      for (const { to, subscriber } of [...this.#waiting.values()]) if (to === arrived.peer) subscriber.complete()
   }
 
   #hear(from: NodeId, run: Run | null | undefined): void {
@@ -121,14 +117,4 @@ export class Asks implements Beside {
       catchError(() => EMPTY),
     )
   }
-}
-
-/**
- * Only members may ask, each from its own data directory, as with proposals. A new server knows no member but its
- * leader.
- */
-export const isMember = (server: Server | null, id: NodeId, incarnation: string | null): boolean => {
-  if (server === null) return false
-  const named = incarnationOf(server.log.configuration, id)
-  return named === undefined ? leaderOf(server) === id : named === null || named === incarnation
 }

@@ -1,4 +1,5 @@
 import { Subject } from 'rxjs'
+import { isMember } from '../../../src/raft/beside/senders.js'
 import type { MessageSeq } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Notice, noticeIn, noticeTo } from '../../../src/raft/notices.js'
@@ -6,7 +7,6 @@ import { versionOf } from '../../../src/raft/state/configuration.js'
 import { type LeaderDraft, leaderOf, leads } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
 import { areFollowersSettled } from '../../../src/raft/successors.js'
-import { isMember } from './asks.js'
 import type { DrainingOf } from './wiring.js'
 
 /**

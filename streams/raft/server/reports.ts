@@ -1,4 +1,5 @@
 import { Subject } from 'rxjs'
+import { isMember } from '../../../src/raft/beside/senders.js'
 import { meaningOf, ranks, withStalledDisk } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { AppendEntries, Message } from '../../../src/raft/messages.js'
@@ -8,7 +9,6 @@ import { leads, type Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
 import { byFitness, fit, type Fitness } from '../../../src/raft/successors.js'
 import type { Beside } from '../loop/sources.js'
-import { isMember } from './asks.js'
 import type { Conditions } from './conditions.js'
 import type { ServerContext } from './wiring.js'
 

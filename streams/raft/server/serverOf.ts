@@ -1,6 +1,7 @@
 import { ignoreElements, type Observable, tap } from 'rxjs'
 import { outsideRequests } from '../../base/asyncContext.js'
 import { disposing } from '../../base/dispose.js'
+import type { Protocol } from '../loop/router.js'
 import type { States } from '../loop/throughImmer.js'
 import { Asks } from './asks.js'
 import { callsOf } from './calls.js'
@@ -11,7 +12,7 @@ import { Lifecycle } from './lifecycle.js'
 import { machineSinks } from './machineSinks.js'
 import type { RaftOptions } from './options.js'
 import type { Raft } from './raftServer.js'
-import { Removal } from './removal.js'
+import { runRemoval } from './removal.js'
 import { serverLoop } from './serverLoop.js'
 import type { Locate } from './stateLocation.js'
 import type { StopReason } from './stopReason.js'
@@ -40,8 +41,8 @@ export const serverOf = <C, R>(
   const clients = clientSinks(config, { result$: machine.applied.result$, handOver, draining })
   const removal = removalOf(config)
   const asks = asksOf(config)
-  const besideRaft = [wiring.scan, handOver.reports, draining, machine.hung, removal, asks]
-  const protocols = wiring.protocols ?? []
+  const besideRaft = [wiring.scan, handOver.reports, draining, machine.hung]
+  const protocols = [removal, asks, ...(wiring.protocols ?? [])].filter((protocol) => protocol !== undefined)
   const loop = serverLoop(config, { clients, machine, besideRaft, protocols })
   const lifecycle = new Lifecycle({ observed: config.observed, storage: machine.storage, applied: machine.applied, loop })
   const closer = closing(config, { clients, draining, lifecycle })
@@ -66,11 +67,9 @@ export const serverOf = <C, R>(
 const onlyIfHung: HandOverOf = (_, hung) => ({ run: (transfer) => hung.successor$.pipe(tap(transfer), ignoreElements()) })
 
 /** The groups of a host come and go by its plan, so their servers need no notice of a removal. */
-const removalOf = <C, R>({ options: { network, group }, observed }: ServerConfig<C, R>): Removal | undefined => {
-  if (network.carriesAsk !== true || group !== undefined) return undefined
-  const removal = new Removal(observed.onRejected)
-  observed.state$.subscribe((server) => removal.follow(server))
-  return removal
+const removalOf = <C, R>(config: ServerConfig<C, R>): Protocol | undefined => {
+  const { id, options, observed } = config
+  return options.network.carriesAsk === true && options.group === undefined ? runRemoval(id, config, observed.onRejected) : undefined
 }
 
 /** Only a server with the option `answer` asks other members, and answers them. */

@@ -14,11 +14,11 @@ import {
   switchMap,
   timer,
 } from 'rxjs'
+import { isMember } from '../../../src/raft/beside/senders.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import type { Network, NetworkEvent } from '../../raft/network/network.js'
-import { isMember } from '../../raft/server/asks.js'
 import type { ServerStates } from '../../raft/server/milestones.js'
 
 /*
