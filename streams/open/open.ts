@@ -64,16 +64,17 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & WhileLeading & Replica> => {
   const site = siteOf(platform, given)
   const options = storeOptionsIn(given, site)
-  // The network is wrapped by the archive and then the abstention, and the machine by the restarts and the abstention.
   const archive = given.archive === undefined ? undefined : archiveAt(site, given.archive, options.drainMs)
   const restarts = restartsAt(site, options, archive?.backlog)
-  const abstention = abstentionAt(site, archive?.network ?? site.network, restarts.createMachine)
+  // The state machine is wrapped by the restarts, and then by the abstention.
+  const abstention = abstentionAt(site, restarts.createMachine)
   const monitor = createMonitor({ scheduler: given.scheduler, warn: options.onTrouble, inform: (line) => site.events.notice(line, 'info') })
   const store = platform.storeOf(
-    { ...options, id: site.id, network: abstention.network, storage: restarts.storage, codeMonitor: monitor },
+    { ...options, id: site.id, network: site.network, storage: restarts.storage, codeMonitor: monitor },
     {
       shared: site.wiring,
       reporting,
+      protocols: [abstention.protocol, archive?.protocol ?? {}],
       createMachine: abstention.createMachine,
       abstains: abstention.abstains,
       watchRestores: restarts.watchRestores,

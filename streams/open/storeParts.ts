@@ -1,6 +1,6 @@
 import { present } from '../base/rx/present.js'
 import { clockOf } from '../base/time/defaultClock.js'
-import type { Network } from '../raft/network/network.js'
+import type { Protocol } from '../raft/loop/router.js'
 import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../raft/storage/disk/layout.js'
 import { textFile } from '../raft/storage/disk/textFile.js'
@@ -12,7 +12,7 @@ import { pageFamilies } from '../store/serve/metrics.js'
 import { type Abstention, createAbstention } from '../store/versions/abstention.js'
 import { type Archiving, archiving, type Backlog } from './archive/archiving.js'
 import { type ArchiveOptions, tunedArchive } from './archive/options.js'
-import { withGossip } from './gossip.js'
+import { createGossip } from './gossip.js'
 import type { Part } from './part.js'
 import { sizeFamilies } from './probes.js'
 import { QuickRestarts, type QuickRestartsOptions } from './restart/quickRestarts.js'
@@ -21,11 +21,11 @@ import type { Site } from './site.js'
 
 /* The parts of `openStore`, each with its files and its share of the site. */
 
-/** The store must use the returned network, on which the replicas tell each other what they have archived. */
-export const archiveAt = (site: Site, options: ArchiveOptions, drainMs: number): Archiving & { readonly network: Network } => {
+/** The store must run the returned protocol, by which the replicas tell each other what they have archived. */
+export const archiveAt = (site: Site, options: ArchiveOptions, drainMs: number): Archiving & { readonly protocol: Protocol } => {
   const { cluster, data } = site.options
   const fileSystem = site.platform.disk?.fileSystem
-  const { gossip, network } = withGossip(site.network, () => site.wiring.state$.current)
+  const gossip = createGossip(() => site.wiring.state$.current)
   const archive = archiving({
     ...tunedArchive(options),
     cluster,
@@ -36,7 +36,7 @@ export const archiveAt = (site: Site, options: ArchiveOptions, drainMs: number):
     drainMs,
     notice: site.events.notice,
   })
-  return { ...archive, network }
+  return { ...archive, protocol: gossip }
 }
 
 export const restartsAt = (
@@ -51,10 +51,10 @@ export const restartsAt = (
   return new QuickRestarts({ id, ...files, storage, diskFull$, state$, snapshots, drainMs, backlog, warn, scheduler: clockOf(scheduler) })
 }
 
-/** It wraps the given network and state machine. */
-export const abstentionAt = (site: Site, network: Network, createMachine: Abstention['createMachine']): Abstention => {
+/** It wraps the given state machine. */
+export const abstentionAt = (site: Site, createMachine: Abstention['createMachine']): Abstention => {
   const { id, options, wiring, scheduler } = site
-  return createAbstention({ id, mayVote: options.mayVote, network, createMachine, state$: wiring.state$, warn: wiring.warn, scheduler })
+  return createAbstention({ id, mayVote: options.mayVote, createMachine, state$: wiring.state$, warn: wiring.warn, scheduler })
 }
 
 /** The health and the metrics that every store has. */

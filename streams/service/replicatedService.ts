@@ -37,12 +37,12 @@ export const replicatedService = <Result, Checks extends HashChecks>(
 ): ReplicatedService<Result, Checks> => {
   const { makeRaft, store$, stopIfOutvoted, snapshot, checksOf, observedRank = () => ranks.wanted } = parts
   const verdicts = { store$, state$, stopIfOutvoted }
-  const network = withholdingSnapshots(options.network, verdicts)
+  const protocols = [...(wiring.protocols ?? []), withholdingSnapshots(verdicts)]
   const handOver = createHandOver({ ...parts, conditions, observedRank: (id) => Math.max(rankByHash(verdicts, id), observedRank(id)) })
   const raft = makeRaft(
-    { ...options, network, forwardProposals: true },
+    { ...options, forwardProposals: true },
     // The groups of a host come and go by its plan, which must not wait for one that lingers.
-    { ...wiring, state$, conditions, handOver, linger: options.group === undefined ? linger : undefined },
+    { ...wiring, state$, conditions, handOver, protocols, linger: options.group === undefined ? linger : undefined },
   )
   const takeSnapshot = (): Observable<unknown> => shrinking(raft, snapshot)
   const checks = checksOf({ raft, takeSnapshot })

@@ -1,4 +1,5 @@
 import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
+import type { Protocol } from '../raft/loop/router.js'
 import type { reporting } from '../raft/server/reports.js'
 import type { SharedWiring } from '../raft/server/wiring.js'
 import type { Snapshot } from '../raft/storage/storage.js'
@@ -10,6 +11,8 @@ export interface StoreWiring {
   readonly shared?: SharedWiring
   /** Default: followers report nothing to their leader. */
   readonly reporting?: typeof reporting
+  /** Further protocols beside Raft. */
+  readonly protocols?: ReadonlyArray<Protocol>
   readonly createMachine?: typeof createStoreMachine
   /** True if the result of this member's trials of a migration does not count. */
   readonly abstains?: () => boolean

@@ -1,9 +1,8 @@
-import { filter } from 'rxjs'
 import { type Condition, meanings, ranks } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { memberOf } from '../../../src/raft/state/configuration.js'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
-import type { Network } from '../../raft/network/network.js'
+import type { Protocol } from '../../raft/loop/router.js'
 import type { ServerStates } from '../../raft/server/milestones.js'
 import type { HashChecked } from './checking.js'
 
@@ -19,14 +18,11 @@ export interface Verdicts {
   readonly stopIfOutvoted: boolean
 }
 
-/** The same network, which loses every snapshot of a replica that has stopped serving. */
-export const withholdingSnapshots = (network: Network, { store$, state$, stopIfOutvoted }: Verdicts): Network => {
+/** A replica that has stopped serving sends no snapshot. */
+export const withholdingSnapshots = ({ store$, state$, stopIfOutvoted }: Verdicts): Protocol => {
   // A server that has not read its own snapshot yet does not know its verdict.
-  const withholds = (): boolean => stopIfOutvoted && (store$.value.appliedIndex === 0 || isOutvoted(store$.value.hashCheck, state$.value!))
-  const withholding: Network = (message$, user) =>
-    network(message$.pipe(filter(({ _tag }) => _tag !== 'InstallSnapshot' || !withholds())), user)
-  // `createRaft` says what is wrong with anything else.
-  return typeof network === 'function' ? Object.assign(withholding, network) : network
+  const mayBeWrong = (): boolean => store$.value.appliedIndex === 0 || isOutvoted(store$.value.hashCheck, state$.value!)
+  return stopIfOutvoted ? { withholds: ({ _tag }) => _tag === 'InstallSnapshot' && mayBeWrong() } : {}
 }
 
 /** The rank that the verdict gives another member, if that has the same `stopIfOutvoted`. */

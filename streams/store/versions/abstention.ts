@@ -22,13 +22,13 @@ import { encodeEntry } from '../../../src/store/log/entry.js'
 import type { StoreResult } from '../../../src/store/log/replica.js'
 import { migrateState } from '../../../src/store/versions/migration.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
-import type { Network } from '../../raft/network/network.js'
+import type { Protocol } from '../../raft/loop/router.js'
 import type { ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { alreadyApplied } from '../../raft/stateMachine/stateMachine.js'
 import { shrinking } from '../../service/shrinking.js'
 import { createStoreMachine, type StoreMachine } from '../log/machine.js'
-import { withSnapshotRequests } from './snapshotRequests.js'
+import { runSnapshotRequests } from './snapshotRequests.js'
 
 /*
  * A second service may lack the migrations of other services' slices, so it abstains from the trials. If it cannot
@@ -39,7 +39,6 @@ import { withSnapshotRequests } from './snapshotRequests.js'
 interface AbstentionOptions {
   readonly id: string
   readonly mayVote?: boolean | undefined
-  readonly network: Network
   readonly state$: ServerStates
   readonly warn: (message: string) => void
   readonly createMachine?: typeof createStoreMachine
@@ -50,7 +49,7 @@ type Leader = Pick<Raft<Uint8Array, StoreResult>, 'state$' | 'propose' | 'snapsh
 
 /** The store is made from the first three. A voter needs them too, because it serves the snapshot when it leads. */
 export interface Abstention {
-  readonly network: Network
+  readonly protocol: Protocol
   readonly createMachine: typeof createStoreMachine
   readonly abstains: () => boolean
   readonly condition$: Observable<Condition | null>
@@ -81,7 +80,7 @@ export const createAbstention = (options: AbstentionOptions): Abstention => {
     concatMap((raft) => concat(raft.propose(encodeEntry({ _tag: 'Expire', unusedSince: 0, limit: 0 })), shrinking(raft, machine!.take))),
   )
   return {
-    network: withSnapshotRequests(options.network, { state$, isNeeded$: isWaiting$, newSnapshot$, scheduler }),
+    protocol: runSnapshotRequests({ server: () => state$.current, isNeeded$: isWaiting$, newSnapshot$, scheduler }),
     createMachine,
     abstains,
     attach: ({ raft }) => {

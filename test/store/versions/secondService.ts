@@ -60,9 +60,10 @@ export const withSecondService = ({ seed = 1, clusterVersion = newestVersion, be
       from(links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)).pipe(map(withVersion)),
     )
     const state$ = new ServerStates()
-    const abstention = createAbstention({ id, mayVote: id !== 'n4', network, state$, warn, scheduler })
+    const abstention = createAbstention({ id, mayVote: id !== 'n4', state$, warn, scheduler })
     const options = { id, slices, storage: readingSlowly(disks.get(id)!, scheduler), scheduler, random, onTrouble: warn }
-    const store: Counting = storeOf({ ...options, ...tuning, ...code, network: abstention.network }, { ...abstention, shared: { state$ } })
+    const wiring = { ...abstention, protocols: [abstention.protocol], shared: { state$ } }
+    const store: Counting = storeOf({ ...options, ...tuning, ...code, network }, wiring)
     abstention.attach(store)
     stores.set(id, store)
     beforeStart?.(store)
