@@ -41,8 +41,10 @@ export const serverOf = <C, R>(
   const clients = clientSinks(config, { result$: machine.applied.result$, handOver, draining })
   const removal = removalOf(config)
   const asks = asksOf(config)
-  const besideRaft = [wiring.scan, handOver.reports, draining, machine.hung]
-  const protocols = [removal, asks, ...(wiring.protocols ?? [])].filter((protocol) => protocol !== undefined)
+  const besideRaft = [wiring.scan, draining]
+  const protocols = [handOver.reports, machine.hung, removal, asks, ...(wiring.protocols ?? [])].filter(
+    (protocol) => protocol !== undefined,
+  )
   const loop = serverLoop(config, { clients, machine, besideRaft, protocols })
   const lifecycle = new Lifecycle({ observed: config.observed, storage: machine.storage, applied: machine.applied, loop })
   const closer = closing(config, { clients, draining, lifecycle })

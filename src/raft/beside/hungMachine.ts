@@ -1,0 +1,99 @@
+import { absurd } from '../../absurd.js'
+import type { Transition } from '../../transition.js'
+import type { Condition } from '../conditions.js'
+import type { NodeId } from '../ids.js'
+import { versionOf, voterSets } from '../state/configuration.js'
+import { leaderOf, leads, type Server } from '../state/server.js'
+import { allows } from '../state/version.js'
+import type { BesideOf } from './messages.js'
+import { type Moment, type PureProtocol, type Tell, tell } from './protocol.js'
+
+/*
+ * Not in the paper: a leader whose state machine hangs still sends heartbeats, so no election replaces it. It must not
+ * simply step down, because the same entry may hang every server. So it sends its lastApplied to a voter, which
+ * returns that notice only if it has applied more.
+ *
+ *   checks    -c-c-c-c-c-c-c---     lastApplied has not moved
+ *   condition -----h-----------
+ *   warning   -----------w-----
+ *   notices   -----------2-3---     to one voter after the other, since some cannot take over
+ *   transfer  --------------3--     n3 has returned its notice
+ */
+
+export const checkEveryMs = 5_000
+/** Checks are counted in place of the time, so that a pause of the whole process does not look like a hang. */
+const checksBefore = { condition: 2, warning: 5 }
+
+export type MachineHealth =
+  | { readonly _tag: 'Answering' }
+  /** The successors are the voters that have returned the notice. */
+  | { readonly _tag: 'Hanging'; readonly lastApplied: number; readonly successors: ReadonlyArray<NodeId> }
+
+export type HungMachineEvent =
+  | BesideOf<'Hung'>
+  /** The state machine still owes an answer. `before` counts the earlier checks that found the same. */
+  | { readonly _tag: 'Checked'; readonly before: number }
+  | { readonly _tag: 'Moved' }
+
+export type HungMachineEffect =
+  | { readonly _tag: 'SetCondition'; readonly condition: Condition | null }
+  | { readonly _tag: 'Warn'; readonly message: string }
+  | { readonly _tag: 'ProposeSuccessor'; readonly id: NodeId }
+
+type HungTransition = Transition<MachineHealth, Tell | HungMachineEffect>
+
+const answering: MachineHealth = { _tag: 'Answering' }
+
+const stepHungMachine = (health: MachineHealth, event: HungMachineEvent, { server }: Moment): HungTransition => {
+  const { lastApplied } = server
+  switch (event._tag) {
+    case 'Checked':
+      if (event.before === checksBefore.condition) return hanging(lastApplied, [])
+      if (event.before < checksBefore.warning) return [health, []]
+      return [health, [...(event.before === checksBefore.warning ? [warningOf(lastApplied)] : []), ...tellNextVoter(server, event.before)]]
+    case 'Moved':
+      if (health._tag === 'Answering' || health.lastApplied === lastApplied) return [health, []]
+      return [answering, [{ _tag: 'SetCondition', condition: null }]]
+    case 'Hung':
+      return event.term === server.currentTerm ? receiveHung(health, event, server) : [health, []]
+    default:
+      return absurd(event)
+  }
+}
+
+export const hungMachineProtocol: PureProtocol<MachineHealth, HungMachineEvent, HungMachineEffect> = {
+  owns: ['Hung'],
+  initial: answering,
+  step: stepHungMachine,
+}
+
+const receiveHung = (health: MachineHealth, { from, lastApplied: hangsAfter }: BesideOf<'Hung'>, server: Server): HungTransition => {
+  if (from === leaderOf(server) && server.lastApplied > hangsAfter) return [health, tellHung(server, from, hangsAfter)]
+  if (!leads(server) || server.lastApplied !== hangsAfter || health._tag === 'Answering') return [health, []]
+  const [next, effects] = hanging(hangsAfter, [...new Set([...health.successors, from])])
+  return [next, [...effects, { _tag: 'ProposeSuccessor', id: from }]]
+}
+
+const tellNextVoter = (server: Server, turn: number): ReadonlyArray<Tell> => {
+  const allVoters = voterSets(server.log.configuration).flat()
+  const voters = leads(server) ? server.role.followers.filter(({ id }) => allVoters.includes(id)) : []
+  return voters.length === 0 ? [] : tellHung(server, voters[turn % voters.length]!.id, server.lastApplied)
+}
+
+const tellHung = ({ log }: Server, to: NodeId, lastApplied: number): ReadonlyArray<Tell> =>
+  allows(versionOf(log.configuration), 'notices') ? [tell(to, { _tag: 'Hung', lastApplied })] : []
+
+const hanging = (lastApplied: number, successors: ReadonlyArray<NodeId>): HungTransition => {
+  const message =
+    `The state machine has not answered for index ${lastApplied + 1} in 15 seconds or more. ` +
+    'Wait if it reads a large snapshot or runs a migration. Otherwise restart the server.'
+  return [
+    { _tag: 'Hanging', lastApplied, successors },
+    [{ _tag: 'SetCondition', condition: { _tag: 'HungStateMachine', message, successors } }],
+  ]
+}
+
+const warningOf = (lastApplied: number): HungMachineEffect => ({
+  _tag: 'Warn',
+  message: `The state machine has not answered for index ${lastApplied + 1} in 30 seconds. If it hangs, restart the server.`,
+})
