@@ -1,29 +1,25 @@
 import {
   auditTime,
-  combineLatest,
   defer,
-  distinctUntilChanged,
-  exhaustMap,
-  filter,
-  finalize,
+  EMPTY,
+  endWith,
   ignoreElements,
   map,
   merge,
   type Observable,
-  of,
   type OperatorFunction,
-  pairwise,
   type SchedulerLike,
-  startWith,
+  Subject,
   switchMap,
   tap,
 } from 'rxjs'
+import { type HandOverEvent, type HandOverPhase, noHandOver, stepHandOver } from '../../../src/raft/beside/handingOver.js'
 import type { Condition } from '../../../src/raft/conditions.js'
-import { causesAmong, decideHandOver, type HandOverDecision, noAttempts, withAttempt } from '../../../src/raft/handOver.js'
 import type { NodeId } from '../../../src/raft/ids.js'
-import { hearsLeader } from '../../../src/raft/rules/checkQuorum.js'
-import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
+import type { Server } from '../../../src/raft/state/server.js'
 import type { Fitness } from '../../../src/raft/successors.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
+import { transitions } from '../../base/rx/transitions.js'
 
 export interface HandingOverOptions {
   /** Replays the last. Only an unwell leader follows it, so a healthy server pays nothing for each step. */
@@ -37,8 +33,8 @@ export interface HandingOverOptions {
 }
 
 /**
- * Hands over while this server leads with a condition that asks for it. `src/raft/handOver.ts` decides, after each turn
- * with a step. Emits true while the leader must stay because no voter is better, and else false.
+ * Hands over while this server leads with a condition that asks for it. `stepHandOver` decides. Emits true while
+ * the leader must stay because no voter is better, and else false.
  *
  *   conditions  -w---------         w: a wrong clock
  *   role        L--f-L--f-L         the lead comes back twice
@@ -48,47 +44,29 @@ export const handingOver =
   ({ state$, milestone$, fitnessOf, transfer, scheduler }: HandingOverOptions): OperatorFunction<ReadonlyArray<Condition>, boolean> =>
   (conditions$) =>
     defer(() => {
-      let attempts = noAttempts
-      let causes: ReadonlyArray<Condition> = []
-
-      const perform = (decision: HandOverDecision): Observable<boolean> =>
-        decision._tag === 'HandOver'
-          ? transfer(decision.to, decision.drainsJobs).pipe(
-              finalize(() => (attempts = withAttempt(attempts, decision.to, scheduler.now()))),
-              ignoreElements(),
-              startWith(false),
-            )
-          : of(decision._tag === 'Stay')
-      const yieldLead = (since: number): Observable<boolean> =>
-        state$.pipe(
-          auditTime(0, scheduler),
-          exhaustMap((server) => perform(decideHandOver({ server, causes, fitnessOf, attempts, since, now: scheduler.now() }))),
-        )
-      const isUnwell$ = conditions$.pipe(
-        tap((conditions) => (causes = causesAmong(conditions))),
-        map(() => causes.length > 0),
+      const phase$ = new Subject<HandOverPhase>()
+      const turnEnd$ = phase$.pipe(
+        changesOf(({ _tag }) => _tag === 'Resting'),
+        switchMap((isResting) => (isResting ? EMPTY : state$.pipe(auditTime(0, scheduler)))),
+        map((server): HandOverEvent => ({ _tag: 'TurnEnded', server })),
       )
-      const whileUnwell$ = combineLatest([milestone$.pipe(map(leads)), isUnwell$]).pipe(
-        map(([isLeader, isUnwell]) => isLeader && isUnwell),
-        distinctUntilChanged(),
-        switchMap((shouldYield) => (shouldYield ? yieldLead(scheduler.now()) : of(false))),
+      const transferEnd$ = phase$.pipe(
+        changesOf((phase) => (phase._tag === 'Transferring' ? phase : null)),
+        switchMap((phase) =>
+          phase === null ? EMPTY : transfer(phase.to, phase.drainsJobs).pipe(ignoreElements(), endWith(transferEnded)),
+        ),
       )
-      // A failover must not wait for a pause. `decideHandOver` covers a successor that was never heard as the leader.
-      const afterFailover$ = lostLeaders(milestone$, scheduler).pipe(
-        tap(() => (attempts = noAttempts)),
-        ignoreElements(),
+      return merge(
+        turnEnd$,
+        transferEnd$,
+        milestone$.pipe(map((server): HandOverEvent => ({ _tag: 'Moved', server }))),
+        conditions$.pipe(map((conditions): HandOverEvent => ({ _tag: 'Conditions', conditions }))),
+      ).pipe(
+        transitions((state, event) => [stepHandOver(state, event, { fitnessOf, now: scheduler.now() }), []], noHandOver),
+        map(([{ phase }]) => phase),
+        tap((phase) => phase$.next(phase)),
+        changesOf((phase) => phase._tag === 'Seeking' && phase.mustStay),
       )
-      return merge(afterFailover$, whileUnwell$).pipe(distinctUntilChanged())
     })
 
-/**
- * Emits when a server that has followed a leader first seeks votes, unless it still hears that leader, which then has
- * handed back. The terms of other candidates may pass in between.
- */
-const lostLeaders = (milestone$: Observable<Server>, scheduler: SchedulerLike): Observable<unknown> =>
-  milestone$.pipe(
-    filter((server) => server.role._tag !== 'Follower' || leaderOf(server) !== null),
-    map((server) => ({ role: server.role._tag, hears: hearsLeader(server, scheduler.now()) })),
-    pairwise(),
-    filter(([before, now]) => before.role === 'Follower' && (now.role === 'PreCandidate' || (now.role === 'Candidate' && !now.hears))),
-  )
+const transferEnded: HandOverEvent = { _tag: 'TransferEnded' }
