@@ -12,9 +12,9 @@ import {
   switchMap,
   timer,
 } from 'rxjs'
-import { isMember } from '../../../src/raft/beside/senders.js'
+import type { BesideOf } from '../../../src/raft/beside/messages.js'
 import type { Condition } from '../../../src/raft/conditions.js'
-import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
+import { noticeTo } from '../../../src/raft/notices.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { endOfFormerTerms, endOfPast } from '../../../src/raft/state/past.js'
@@ -23,7 +23,7 @@ import { type CodecFit, codecFitOf, lossOf } from '../../../src/scan/codecFit.js
 import { noPoll, type PollContext, type PollEvent, type PollResult, reachableVoters, resultOf, stepPoll } from '../../../src/scan/poll.js'
 import { dataOf, type Replica } from '../../../src/scan/replica.js'
 import { printable } from '../../base/text/printable.js'
-import type { NetworkEvent } from '../network/network.js'
+import type { Protocol } from '../loop/router.js'
 import type { Conditions } from '../server/conditions.js'
 import type { RunningScan } from './runningScan.js'
 
@@ -55,7 +55,7 @@ const heartbeatsPerLook = 40
 const maxUnaskedBytes = 128 * 1024
 
 /** Knows how this server's codec fits the state. While it does not fit, it runs `stepPoll` and has a condition. */
-export class CodecWatch {
+export class CodecWatch implements Protocol {
   private readonly present$ = new BehaviorSubject<Condition | null>(null)
   readonly condition$: Observable<Condition | null> = this.present$.pipe(
     distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
@@ -109,15 +109,15 @@ export class CodecWatch {
     this.publish()
   }
 
-  /** True for the notices of a poll. */
-  takes({ message, incarnation = null }: Extract<NetworkEvent, { readonly _tag: 'Received' }>): boolean {
-    if (message._tag === 'AppendEntries') this.leaderCommit = message.leaderCommit
-    const notice = noticeIn(message)
-    if (notice?._tag !== 'LossWanted' && notice?._tag !== 'Loss') return false
+  readonly watch: NonNullable<Protocol['watch']> = (arrived) => {
+    if (arrived._tag === 'Received' && arrived.message._tag === 'AppendEntries') this.leaderCommit = arrived.message.leaderCommit
+  }
+
+  private readonly receive = (notice: BesideOf<'LossWanted' | 'Loss'>): void => {
     const { scan } = this.options
-    const { from, term } = message
+    const { from, term } = notice
     const server = this.ports.server()
-    if (server?.currentTerm !== term || !isMember(server, from, incarnation)) return true
+    if (server?.currentTerm !== term) return
     if (notice._tag === 'LossWanted') {
       this.isAwaited = notice.erases === true
       const loss = scan.index < notice.index ? null : lossOf(this.look(scan.replica))
@@ -126,8 +126,9 @@ export class CodecWatch {
       this.dispatch({ _tag: 'Answered', from, loss: notice.loss }, server)
       this.ports.wake()
     }
-    return true
   }
+
+  readonly owns = { LossWanted: this.receive, Loss: this.receive }
 
   /**
    * Emits at intervals while this voter follows, and has applied what its leader had committed an interval ago. A

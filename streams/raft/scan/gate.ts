@@ -8,9 +8,8 @@ import { hasKey } from '../../../src/scan/keys/request.js'
 import { hasOutcomes } from '../../../src/scan/lead.js'
 import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
 import { isWorkDone } from '../../../src/scan/slowWork.js'
+import type { Arrived, Protocol, Screens } from '../loop/router.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
-import type { Beside } from '../loop/sources.js'
-import type { NetworkEvent } from '../network/network.js'
 import { ElectionWaiting } from '../server/electionWaiting.js'
 import { CodecWatch, type CodecWatchOptions } from './codecWatch.js'
 import { expiryDue } from './keyUpkeep.js'
@@ -25,8 +24,10 @@ import { SlowNotices } from './slowNotices.js'
  *                         ├──▶ gate ── the same events, with entries ──▶ step
  *   network ── Propose ───┘
  */
-export class Gate implements Beside {
+export class Gate implements Protocol {
   readonly message$ = new Subject<Message>()
+  /** This gate, and the protocols behind it. */
+  readonly protocols: ReadonlyArray<Protocol>
   readonly electionWaiting: ElectionWaiting
   readonly codecWatch: CodecWatch
   /** Null unless the server runs. */
@@ -48,9 +49,10 @@ export class Gate implements Beside {
     const server = (): Server | null => this.server
     const send = (message: Message): void => this.message$.next(message)
     this.electionWaiting = new ElectionWaiting(server, options.scheduler)
-    this.notices = new SlowNotices(server, send, options.scheduler, this.electionWaiting)
+    this.notices = new SlowNotices({ server, scheduler: options.scheduler }, this.electionWaiting)
     this.codecWatch = new CodecWatch(options, { server, send, wake })
     this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices, this.codecWatch)
+    this.protocols = [this, this.codecWatch, this.notices]
   }
 
   /** The sink of the clients, behind this gate. */
@@ -72,17 +74,19 @@ export class Gate implements Beside {
     )
   }
 
-  readonly takes = (event: NetworkEvent): boolean => {
-    if (event._tag === 'Ended') this.stepResend(event)
-    if (event._tag !== 'Received') return false
-    const { message, incarnation = null } = event
-    if (message._tag === 'Propose' && this.leading.isInOffice) {
-      this.attempt(() => this.leading.offer({ ...event, message }))
-      return true
-    }
-    if (message._tag === 'ProposeReply' && this.resend._tag === 'Awaited' && isMember(this.server, message.from, incarnation))
-      this.stepResend(message)
-    return this.codecWatch.takes(event) || this.notices.takes(event)
+  readonly screens: Screens = {
+    Propose: (batch) => {
+      if (!this.leading.isInOffice) return batch
+      this.attempt(() => this.leading.offer(batch))
+      return null
+    },
+  }
+
+  readonly watch = (arrived: Arrived): void => {
+    if (arrived._tag === 'Ended') this.stepResend(arrived)
+    if (arrived._tag !== 'Received' || this.resend._tag !== 'Awaited') return
+    const { message, incarnation = null } = arrived
+    if (message._tag === 'ProposeReply' && isMember(this.server, message.from, incarnation)) this.stepResend(message)
   }
 
   private propose(batch: Proposed): void {

@@ -68,8 +68,6 @@ export const createScanServer = <C, S, R>(
   const { handOver = handOverFor(gate.codecWatch.condition$) } = wiring
   const keyedCalls = new KeyedCalls({ tuning, scheduler, termOfWork, scan, server: () => gate.server })
   const ofScan: ScanWiring = {
-    message$: gate.message$,
-    takes: gate.takes,
     proposals: (how) => {
       const clients = scanClients(how, gate)
       isAwaited = clients.isAwaited
@@ -90,7 +88,7 @@ export const createScanServer = <C, S, R>(
   const snapshots = { ...options.snapshots, take: scan.take, isReplayLong, isAnnotated: true }
   const server = makeRaft(
     { ...options, codec, stateMachine, snapshots },
-    { ...wiring, work, handOver, dataOwner, scan: ofScan, electionWaiting: gate.electionWaiting },
+    { ...wiring, work, handOver, dataOwner, scan: ofScan, protocols: gate.protocols, electionWaiting: gate.electionWaiting },
   )
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   server.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)

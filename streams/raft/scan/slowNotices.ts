@@ -1,13 +1,12 @@
-import type { SchedulerLike } from 'rxjs'
-import { isMember } from '../../../src/raft/beside/senders.js'
+import { type BesideOf, messageTo } from '../../../src/raft/beside/messages.js'
 import type { Message } from '../../../src/raft/messages.js'
-import { noticeIn, noticeTo } from '../../../src/raft/notices.js'
 import { members } from '../../../src/raft/state/configuration.js'
-import type { Server } from '../../../src/raft/state/server.js'
 import { noSlowWork, type SlowEvent, type SlowNotice, stepSlowWork } from '../../../src/scan/slowWork.js'
 import { maxGraceMs } from '../../../src/service/grace.js'
-import type { NetworkEvent } from '../network/network.js'
+import { Hot } from '../../base/rx/hotInternals.js'
+import type { Protocol } from '../loop/router.js'
 import type { ElectionWaiting } from '../server/electionWaiting.js'
+import type { ProtocolContext } from '../server/runProtocol.js'
 
 /*
  * The notices about slow work travel beside Raft. They are not in the log, because they must not shift its indexes.
@@ -15,40 +14,33 @@ import type { ElectionWaiting } from '../server/electionWaiting.js'
  */
 
 /** Runs `stepSlowWork`, and sends and receives its notices. */
-export class SlowNotices {
+export class SlowNotices implements Protocol {
+  readonly message$ = new Hot<Message>()
   work = noSlowWork
   private sent = 0
 
   constructor(
-    private readonly server: () => Server | null,
-    private readonly send: (message: Message) => void,
-    private readonly scheduler: SchedulerLike,
+    private readonly context: ProtocolContext,
     private readonly electionWaiting: ElectionWaiting,
   ) {}
 
   dispatch(event: SlowEvent): void {
-    const [work, effects] = stepSlowWork(this.work, event, this.scheduler.now())
+    const [work, effects] = stepSlowWork(this.work, event, this.context.scheduler.now())
     this.work = work
     for (const effect of effects)
       if (effect._tag === 'Tell') this.tellAll(effect.notice)
       else this.electionWaiting.grant(effect.grace === null ? [] : [{ ...effect.grace, marker: effect.grace }])
   }
 
-  /** True for a notice. */
-  takes(event: NetworkEvent): boolean {
-    if (event._tag !== 'Received') return false
-    const { message, incarnation = null } = event
-    const notice = noticeIn(message)
-    if (notice?._tag !== 'Grace' && notice?._tag !== 'Deposed') return false
-    if (isMember(this.server(), message.from, incarnation))
-      this.dispatch({ ...notice, term: message.term, ms: Math.min(maxGraceMs, notice.ms) })
-    return true
-  }
+  private readonly receive = (notice: BesideOf<'Grace' | 'Deposed'>): void =>
+    this.dispatch({ ...notice, ms: Math.min(maxGraceMs, notice.ms) })
+
+  readonly owns = { Grace: this.receive, Deposed: this.receive }
 
   tellAll({ _tag, ms }: Pick<SlowNotice, '_tag' | 'ms'>): void {
-    const server = this.server()
+    const server = this.context.server()
     if (server === null) return
     const notice = { _tag, serial: ++this.sent, ms, lastIndex: server.log.lastIndex }
-    for (const to of members(server.log.configuration)) if (to !== server.id) this.send(noticeTo(server, to, notice))
+    for (const to of members(server.log.configuration)) if (to !== server.id) this.message$.next(messageTo(server, to, notice))
   }
 }

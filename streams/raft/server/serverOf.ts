@@ -41,7 +41,7 @@ export const serverOf = <C, R>(
   const clients = clientSinks(config, { result$: machine.applied.result$, handOver, draining })
   const removal = removalOf(config)
   const asks = asksOf(config)
-  const besideRaft = [wiring.scan, draining]
+  const besideRaft = [draining]
   const protocols = [handOver.reports, machine.hung, removal, asks, ...(wiring.protocols ?? [])].filter(
     (protocol) => protocol !== undefined,
   )

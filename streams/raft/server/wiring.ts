@@ -105,8 +105,8 @@ export type DrainingOf = (context: ServerContext) => Draining
 /** Completes when the others no longer need the vote of a server that closes. */
 export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>
 
-/** How a `scanMachine` stands between its server's clients and the loop. It takes forwarded commands as a `Beside`. */
-export interface ScanWiring extends Beside, ScanChanges {
+/** How a `scanMachine` stands between its server's clients and the loop. */
+export interface ScanWiring extends ScanChanges {
   /** Replaces the sink `proposals`. */
   readonly proposals: <R>(options: ProposalsOptions<R>) => ProposalsSink<R>
   /** The state machine gets no more commands in a turn that has taken this long. */
