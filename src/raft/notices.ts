@@ -19,7 +19,7 @@ const taggedNotices = {
   Conditions: { rank: t.number, stores: t.boolean },
   /**
    * The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. `erases` is true if
-   * the leader's own codec would erase fields.
+   * the leader's own codec would erase fields. Only a voter of 0.7.0 reads it.
    */
   LossWanted: { index: t.number, erases: t.union([t.boolean, t.undefined]) },
   /** The voter's answer. Null: it has not applied that index yet. */

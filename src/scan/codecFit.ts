@@ -26,10 +26,10 @@ export const lossOf = (fit: CodecFit): number =>
 
 /** Passes the stored state through this server's codec, unless this server has written it. */
 export const codecFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> => {
-  const { value, origin, isOwn } = replica
+  const { value } = replica
   if (either.isLeft(value))
     return { _tag: 'Unreadable', why: `The leader cannot decode the state: deploy a codec that can. ${code.describe(value.left).text}` }
-  if (code.isJson || isOwn === true || origin === 'Seed') return { _tag: 'Keeps', state: value.right }
+  if (code.isJson || isFromOwnCodec(replica)) return { _tag: 'Keeps', state: value.right }
   try {
     return rewrite(code, replica, value.right)
   } catch (thrown) {
@@ -38,6 +38,20 @@ export const codecFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> =
     return { _tag: 'Refuses', state: either.isRight(state) ? state.right : value.right, why: code.describe(thrown).text }
   }
 }
+
+/** The same for a codec that may have begun or ceased to throw. It may refuse even a state that it has written. */
+export const recheckedFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> => {
+  const fit = codecFitOf(code, replica)
+  if (code.isJson || !isFromOwnCodec(replica) || fit._tag !== 'Keeps') return fit
+  try {
+    code.decode(code.encode(fit.state))
+    return fit
+  } catch (thrown) {
+    return { _tag: 'Refuses', state: fit.state, why: code.describe(thrown).text }
+  }
+}
+
+const isFromOwnCodec = ({ isOwn, origin }: Replica): boolean => isOwn === true || origin === 'Seed'
 
 const rewrite = <S>(code: Code<S>, replica: Replica<S>, decoded: S): CodecFit<S> => {
   const { added, later } = replica.fields

@@ -51,6 +51,12 @@ const patienceMs = ({ settings }: Server): number => Math.max(2_000, 2 * setting
 /** This is enough for several hand-overs that fail, with the pauses between them. */
 const maxHeldMs = (server: Server): number => 8 * patienceMs(server)
 
+/**
+ * The poll of a server whose `encode` has ceased to throw. Only now does it know that it would erase fields, so its
+ * wait begins anew. The rest of its former wait is added, so that an early recovery does not cost the fields.
+ */
+export const pollAfterRecovery = ({ heldMs }: Poll, server: Server): Poll => ({ ...noPoll, heldMs: heldMs - maxHeldMs(server) })
+
 export const reachableVoters = ({ server, now }: PollContext): ReadonlyArray<NodeId> => {
   const voters = voterSets(server.log.configuration).flat()
   return (leads(server) ? server.role.followers : [])

@@ -50,7 +50,7 @@ export class Gate implements Protocol {
     const send = (message: Message): void => this.message$.next(message)
     this.electionWaiting = new ElectionWaiting(server, options.scheduler)
     this.notices = new SlowNotices({ server, scheduler: options.scheduler }, this.electionWaiting)
-    this.codecWatch = new CodecWatch(options, { server, send, wake })
+    this.codecWatch = new CodecWatch(options, { server, wake })
     this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices, this.codecWatch)
     this.protocols = [this, this.codecWatch, this.notices]
   }

@@ -4,6 +4,7 @@ import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
 import { acceptsEdits, type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.js'
+import { InvalidState } from '../../../src/scan/code.js'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
 import { hasKey } from '../../../src/scan/keys/request.js'
@@ -62,7 +63,7 @@ export class LeaderReducer {
     if (this.look(replica) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
     // Another voter gets the lead soon. If there is none, each command fails with a sentence.
     if (this.finding === 'Unreadable' && nextVoter(server) !== null && conditions?.has('NoSuccessor') !== true) return 'Waiting'
-    if (!this.codecWatch.holdsCommands(server)) this.codecWatch.repeatRefusedCheck(replica)
+    if (!this.codecWatch.holdsCommands(server)) this.codecWatch.dispatch({ _tag: 'WriteDue', replica })
     if (this.codecWatch.holdsCommands(server)) return 'Waiting'
     const entries = batch === upkeep ? this.reduceUpkeep(tip) : this.reduceCommands(server, tip, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
@@ -146,6 +147,7 @@ export class LeaderReducer {
       // With the fields of a later seed, the reducer's state may lack what `decode` gives to readers.
       if (code.isJson || replica.fields.later.length === 0)
         decisions.keep(entry, { before: replica, followed: decided, keys, tookMs: Math.max(0, time - begunAt) })
+      if (decided.thrown instanceof InvalidState) this.codecWatch.dispatch({ _tag: 'ResultRefused', replica })
       entries.push(entry)
       this.last = { entry, replica: decided.replica, keys }
       replica = decided.replica

@@ -84,7 +84,7 @@ export class Leading {
       const reducer = new LeaderReducer(scan, this.codecWatch, this.options)
       this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server) }
     }
-    if (leads(server) && server.role.transfer !== null) this.codecWatch.dispatch({ _tag: 'Offered', to: server.role.transfer.to }, server)
+    if (leads(server) && server.role.transfer !== null) this.codecWatch.dispatch({ _tag: 'Offered', to: server.role.transfer.to })
   }
 
   offer(batch: Batch): void {
@@ -106,7 +106,7 @@ export class Leading {
     const { office } = this
     if (office === null) return
     this.reassureFollowers(server)
-    if (this.lead.batches.length > 0 && this.codecWatch.holdsCommands(server)) this.codecWatch.dispatch({ _tag: 'Held' }, server)
+    if (this.lead.batches.length > 0 && this.codecWatch.holdsCommands(server)) this.codecWatch.dispatch({ _tag: 'Held' })
     // A replica hands over by its conditions. A server of `createRaft` has none, and passes the lead around a ring.
     if (office.reducer.finding !== 'Unreadable' || this.options.conditions?.has('Unreadable') === true) return
     // The pause grows, which bounds the rate of elections while no voter can decode the state.

@@ -195,11 +195,37 @@ describe.each([10, 150_000])('an `encode` that throws only for a while, with a s
     const all = [new Conditions(), new Conditions(), new Conditions()]
     all.forEach((conditions, i) => start(i, keyed, asReplica(conditions)))
     key.isLost = true
-    run(10_000)
+    run(3_000)
     expect(all.map((conditions) => conditions.has('RefusingCodec'))).toEqual([true, true, true])
     key.isLost = false
     run(5_000)
     expect(all.flatMap((conditions) => conditions.all)).toEqual([])
+  })
+})
+
+describe.each([
+  ['openRaft', () => asReplica()],
+  ['createRaft', () => thisRelease],
+])('an `encode` that begins to throw at the leader, with %s', (_, create) => {
+  it.each([
+    ['the seed', []],
+    ['a small state', [{ ann }]],
+    ['a large state', [{ ann, eve: { plan: 'x'.repeat(150_000) } }]],
+  ])('fails one command on %s, and hands over', (_state, commands) => {
+    const { start, run, send, leader } = scanCluster()
+    const plain = json()
+    let hasKey = true
+    const encode = (state: unknown) => {
+      if (!hasKey) throw new Error('The key is not available.')
+      return plain.encode(state)
+    }
+    for (const i of [0, 1, 2]) start(i, i === 0 ? release({ ...plain, encode }) : release(plain), create())
+    run(3_000)
+    send(0, commands)
+    expect(leader()?.id).toBe('n1')
+    hasKey = false
+    expect([...send(0, [{ bob }], 1_000), ...send(1, [{ bob }])]).toMatchObject([{ _tag: 'Threw' }, { _tag: 'Applied' }])
+    expect(leader()?.id).not.toBe('n1')
   })
 })
 
@@ -254,12 +280,12 @@ describe('a slow refusal of a large state, beside an erasing codec', () => {
     return { ...cluster, disk$ }
   }
 
-  it('is not repeated while the leader holds commands', () => {
+  it('is repeated once in 40 heartbeats while the leader holds commands', () => {
     const { leader, run, key } = withFullKeeper()
     key.refusals = 0
     const proposal = leader()!.propose({ bob })
     run(10_000)
-    expect([now(proposal), key.refusals]).toEqual([undefined, 0])
+    expect([now(proposal), key.refusals]).toEqual([undefined, 2 * Math.ceil(100 / 40)])
   })
 
   it('does not use up the time for which an erasing leader waits', () => {
@@ -411,6 +437,14 @@ describe('a follower that no leader asks about its codec', () => {
     expect(conditions.all).toEqual([])
     send(0, [{ eve: bob }], 8_000)
     expect(conditions.has('RefusingCodec')).toBe(true)
+  })
+
+  it('does not encode a state that has grown beyond 128 KiB, even to end its condition', () => {
+    const { run, send, tags } = withFollower(refusing)
+    run(8_100)
+    expect(tags()).toEqual(['RefusingCodec'])
+    send(0, [{ eve: { plan: 'x'.repeat(150_000) } }], 10_000)
+    expect(tags()).toEqual([])
   })
 
   it('may have a narrower codec as a learner', () => {
