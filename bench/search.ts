@@ -94,18 +94,21 @@ const searchAll = (): void => {
 }
 
 const takeWalks = (asked: number): void => {
-  const done = { walks: 0, majorities: 0 }
+  const done = { walks: 0, majorities: 0, waited: 0 }
   let failedSeed: number | null = null
   while (done.walks < asked && seconds() < maxSeconds && failedSeed === null) {
     const seed = firstSeed + done.walks++
-    const { majorities, counterexample } = walk(seed)
+    const { majorities, waited, counterexample } = walk(seed)
     done.majorities += majorities
+    done.waited += waited
     if (counterexample === null) continue
     failedSeed = seed
     console.error(`${counterexample.transcript}\n`)
   }
   const verdict = failedSeed === null ? 'no counterexample' : `repeat the last one with --walks 1 --first-seed ${failedSeed}`
-  console.error(`${count(done.walks)} of ${count(asked)} walks, ${count(done.majorities)} majorities, ${seconds()} s: ${verdict}`)
+  console.error(
+    `${count(done.walks)} of ${count(asked)} walks, ${count(done.majorities)} majorities, ${count(done.waited)} waits, ${seconds()} s: ${verdict}`,
+  )
   if (json) console.log(JSON.stringify({ ...done, firstSeed, failedSeed, seconds: seconds() }))
   process.exitCode = failedSeed === null ? 0 : 1
 }

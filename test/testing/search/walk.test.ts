@@ -36,6 +36,7 @@ describe('random walks', () => {
     const walked = seeds.map((seed) => walk(seed))
     expect(walked.flatMap(({ counterexample }) => counterexample?.transcript ?? [])).toEqual([])
     expect(walked.reduce((sum, { majorities }) => sum + majorities, 0)).toBeGreaterThan(1_000)
+    expect(walked.reduce((sum, { waited }) => sum + waited, 0)).toBeGreaterThan(1_000)
   })
 
   it.each([

@@ -10,7 +10,7 @@ import type { Walker } from './walker.js'
 
 export const liveness = 'a majority that runs and is connected elects a leader, which commits a command'
 
-/** The time that it may take, in longest election timeouts. */
+/** The time that it may take after the last grace, in longest election timeouts. */
 const maxTimeouts = 200
 
 /** All groups of servers that must be able to go on alone. */
@@ -50,12 +50,17 @@ const subsets = <A>(all: ReadonlyArray<A>): ReadonlyArray<ReadonlyArray<A>> =>
 /**
  * Ends the faults in a copy of the cluster: only `running` go on, their messages and writes take no time, and their
  * timers fire. Some get the lowest `electionPriority`, because equal timeouts let luck end what would last for ever.
- * Each leader gets a command. Throws an `InvariantViolation` if none is committed in time.
+ * Servers that may wait for votes must also cope with disks that stay slow, so half of such groups get some.
+ * Each leader gets a command. Throws an `InvariantViolation` if none is committed in time. Returns how often a server
+ * has waited.
  */
-export const checkLiveness = (reached: Walker, running: ReadonlyArray<NodeId>, random: () => number): void => {
+export const checkLiveness = (reached: Walker, running: ReadonlyArray<NodeId>, random: () => number): number => {
   const walker = reached.fork()
+  const { tolerateSlowness, preVote, electionTimeoutMs } = walker.server(running[0]!).settings
   const slow = running.filter(() => random() < 0.5)
   const timers = running.map((id) => new Timer(id, slow.includes(id), random))
+  const slowDisks = tolerateSlowness === true && preVote && random() < 0.5 ? running.filter(() => random() < 0.7) : []
+  const disks = slowDisks.map((id) => new SlowDisk(id, whole(random, { min: 1, max: 4 * electionTimeoutMs.max })))
   /** The index of the command that the leader of each term got. */
   const proposed = new Map<Term, LogIndex>()
   const hasCommitted = (id: NodeId): boolean => {
@@ -64,14 +69,14 @@ export const checkLiveness = (reached: Walker, running: ReadonlyArray<NodeId>, r
     return index !== undefined && index <= commitIndex && log.at(index)?.kind === 'command'
   }
   const isDone = (): boolean => running.some(hasCommitted)
-  const deadline = walker.now + maxTimeouts * walker.server(running[0]!).settings.electionTimeoutMs.max
+  const deadline = walker.endOfGraces + maxTimeouts * electionTimeoutMs.max
 
   while (walker.now < deadline) {
-    walker.exchange({ among: running, until: isDone })
-    if (isDone()) return
+    walker.exchange({ among: running, slowDisks, until: isDone })
+    if (isDone()) return walker.waited
     walker.drop()
     const leader = running.find((id) => walker.leads(id) && !proposed.has(walker.server(id).currentTerm))
-    if (leader === undefined) fireNext(walker, timers)
+    if (leader === undefined) fireNext(walker, [...timers, ...disks])
     else {
       const { currentTerm, log } = walker.server(leader)
       proposed.set(currentTerm, after(log.lastIndex))
@@ -79,32 +84,59 @@ export const checkLiveness = (reached: Walker, running: ReadonlyArray<NodeId>, r
     }
   }
   // A message that was still in flight may have brought other voters.
-  if (!isMajority(walker, running)) return
+  if (!isMajority(walker, running)) return walker.waited
   const servers = running.map((id) => walker.server(id))
-  if (isDisrupted(servers)) return
-  const lines = servers.map((server) => describe(server, slow.includes(server.id)))
+  if (isDisrupted(servers)) return walker.waited
+  const lines = [...servers.map((server) => describe(server, slow.includes(server.id))), ...disks.map(String)]
   throw new InvariantViolation(liveness, [`Only ${running.join(' ')} go on. After ${maxTimeouts} election timeouts:`, ...lines].join('\n'))
 }
 
 const describe = (server: Server, isSlow: boolean): string =>
   `${printServer(server)}, ${printConfiguration(server.log.configuration)}${isSlow ? ', priority 0' : ''}`
 
-const fireNext = (walker: Walker, timers: ReadonlyArray<Timer>): void => {
-  const times = timers.map((timer) => timer.dueAt(walker))
+interface Alarm {
+  dueAt(walker: Walker): number
+  fire(walker: Walker): void
+}
+
+const fireNext = (walker: Walker, alarms: ReadonlyArray<Alarm>): void => {
+  const times = alarms.map((alarm) => alarm.dueAt(walker))
   const at = Math.min(...times)
-  const { id } = timers[times.indexOf(at)]!
   walker.wait(Math.max(1, at - walker.now))
-  if (walker.leads(id)) walker.heartbeat(id)
-  else walker.timeout(id)
+  alarms[times.indexOf(at)]!.fire(walker)
+}
+
+/** A disk that takes the same time for each batch of writes. */
+class SlowDisk implements Alarm {
+  private at = Infinity
+
+  constructor(
+    private readonly id: NodeId,
+    private readonly writeMs: number,
+  ) {}
+
+  dueAt(walker: Walker): number {
+    if (this.at === Infinity && walker.isWriting(this.id)) this.at = walker.now + this.writeMs
+    return this.at
+  }
+
+  fire(walker: Walker): void {
+    this.at = Infinity
+    walker.persist(this.id)
+  }
+
+  toString(): string {
+    return `The disk of ${this.id} takes ${this.writeMs} ms.`
+  }
 }
 
 /** The heartbeat timer of a leader, or the election timer of another server. */
-class Timer {
+class Timer implements Alarm {
   private generation = -1
   private at = 0
 
   constructor(
-    readonly id: NodeId,
+    private readonly id: NodeId,
     private readonly isSlow: boolean,
     private readonly random: () => number,
   ) {}
@@ -119,5 +151,12 @@ class Timer {
       this.at = walker.now + (walker.leads(this.id) ? Math.ceil(min / 3) : whole(this.random, { min, max }) + (this.isSlow ? max : 0))
     }
     return this.at
+  }
+
+  /** It also begins again after a timeout that a waiting server lets pass. */
+  fire(walker: Walker): void {
+    this.generation = -1
+    if (walker.leads(this.id)) walker.heartbeat(this.id)
+    else walker.timeout(this.id)
   }
 }

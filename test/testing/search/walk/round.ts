@@ -2,6 +2,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import { isElectable, tooEarly } from '../../../../src/raft/rules/membership.js'
 import { type Configuration, members, voterSets } from '../../../../src/raft/state/configuration.js'
 import { leads, type Server } from '../../../../src/raft/state/server.js'
+import { firstGraceMs, maxGraceMs } from '../../../../src/service/grace.js'
 import { oneOf, some, whole } from '../../../../streams/testing/simulate/random.js'
 import type { Walker } from './walker.js'
 
@@ -22,6 +23,33 @@ export const playRound = (walker: Walker, random: () => number): void => {
   walker.checkSafety()
   if (random() < 0.1) walker.crash(oneOf(random, walker.ids))
   if (random() < 0.8) walker.drop()
+}
+
+/** Gives servers reasons to wait with an election: a grace, slow votes, or both. */
+export const playWaits = (walker: Walker, random: () => number): void => {
+  const leader = newestLeader(walker)
+  if (leader !== undefined && random() < 0.4) askForGrace(walker, leader, random)
+  if (random() < 0.5) holdSlowElections(walker, random)
+  walker.checkSafety()
+}
+
+/** Some servers miss the request. The slow work may crash the leader. */
+const askForGrace = (walker: Walker, leader: NodeId, random: () => number): void => {
+  const { currentTerm, settings } = walker.server(leader)
+  const ms = oneOf(random, [settings.electionTimeoutMs.max, 3 * settings.electionTimeoutMs.max, firstGraceMs, maxGraceMs])
+  for (const id of walker.ids) if (random() < 0.8) walker.grant(id, currentTerm, ms)
+  if (random() < 0.3) walker.crash(leader)
+}
+
+/** Timeouts pass while some disks still write votes, so those votes come late. The last election may stay open. */
+const holdSlowElections = (walker: Walker, random: () => number): void => {
+  for (let left = whole(random, { min: 1, max: 6 }); left > 0; left--) {
+    const candidate = oneOf(random, walker.ids)
+    walker.wait(whole(random, { min: 1, max: 3 }) * walker.server(candidate).settings.electionTimeoutMs.max)
+    if (!walker.leads(candidate)) walker.timeout(candidate)
+    const slowDisks = walker.ids.filter(() => random() < 0.7)
+    walker.exchange({ among: walker.ids, slowDisks })
+  }
 }
 
 const newestLeader = (walker: Walker): NodeId | undefined =>
@@ -67,10 +95,10 @@ const replicate = (walker: Walker, leader: NodeId, random: () => number): void =
     leader,
     ...oneOf(random, [[], [], learners, some(random, others, 1), some(random, others, 2), allButOne(others, random), others]),
   ]
-  const slowDisk = random() < 0.1 ? oneOf(random, among) : null
+  const slowDisks = random() < 0.1 ? [oneOf(random, among)] : []
   let messages = random() < 0.2 ? whole(random, { min: 1, max: 12 }) : Infinity
   walker.heartbeat(leader)
-  walker.exchange({ among, slowDisk, until: () => messages-- === 0 })
+  walker.exchange({ among, slowDisks, until: () => messages-- === 0 })
 }
 
 const votersIn = (configuration: Configuration): ReadonlyArray<NodeId> => voterSets(configuration).flat()

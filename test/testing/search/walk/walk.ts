@@ -8,7 +8,7 @@ import type { Counterexample } from '../../../../streams/testing/search.js'
 import { oneOf, seedsFrom } from '../../../../streams/testing/simulate/random.js'
 import { isViolation } from '../../../../streams/testing/search/successors.js'
 import { checkLiveness, hasFavourite, majoritiesOf } from './liveness.js'
-import { playRound } from './round.js'
+import { playRound, playWaits } from './round.js'
 import { Walker } from './walker.js'
 
 /** What the seed of a walk decides. */
@@ -20,11 +20,15 @@ interface WalkPlan {
   readonly rounds: ReadonlyArray<number>
   /** True: after each round, a server starts again without its commit hint. */
   readonly losesHints: boolean
+  /** True: the servers have `tolerateSlowness`, and each round ends with graces and slow votes. */
+  readonly waits: boolean
 }
 
 export interface WalkResult {
   /** The number of times that a majority went on alone. */
   readonly majorities: number
+  /** The number of timeouts and pre-votes that the servers of those majorities have let pass, because they waited. */
+  readonly waited: number
   readonly counterexample: Counterexample | null
 }
 
@@ -34,8 +38,8 @@ export interface WalkResult {
  */
 export const walk = (seed: number, step = checkedStep): WalkResult => {
   const plan = planOf(seed)
-  const { majorities, violation } = follow(plan, step)
-  return { majorities, counterexample: violation === null ? null : counterexampleOf(shrunk(plan, violation, step), step) }
+  const { violation, ...counts } = follow(plan, step)
+  return { ...counts, counterexample: violation === null ? null : counterexampleOf(shrunk(plan, violation, step), step) }
 }
 
 const planOf = (seed: number): WalkPlan => {
@@ -52,20 +56,24 @@ const planOf = (seed: number): WalkPlan => {
     },
     rounds: Array.from({ length: oneOf(random, [6, 6, 6, 30]) }, subSeed),
     losesHints: random() < 0.2,
+    waits: random() < 0.25,
   }
 }
 
 /** The share of the majorities with a favourite that go on. All other majorities do. */
 const sampled = 0.03
+/** The same if servers may wait, which can hold up a favourite too. */
+const sampledWithWaits = 0.2
 
 type Tell = (command: string) => void
 
-interface Followed extends Pick<WalkResult, 'majorities'> {
+interface Followed extends Pick<WalkResult, 'majorities' | 'waited'> {
   readonly violation: InvariantViolation | null
 }
 
 const follow = (plan: WalkPlan, step: typeof checkedStep, tell?: Tell): Followed => {
   let majorities = 0
+  let waited = 0
   try {
     const walker = bootstrapped(plan, step, tell)
     for (const seed of plan.rounds) {
@@ -73,21 +81,23 @@ const follow = (plan: WalkPlan, step: typeof checkedStep, tell?: Tell): Followed
       tell?.('state\n')
       playRound(walker, random)
       if (plan.losesHints) walker.loseHint(oneOf(random, walker.ids))
+      if (plan.waits) playWaits(walker, random)
       for (const running of majoritiesOf(walker)) {
-        if (hasFavourite(running.map((id) => walker.server(id))) && random() > sampled) continue
-        checkLiveness(walker, running, random)
+        if (hasFavourite(running.map((id) => walker.server(id))) && random() > (plan.waits ? sampledWithWaits : sampled)) continue
+        waited += checkLiveness(walker, running, random)
         majorities++
       }
     }
-    return { majorities, violation: null }
+    return { majorities, waited, violation: null }
   } catch (error) {
     if (!isViolation(error)) throw error
-    return { majorities, violation: error }
+    return { majorities, waited, violation: error }
   }
 }
 
 /** A cluster after its first election, whose leader has added the learners. */
-const bootstrapped = ({ voters, learners, settings }: WalkPlan, step: typeof checkedStep, tell?: Tell): Walker => {
+const bootstrapped = ({ voters, learners, waits, ...plan }: WalkPlan, step: typeof checkedStep, tell?: Tell): Walker => {
+  const settings = waits ? { ...plan.settings, tolerateSlowness: true } : plan.settings
   const walker = new Walker(step, tell)
   const ids = Array.from({ length: voters + learners }, (_, i) => nodeId(`n${i + 1}`))
   const [founders, newcomers, leader] = [ids.slice(0, voters), ids.slice(voters), ids[0]!]

@@ -1,6 +1,14 @@
+import {
+  afterGraces,
+  afterPreVote,
+  afterStep,
+  type ElectionWait,
+  noElectionWait,
+  waitsWithElection,
+} from '../../../../src/raft/electionWait.js'
 import { InvariantViolation } from '../../../../src/raft/error.js'
 import type { RaftEvent } from '../../../../src/raft/event.js'
-import { logIndex, type NodeId } from '../../../../src/raft/ids.js'
+import { logIndex, type NodeId, type Term } from '../../../../src/raft/ids.js'
 import type { checkedStep } from '../../../../src/raft/invariants.js'
 import type { Message } from '../../../../src/raft/messages.js'
 import type { Settings } from '../../../../src/raft/settings.js'
@@ -16,8 +24,8 @@ import { commandOf } from '../../../../streams/testing/search/tables.js'
 /** The part of a cluster that moves in an exchange of messages. */
 export interface Exchange {
   readonly among: ReadonlyArray<NodeId>
-  /** The disk of this server does nothing. */
-  readonly slowDisk?: NodeId | null
+  /** The disks of these servers do nothing. */
+  readonly slowDisks?: ReadonlyArray<NodeId>
   /** Ends the exchange early. It is asked before each message. */
   readonly until?: () => boolean
 }
@@ -26,11 +34,15 @@ const maxMessagesPerExchange = 100_000
 
 /**
  * One way through the model of the search, with a clock. Sites are values, so a copy of the cluster costs little. Each
- * move is named like its command in a transcript, and `tell` gets that command.
+ * move is named like its command in a transcript, and `tell` gets that command. A server waits with an election as it
+ * does in the loop.
  */
 export class Walker {
   now = 0
+  /** The number of timeouts and pre-votes that have passed because a server waited. */
+  waited = 0
   private sites = new Map<NodeId, Site>()
+  private waits = new Map<NodeId, ElectionWait>()
   private inFlight: Message[] = []
   private history = noHistory
   private requests = 0
@@ -52,10 +64,26 @@ export class Walker {
     return this.server(id).role._tag === 'Leader'
   }
 
+  isWriting(id: NodeId): boolean {
+    return this.server(id).writeProgress.pending.length > 0
+  }
+
+  /** The time at which the last grace runs out. */
+  get endOfGraces(): number {
+    return Math.max(this.now, ...[...this.waits.values()].flatMap(({ graces }) => graces.map(({ since, ms }) => since + ms)))
+  }
+
   /** A copy that goes its own way, and reports no commands. */
   fork(): Walker {
-    const { now, sites, inFlight, history, requests } = this
-    return Object.assign(new Walker(this.step), { now, sites: new Map(sites), inFlight: [...inFlight], history, requests })
+    const { now, sites, waits, inFlight, history, requests } = this
+    return Object.assign(new Walker(this.step), {
+      now,
+      sites: new Map(sites),
+      waits: new Map(waits),
+      inFlight: [...inFlight],
+      history,
+      requests,
+    })
   }
 
   /** Throws an `InvariantViolation` if a property of Figure 3 does not hold. */
@@ -75,6 +103,7 @@ export class Walker {
   }
 
   timeout(id: NodeId): void {
+    if (this.waitsWithElection(id)) return
     this.tell?.(`timeout ${id}`)
     this.happens(id, { _tag: 'ElectionTimedOut', generation: this.server(id).counters.electionTimer })
   }
@@ -94,6 +123,12 @@ export class Walker {
   change(id: NodeId, words: ReadonlyArray<string>): void {
     this.tell?.(`change ${id} ${words.join(' ')}`)
     this.happens(id, { _tag: 'MembershipRequested', request: ++this.requests, change: changeOf(words) })
+  }
+
+  /** The server learns that the leader of this term asks for a grace. */
+  grant(id: NodeId, term: Term, ms: number): void {
+    this.tell?.(`# ${id} grants the leader of term ${term} a grace of ${ms} ms`)
+    this.waits.set(id, afterGraces(this.waitOf(id), [{ marker: {}, term, ms }], this.now))
   }
 
   persist(id: NodeId): void {
@@ -123,16 +158,39 @@ export class Walker {
   }
 
   /** Disks write and messages arrive, until nothing is left to do. Messages from or to other servers stay in flight. */
-  exchange({ among, slowDisk, until }: Exchange): void {
+  exchange({ among, slowDisks = [], until }: Exchange): void {
     for (let count = 0; count < maxMessagesPerExchange; count++) {
-      for (const id of among) while (id !== slowDisk && this.server(id).writeProgress.pending.length > 0) this.persist(id)
+      for (const id of among) while (!slowDisks.includes(id) && this.isWriting(id)) this.persist(id)
       const next = this.inFlight.findIndex(({ from, to }) => among.includes(from) && among.includes(to))
       if (next < 0 || until?.() === true) return
-      const message = this.inFlight.splice(next, 1)[0]!
-      this.tell?.(`deliver ${message.from} → ${message.to}`)
-      this.happens(message.to, { _tag: 'Received', message })
+      this.deliver(this.inFlight.splice(next, 1)[0]!)
     }
     throw new InvariantViolation('without timers, a cluster comes to rest', `${maxMessagesPerExchange} messages have arrived`)
+  }
+
+  private deliver(message: Message): void {
+    const { _tag, from, to } = message
+    if (_tag === 'PreVote') this.waits.set(to, afterPreVote(this.waitOf(to), from, this.server(to), this.now))
+    if (_tag === 'PreVote' && this.waitsWithElection(to)) return this.tell?.(`drop ${from} → ${to}`)
+    this.tell?.(`deliver ${from} → ${to}`)
+    this.happens(to, { _tag: 'Received', message })
+  }
+
+  private waitOf(id: NodeId): ElectionWait {
+    return this.waits.get(id) ?? noElectionWait
+  }
+
+  private waitsWithElection(id: NodeId): boolean {
+    const waits = waitsWithElection(this.waitOf(id), this.server(id), this.now)
+    this.waited += Number(waits)
+    return waits
+  }
+
+  /** The step of Raft, from which its server also gathers the evidence of slow votes. */
+  private readonly watchedStep: typeof checkedStep = (before, event, at) => {
+    const stepped = this.step(before, event, at)
+    this.waits.set(before.id, afterStep(this.waitOf(before.id), { at, event, before, after: stepped.server }))
+    return stepped
   }
 
   private happens(id: NodeId, event: RaftEvent): void {
@@ -141,7 +199,8 @@ export class Walker {
 
   private turn(id: NodeId, event: SiteEvent): void {
     const before = this.sites.get(id)!
-    const { site, sent } = takeTurn(before, event, { step: this.step, longTurns: true }, this.now)
+    if (event._tag === 'Crashes') this.waits.delete(id)
+    const { site, sent } = takeTurn(before, event, { step: this.watchedStep, longTurns: true }, this.now)
     this.sites.set(id, site)
     this.inFlight.push(...sent)
     if (event._tag === 'Crashes' || site.server.lastApplied > before.server.lastApplied) this.tell?.(`apply ${id}`)
