@@ -64,9 +64,6 @@ export const noticeTo = ({ id: from, currentTerm: term }: Server, to: NodeId, no
 /** True also for a notice that this release does not know. */
 export const isNotice = (message: Message): message is Answer => message._tag === 'Answer' && message.re === unasked
 
-/** Null unless the message carries a notice that this release knows. */
-export const noticeIn = (message: Message): Notice | null => (isNotice(message) ? decodeNotice(message.data) : null)
-
 export const encodeNotice = (notice: Notice): Uint8Array => {
   switch (notice._tag) {
     case 'LeaderClosing':

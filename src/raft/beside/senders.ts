@@ -4,8 +4,7 @@ import { leaderOf, type Server } from '../state/server.js'
 import type { BesideMessage } from './messages.js'
 
 /** True if the sender is a member, and runs on its own data directory. A new server knows no member but its leader. */
-export const isMember = (server: Server | null, id: NodeId, incarnation: string | null): boolean => {
-  if (server === null) return false
+export const isMember = (server: Server, id: NodeId, incarnation: string | null): boolean => {
   const named = incarnationOf(server.log.configuration, id)
   return named === undefined ? leaderOf(server) === id : named === null || named === incarnation
 }

@@ -16,19 +16,13 @@ import type { Sink } from './sink.js'
 
 /* The incoming half of the loop. Each function connects sinks to their effects, and returns their events. */
 
-/** A protocol that shares the connections of the log with Raft. */
+/** A protocol of your own that shares the connections of the log with Raft. */
 export interface Beside {
   /** Its messages to other servers. */
   readonly message$: Observable<Message>
   /** True if an event of the network is for it alone. */
   takes(event: NetworkEvent): boolean
 }
-
-/** Two protocols as one. The first sees each event first. */
-export const bothBeside = (first: Beside | undefined, second: Beside | undefined): Beside | undefined =>
-  first === undefined || second === undefined
-    ? (first ?? second)
-    : { message$: merge(first.message$, second.message$), takes: (event) => first.takes(event) || second.takes(event) }
 
 export interface NetworkSink {
   readonly network: Network

@@ -84,7 +84,7 @@ export class Gate implements Protocol {
 
   readonly watch = (arrived: Arrived): void => {
     if (arrived._tag === 'Ended') this.stepResend(arrived)
-    if (arrived._tag !== 'Received' || this.resend._tag !== 'Awaited') return
+    if (arrived._tag !== 'Received' || this.resend._tag !== 'Awaited' || this.server === null) return
     const { message, incarnation = null } = arrived
     if (message._tag === 'ProposeReply' && isMember(this.server, message.from, incarnation)) this.stepResend(message)
   }

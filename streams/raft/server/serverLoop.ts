@@ -8,7 +8,6 @@ import { givenAway } from '../../base/givenAway.js'
 import { raft } from '../loop/raft.js'
 import type { Protocol } from '../loop/router.js'
 import type { Sink } from '../loop/sink.js'
-import { type Beside, bothBeside } from '../loop/sources.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { heartbeat } from '../sinks/heartbeat.js'
 import type { ClientSinks } from './clientSinks.js'
@@ -20,14 +19,13 @@ import type { MachineSinks } from './machineSinks.js'
 interface LoopParts<C, R> {
   readonly clients: ClientSinks<R>
   readonly machine: MachineSinks<C, R>
-  /** The protocols that share the connections with Raft. They see each message in this order, and before Raft does. */
-  readonly besideRaft: ReadonlyArray<Beside | undefined>
-  readonly protocols: ReadonlyArray<Protocol>
+  /** The protocols beside Raft. The loop adds the wait with an election. */
+  readonly protocols: ReadonlyArray<Protocol | undefined>
 }
 
 /** The loop of a server with all its sinks. It begins with what the storage has recovered. */
 export const serverLoop =
-  <C, R>(config: ServerConfig<C, R>, { clients, machine, besideRaft, protocols }: LoopParts<C, R>): LifecycleOptions['loop'] =>
+  <C, R>(config: ServerConfig<C, R>, { clients, machine, protocols }: LoopParts<C, R>): LifecycleOptions['loop'] =>
   (recovered, storage) => {
     const { options, snapshots, tuning, wiring, step, observed, server, scheduler, warn } = config
     const initial = firstState(config, recovered)
@@ -41,8 +39,7 @@ export const serverLoop =
       storage: { ...storage, maxWaitingSends: tuning.maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       network: options.network,
       user: observed.user(initial, clients.constants, options.answer !== undefined),
-      beside: besideRaft.reduce(bothBeside),
-      protocols: [...protocols, waiting],
+      protocols: [...protocols.filter((protocol) => protocol !== undefined), waiting],
       rejected: observed.onRejected,
       maxEffectsPerTurn: tuning.maxEffectsPerTurn,
       scheduler,

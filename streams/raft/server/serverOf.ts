@@ -41,11 +41,8 @@ export const serverOf = <C, R>(
   const clients = clientSinks(config, { result$: machine.applied.result$, handOver, draining })
   const removal = removalOf(config)
   const asks = asksOf(config)
-  const besideRaft = [draining]
-  const protocols = [handOver.reports, machine.hung, removal, asks, ...(wiring.protocols ?? [])].filter(
-    (protocol) => protocol !== undefined,
-  )
-  const loop = serverLoop(config, { clients, machine, besideRaft, protocols })
+  const protocols = [handOver.reports, draining, machine.hung, removal, asks, ...(wiring.protocols ?? [])]
+  const loop = serverLoop(config, { clients, machine, protocols })
   const lifecycle = new Lifecycle({ observed: config.observed, storage: machine.storage, applied: machine.applied, loop })
   const closer = closing(config, { clients, draining, lifecycle })
   const calls = callsOf(config, { clients, asks, closer, lifecycle })

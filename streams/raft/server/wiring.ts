@@ -4,7 +4,6 @@ import type { Server } from '../../../src/raft/state/server.js'
 import type { Signal } from '../../base/abort.js'
 import type { Protocol } from '../loop/router.js'
 import type { Sink } from '../loop/sink.js'
-import type { Beside } from '../loop/sources.js'
 import type { Rejected } from '../network/network.js'
 import type { Proposal } from '../sinks/proposal.js'
 import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
@@ -85,7 +84,7 @@ export interface HandOver {
 export type HandOverOf = (context: ServerContext, hung: HungMachineWatch) => HandOver
 
 /** How a leader that plans to leave lets the proposals of its followers end first. */
-export interface Draining extends Beside {
+export interface Draining extends Protocol {
   /** Asks the followers to forward nothing more. True until all that they have forwarded has ended. */
   readonly drainFollowers: () => boolean
   /** Asks the followers to forward nothing for this time. Unlike a drain, such a pause can end within the term. */

@@ -4,8 +4,8 @@ import { BehaviorSubject, filter } from 'rxjs'
 import { type Codec, json, scanMachine, utf8 } from 'rxraft'
 import { decline } from 'rxraft/store'
 import { z } from 'zod'
+import { besideIn } from '../../../src/raft/beside/messages.js'
 import type { Condition } from '../../../src/raft/conditions.js'
-import { noticeIn } from '../../../src/raft/notices.js'
 import { carryingAsk } from '../../../streams/raft/network/network.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { now } from '../server/cluster.js'
@@ -39,7 +39,7 @@ const clusterWithAnn = () => {
 const mute: Create = ({ network, ...options }) =>
   thisRelease({
     ...options,
-    network: carryingAsk((message$, user) => network(message$.pipe(filter((one) => noticeIn(one)?._tag !== 'Loss')), user)),
+    network: carryingAsk((message$, user) => network(message$.pipe(filter((one) => besideIn(one)?._tag !== 'Loss')), user)),
   })
 
 describe('a codec that would erase stored fields', () => {
