@@ -191,7 +191,7 @@ const handle = (server: ServerDraft, message: Message, incarnation: Incarnation 
       return receiveProposeReply(server, message, at)
     case 'Ask':
     case 'Answer':
-      return none // They are for the software around Raft (streams/raft/server/asks.ts).
+      return none // They are for the protocols beside Raft (beside/messages.ts).
     default:
       return absurd(message)
   }
