@@ -1,16 +1,4 @@
-import {
-  BehaviorSubject,
-  EMPTY,
-  interval,
-  map,
-  merge,
-  type Observable,
-  pairwise,
-  type SchedulerLike,
-  type Subscription,
-  switchMap,
-  timer,
-} from 'rxjs'
+import { BehaviorSubject, EMPTY, interval, map, merge, type Observable, pairwise, Subject, type Subscription, switchMap, timer } from 'rxjs'
 import type { Moment } from '../../../src/raft/beside/protocol.js'
 import type { Condition } from '../../../src/raft/conditions.js'
 import type { Message } from '../../../src/raft/messages.js'
@@ -32,18 +20,12 @@ import type { Replica } from '../../../src/scan/replica.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { printable } from '../../base/text/printable.js'
 import type { Arrived, Protocol } from '../loop/router.js'
-import type { Conditions } from '../server/conditions.js'
 import { type RunningProtocol, runProtocol } from '../server/runProtocol.js'
 import type { RunningScan } from './runningScan.js'
+import type { ScanConfig } from './scanConfig.js'
 
-export interface CodecWatchOptions {
+export interface CodecWatchOptions extends Pick<ScanConfig, 'scheduler' | 'heartbeatMs' | 'conditions'> {
   readonly scan: RunningScan
-  readonly scheduler: SchedulerLike
-  readonly heartbeatMs: number
-  /** Only a replica has them. A server of `createRaft` reports no conditions. */
-  readonly conditions: Conditions | undefined
-  /** Lets a leader without `leaderNoop` append a no-op, as a read does. */
-  readonly openTerm: () => void
 }
 
 interface CodecWatchPorts {
@@ -57,6 +39,8 @@ export class CodecWatch implements Protocol {
   readonly message$: Observable<Message>
   private readonly present$ = new BehaviorSubject<Condition | null>(null)
   readonly condition$: Observable<Condition | null> = this.present$
+  /** Emits when a leader without `leaderNoop` needs a no-op in its term. A read appends one. */
+  readonly readWanted$ = new Subject<void>()
   private readonly check: RunningProtocol<CodecCheck, CodecEvent>
   /** A follower that catches up has a lower `commitIndex` of its own. */
   private leaderCommit = Infinity
@@ -68,7 +52,7 @@ export class CodecWatch implements Protocol {
     this.check = runProtocol(
       { owns: [], initial: noCodecCheck, step: (check, event: CodecEvent, moment) => stepCodecCheck(check, event, this.contextOf(moment)) },
       { server: ports.server, scheduler: options.scheduler },
-      ({ _tag }) => (_tag === 'Wake' ? ports.wake() : options.openTerm()),
+      ({ _tag }) => (_tag === 'Wake' ? ports.wake() : this.readWanted$.next()),
     )
     this.message$ = this.check.message$
   }

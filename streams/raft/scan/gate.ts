@@ -11,9 +11,9 @@ import { isWorkDone } from '../../../src/scan/slowWork.js'
 import type { Arrived, Protocol, Screens } from '../loop/router.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { ElectionWaiting } from '../server/electionWaiting.js'
-import { CodecWatch, type CodecWatchOptions } from './codecWatch.js'
+import { CodecWatch } from './codecWatch.js'
 import { expiryDue } from './keyUpkeep.js'
-import { Leading, type LeadingOptions } from './leading.js'
+import { Leading, type LeadingOptions, type LeadingPorts } from './leading.js'
 import { SlowNotices } from './slowNotices.js'
 
 /**
@@ -38,13 +38,13 @@ export class Gate implements Protocol {
   private resend = noResend
   /** The number of commands from the clients' batch that Raft has got. */
   private submitted = 0
-  /** The last resent batch with an idempotency key. After a refusal, its call would try a third leader. */
+  /** The last batch with an idempotency key that may have blocked a leader. */
   private suspect: RequestId | null = null
   private out: Subscriber<RaftEvent> | null = null
   private turn: Subscription | undefined
   private timer: Subscription | undefined
 
-  constructor(private readonly options: LeadingOptions & CodecWatchOptions) {
+  constructor(private readonly options: LeadingOptions) {
     const { submit, wake, giveBack } = this
     const server = (): Server | null => this.server
     const send = (message: Message): void => this.message$.next(message)
@@ -92,7 +92,7 @@ export class Gate implements Protocol {
   private propose(batch: Proposed): void {
     const { server } = this
     if (server === null) return
-    if (batch.isResent === true && batch.commands.some(hasKey)) this.suspect = batch.request
+    if (batch.isResent === true) this.noteSuspect(batch)
     if (this.leading.isInOffice) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
     this.submit(this.forLeader(server, sent))
@@ -104,7 +104,8 @@ export class Gate implements Protocol {
     this.out?.next(event)
   }
 
-  private readonly giveBack = (batch: Proposed, mayResend: boolean): void => {
+  private readonly giveBack: LeadingPorts['giveBack'] = (batch, { hasBlocked, mayResend }) => {
+    if (hasBlocked) this.noteSuspect(batch)
     const refusal = { _tag: 'NotLeader', leader: this.server && leaderOf(this.server) } as const
     this.stepResend(mayResend ? { _tag: 'Returned', batch } : { _tag: 'Refused', request: batch.request, appended: 0, refusal })
   }
@@ -122,11 +123,17 @@ export class Gate implements Protocol {
     this.resend = resend
     for (const effect of effects)
       if (effect._tag === 'Proposed') this.propose(effect)
-      else
-        this.answer$.next(
-          effect._tag === 'Refused' && effect.request === this.suspect ? { _tag: 'Unanswered', request: effect.request } : effect,
-        )
+      else this.answer$.next(this.forClients(effect))
     if (event._tag !== 'Woken' && this.isResending) this.wake()
+  }
+
+  private noteSuspect({ request, commands }: Proposed): void {
+    if (commands.some(hasKey)) this.suspect = request
+  }
+
+  /** After a refusal, a call with a key would take its command to a further leader. Without an answer, it only asks. */
+  private forClients(answer: ClientAnswer): ClientAnswer {
+    return answer._tag === 'Refused' && answer.request === this.suspect ? { _tag: 'Unanswered', request: answer.request } : answer
   }
 
   private get isResending(): boolean {

@@ -1,16 +1,11 @@
-import type { SchedulerLike } from 'rxjs'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allowsIdempotencyKeys } from '../../../src/raft/state/version.js'
-import { type Admission, admit, type KeyLimits, type LogClock, logClockFor } from '../../../src/scan/keys/admit.js'
+import { type Admission, admit, type LogClock, logClockFor } from '../../../src/scan/keys/admit.js'
 import { requestIn } from '../../../src/scan/keys/request.js'
 import type { KeyTable } from '../../../src/scan/keys/table.js'
 import type { RunningScan } from './runningScan.js'
-
-export interface LeaderKeysOptions {
-  readonly scheduler: SchedulerLike
-  readonly keyLimits: KeyLimits
-}
+import type { ScanConfig } from './scanConfig.js'
 
 const notInForce: Admission = { _tag: 'Answered', verdict: { refused: 'NotInForce' } }
 
@@ -24,7 +19,7 @@ export class LeaderKeys {
 
   constructor(
     private readonly scan: RunningScan,
-    private readonly options: LeaderKeysOptions,
+    private readonly options: Pick<ScanConfig, 'scheduler' | 'keyLimits'>,
   ) {
     this.#ledSince = options.scheduler.now()
   }

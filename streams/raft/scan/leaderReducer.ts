@@ -12,21 +12,10 @@ import { type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
 import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
 import type { Replica } from '../../../src/scan/replica.js'
-import type { Conditions } from '../server/conditions.js'
 import type { CodecWatch } from './codecWatch.js'
-import { LeaderKeys, type LeaderKeysOptions } from './leaderKeys.js'
+import { LeaderKeys } from './leaderKeys.js'
 import type { RunningScan } from './runningScan.js'
-
-export interface LeaderReducerOptions extends LeaderKeysOptions {
-  /** A clock that also moves within a turn. */
-  readonly now: () => number
-  readonly heartbeatMs: number
-  readonly maxEntryBytes: number
-  /** False if no entry may shift the indexes of commands. The whole state then goes with the next command. */
-  readonly hasUpkeep: boolean
-  /** Only a replica of `openRaft` has them. */
-  readonly conditions?: Pick<Conditions, 'has'> | undefined
-}
+import type { ScanConfig } from './scanConfig.js'
 
 /** The state after an entry of the leader's log. */
 interface Tip {
@@ -46,7 +35,7 @@ export class LeaderReducer {
   constructor(
     private readonly scan: RunningScan,
     private readonly codecWatch: CodecWatch,
-    private readonly options: LeaderReducerOptions,
+    private readonly options: ScanConfig,
   ) {
     this.leaderKeys = new LeaderKeys(scan, options)
   }

@@ -1,4 +1,3 @@
-import type { SchedulerLike } from 'rxjs'
 import { absurd } from '../../../src/absurd.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { logIndex } from '../../../src/raft/ids.js'
@@ -10,13 +9,13 @@ import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '
 import { nextVoter } from '../../../src/scan/newLeader.js'
 import { expectsSlowWork, graceMsOf } from '../../../src/scan/slowWork.js'
 import type { CodecWatch } from './codecWatch.js'
-import { LeaderReducer, type LeaderReducerOptions } from './leaderReducer.js'
+import { LeaderReducer } from './leaderReducer.js'
 import type { RunningScan } from './runningScan.js'
+import type { ScanConfig } from './scanConfig.js'
 import type { SlowNotices } from './slowNotices.js'
 
-export interface LeadingOptions extends LeaderReducerOptions {
+export interface LeadingOptions extends ScanConfig {
   readonly scan: RunningScan
-  readonly scheduler: SchedulerLike
   /** True if `whileLeading` has started work in this term. Its commands must not reach the next leader. */
   readonly hasWorked: (term: number) => boolean
 }
@@ -29,7 +28,7 @@ export interface LeadingPorts {
   /** Asks for `woken` in the next turn. */
   readonly wake: () => void
   /** Gives back the batch of this server's clients, which is in no log. */
-  readonly giveBack: (batch: Proposed, mayResend: boolean) => void
+  readonly giveBack: (batch: Proposed, how: { readonly hasBlocked: boolean; readonly mayResend: boolean }) => void
 }
 
 /** The first leader may still be blocked, so no server knows how long a resent command takes. */
@@ -172,7 +171,7 @@ export class Leading {
       case 'Deposed': {
         const { own, term, hasBlocked } = effect
         if (hasBlocked) notices.dispatch({ _tag: 'LeadLost' })
-        return own && ports.giveBack(own, hasBlocked && !isResent(own) && !options.hasWorked(term))
+        return own && ports.giveBack(own, { hasBlocked, mayResend: hasBlocked && !isResent(own) && !options.hasWorked(term) })
       }
       case 'Wake':
         return ports.wake()

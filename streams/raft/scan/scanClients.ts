@@ -4,16 +4,21 @@ import { proposals, type ProposalsOptions, type ProposalsSink } from '../sinks/p
 import type { Gate } from './gate.js'
 import type { Outcome } from './outcome.js'
 
+/** The proposals of a server's own clients that have not ended. */
+export class PendingProposals {
+  count = 0
+  bytes = 0
+}
+
 /** The clients of a `scanMachine`, behind its gate. Commands that have changed nothing are counted apart. */
-export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate): ProposalsSink<R> & { readonly isAwaited: () => boolean } => {
+export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate, pending: PendingProposals): ProposalsSink<R> => {
   // With `forwards`, one batch is in flight at a time. The gate needs that also if Raft forwards nothing.
   const clients = proposals({ ...options, forwards: options.forwards ?? { maxCommands: Infinity, maxBytes: Infinity } })
   const ended = { declined: 0, threw: 0, overloaded: 0, repeated: 0, keyRefused: 0 }
-  let pendingBytes = 0
 
   /** Raft does not see the commands that wait for the reducer, so their bytes are bounded here. */
   const isFull = ({ length }: Uint8Array, { server }: Gate): boolean =>
-    server !== null && leads(server) && length <= options.maxCommandBytes && pendingBytes + length > server.settings.maxUncommittedBytes
+    server !== null && leads(server) && length <= options.maxCommandBytes && pending.bytes + length > server.settings.maxUncommittedBytes
 
   const refuse = (command: Uint8Array): Proposal<R> => {
     const proposal = new Proposal<R>(command)
@@ -27,10 +32,12 @@ export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate): Propos
     propose: (command) => {
       if (isFull(command, gate)) return refuse(command)
       const proposal = clients.propose(command)
-      pendingBytes += command.length
+      pending.count++
+      pending.bytes += command.length
       proposal.subscribe((event) => {
         if (event._tag === 'Appended' || event._tag === 'Committed') return
-        pendingBytes -= command.length
+        pending.count--
+        pending.bytes -= command.length
         const tag = event._tag === 'Applied' ? (event.result as Outcome | null | undefined)?._tag : undefined
         if (tag === 'Declined') ended.declined++
         if (tag === 'Threw') ended.threw++
@@ -45,6 +52,5 @@ export const scanClients = <R>(options: ProposalsOptions<R>, gate: Gate): Propos
       const applied = counts.applied - declined - threw - repeated - keyRefused
       return { ...counts, applied, refused: counts.refused + overloaded + keyRefused, declined, threw, ...(repeated > 0 && { repeated }) }
     },
-    isAwaited: () => clients.counts().pending > 0,
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { filter, mergeMap, NEVER, type Observable, of } from 'rxjs'
 import { z } from 'zod'
-import { createRaft, IdempotencyError, json, memoryNetwork, memoryStorage, scanMachine, type ScanServer, whileLeading } from 'rxraft'
+import { createRaft, IdempotencyError, json, memoryNetwork, memoryStorage, scanMachine, type ScanServer } from 'rxraft'
 import { answer, createStore, decline, slice } from 'rxraft/store'
 import { annotationIn, kindIn } from '../../../src/raft/annotated.js'
 import { KeyedResent } from '../../../src/raft/annotatedKinds.js'
@@ -237,10 +237,18 @@ describe('a call with a key', () => {
     expect([once(0, 1, 'a', 40_000), runs]).toEqual([indeterminate, [0]])
   })
 
+  it('does not retry a command that has blocked a leader whose work began after the call', () => {
+    const { call, run, runs, server } = harmful(({ block }, i) => block(i, 1_000))
+    const events = seen(call(0, 1, 'a'))
+    server(0).whileLeading(NEVER).subscribe()
+    run(40_000)
+    expect([events, runs]).toEqual([[indeterminate], [0]])
+  })
+
   it('never reaches the successor of a leader that runs work', () => {
     for (const fault of ['cut', 'transfer']) {
       const { call, run, network, server, values } = keyedCluster()
-      whileLeading(server(0).role$, NEVER).subscribe()
+      server(0).whileLeading(NEVER).subscribe()
       if (fault === 'cut') network.isolate('n1')
       else server(0).transferLeadership('n2')
       const events = seen(call(0, 1, 'a'))

@@ -1,0 +1,67 @@
+import type { SchedulerLike } from 'rxjs'
+import { optional, record } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { Code } from '../../../src/scan/code.js'
+import type { KeyLimits } from '../../../src/scan/keys/admit.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
+import type { Conditions } from '../server/conditions.js'
+import { tuned, type Tuning } from '../server/options.js'
+import type { ScanRaftOptions, ScanTestWiring } from '../server/scanRaft.js'
+import { consoleOf, type Warn } from '../server/warnings.js'
+import type { Wiring } from '../server/wiring.js'
+import { defaultSnapshots, type SnapshotOptions } from '../sinks/snapshotPolicy.js'
+import type { ScanMachine } from '../stateMachine/scanDefinition.js'
+import { keyLimitsOf } from './keyUpkeep.js'
+import { userCodeOf } from './userCode.js'
+
+/** All parts of a scan's server share its checked options, with their defaults. */
+export interface ScanConfig {
+  readonly code: Code
+  readonly tuning: Tuning
+  readonly heartbeatMs: number
+  readonly keyLimits: KeyLimits
+  /** A longer entry is cut into pieces. */
+  readonly maxEntryBytes: number
+  /** False if no entry may shift the indexes of commands. The whole state then goes with the next command. */
+  readonly hasUpkeep: boolean
+  readonly scheduler: SchedulerLike
+  /** A clock that also moves within a turn. */
+  readonly now: () => number
+  readonly warn: Warn
+  /** Only a replica of `openRaft` has them. */
+  readonly conditions: Conditions | undefined
+}
+
+/** Throws `InvalidOption`. */
+export const scanConfigOf = <C, S, R>(options: ScanRaftOptions<C, S, R, C, unknown>, wiring: Wiring & ScanTestWiring): ScanConfig => {
+  checkSnapshots(options.snapshots)
+  const { conditions, warn = consoleOf(options.id), keepsIndexes = false } = wiring
+  const tuning = tuned(options)
+  const scheduler = clockOf(options.scheduler ?? defaultClock)
+  return {
+    code: userCodeOf(options.stateMachine as ScanMachine<C, unknown>, options.codec, warn),
+    tuning,
+    heartbeatMs: tuning.heartbeatMs,
+    keyLimits: keyLimitsOf(options),
+    maxEntryBytes: maxEntryBytesOf(tuning, options.snapshots),
+    hasUpkeep: tuning.leaderNoop && !keepsIndexes,
+    scheduler,
+    now: wallNowOf(scheduler),
+    warn,
+    conditions,
+  }
+}
+
+/** Pieces shift the indexes of commands. A small `maxCommandBytes` alone must not cause that. */
+const maxEntryBytesOf = (tuning: Tuning, { everyBytes = defaultSnapshots.everyBytes }: SnapshotOptions = {}): number =>
+  Math.max(
+    tuning.maxCommandBytes,
+    Math.min(tuning.maxBytesPerMessage, Math.floor(tuning.maxUncommittedBytes / 2), tuning.maxLogBytes - everyBytes),
+  )
+
+const checkSnapshots = (snapshots: SnapshotOptions | undefined): void => {
+  optional(record)('snapshots', snapshots)
+  for (const name of ['take', 'check'] as const)
+    if (snapshots?.[name] !== undefined) throw new InvalidOption(`snapshots.${name}`, 'is made by scanMachine: leave it out')
+}

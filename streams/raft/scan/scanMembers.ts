@@ -1,0 +1,34 @@
+import { fn } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import { signalIn, type WaitOptions } from '../../base/abort.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
+import type { Raft } from '../server/raftServer.js'
+import type { ScanMembers } from '../server/scanRaft.js'
+import type { ReadOptions } from '../sinks/reads.js'
+import type { Outcome } from './outcome.js'
+import { readableState, whyUnreadable } from './readability.js'
+import type { RunningScan } from './runningScan.js'
+import { ScanProposal } from './scanProposal.js'
+
+type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> & Record<'read$' | 'propose' | 'snapshot', unknown>
+
+/** The members that a scan adds to a plain server, or replaces. */
+export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan): Members => ({
+  value$: new IterableObservable(scan.value$),
+  readValue: (how) => raft.read$(() => readableState(scan), { ...how, signal: signalIn(how, 'consistency'), waitsForLeader: true }),
+  read$: (read: (index: LogIndex) => unknown, how?: ReadOptions) => {
+    fn('read', read)
+    return raft.read$((index) => {
+      readableState(scan)
+      return read(index)
+    }, how)
+  },
+  // A `ScanProposal` has all public members of a `Proposal`, so the server can stand where a `Raft` is expected.
+  propose: (command: C, how?: WaitOptions & { readonly idempotencyKey?: unknown }) =>
+    new ScanProposal(raft.propose(command, how), how?.idempotencyKey !== undefined),
+  snapshot: () => {
+    throw new InvalidOption('snapshots', 'are taken by scanMachine itself: set snapshots.everyEntries to take them sooner')
+  },
+  whyUnreadable: () => whyUnreadable(scan),
+})
