@@ -1,6 +1,6 @@
 import { from, identity, Observable, tap } from 'rxjs'
 import { logIndex, type NodeId } from '../../../src/raft/ids.js'
-import { checkedStep } from '../../../src/raft/invariants.js'
+import type { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { createWiredRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
@@ -27,6 +27,7 @@ export class Applier {
     private readonly gate: Gate,
     private readonly random: () => number,
     private readonly observer: Observer,
+    private readonly step: typeof checkedStep,
   ) {}
 
   /**
@@ -42,7 +43,7 @@ export class Applier {
     const { stateMachine, snapshots } = options
     const answering = stateMachine && { stateMachine: this.answering(stateMachine as StateMachine<unknown>, plain) as StateMachine<C, R> }
     const take = snapshots?.take && { snapshots: { ...snapshots, take: this.taking(snapshots.take, comparable) } }
-    return createWiredRaft<C, R>({ step: checkedStep, ...options, ...answering, ...take }, wiring)
+    return createWiredRaft<C, R>({ ...options, ...answering, ...take, step: this.step }, wiring)
   }
 
   /** The index of the first command that the server has given to it, and that it has not answered; null if none. */

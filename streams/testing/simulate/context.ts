@@ -1,4 +1,5 @@
 import type { NodeId } from '../../../src/raft/ids.js'
+import type { checkedStep } from '../../../src/raft/invariants.js'
 import type { MemoryNetwork } from '../../raft/network/memory/memoryNetwork.js'
 import type { Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
@@ -25,6 +26,7 @@ export interface SimulationContext {
   readonly conditions: Conditions
   readonly observer: Observer
   readonly serve: Serve
+  readonly step: typeof checkedStep
   readonly makeDisk: MakeDisk
   /** The release of the program with which every machine begins. */
   readonly firstRelease: number

@@ -57,10 +57,10 @@ export class OtherGroup implements Startable, SimulatedGroup {
   }
 
   start(id: NodeId, storage: Storage, options: Parameters<Startable['start']>[2]): Raft {
-    const { observer, network } = this.context
+    const { observer, network, step } = this.context
     const random = seeded(Math.floor(this.random() * 2 ** 32))
-    const raft = createRaft({ ...options, id, network: network.host(id).group(this.group), storage, random })
-    raft.inspect$.subscribe((step) => observer.attempt(() => this.stepped(step)))
+    const raft = createRaft({ ...options, id, network: network.host(id).group(this.group), storage, random, step })
+    raft.inspect$.subscribe((inspection) => observer.attempt(() => this.stepped(inspection)))
     raft.stopped$.subscribe(() => this.servers.delete(id))
     this.servers.set(id, raft)
     raft.start()

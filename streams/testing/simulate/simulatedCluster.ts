@@ -1,4 +1,5 @@
 import type { NodeId } from '../../../src/raft/ids.js'
+import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
@@ -30,6 +31,7 @@ export interface SimulatedClusterOptions {
   readonly checks: boolean
   readonly tuning: Partial<Tuning>
   readonly software: Software
+  readonly step?: typeof checkedStep | undefined
   readonly makeDisk: MakeDisk
   readonly keepsHistory: boolean
   readonly tell: ((line: string) => void) | null
@@ -45,6 +47,7 @@ export class SimulatedCluster implements SimulationContext {
   readonly firstSize: number
   readonly scheduler = new VirtualScheduler()
   readonly serve: Serve
+  readonly step: typeof checkedStep
   readonly conditions: Conditions
   readonly observer: Observer
   readonly makeDisk: MakeDisk
@@ -66,12 +69,14 @@ export class SimulatedCluster implements SimulationContext {
     operationsPerSecond,
     tuning,
     software,
+    step = checkedStep,
     ...options
   }: SimulatedClusterOptions) {
     this.firstSize = firstSize
     const subSeed = seedsFrom(seed)
     const { scheduler } = this
     this.serve = software.serve
+    this.step = step
     this.firstRelease = software.firstRelease ?? 1
     this.makeDisk = options.makeDisk
     this.conditions = drawConditions(seeded(subSeed()), tuning, operationsPerSecond)

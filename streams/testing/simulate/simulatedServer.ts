@@ -70,7 +70,7 @@ export class SimulatedServer {
     this.release = context.firstRelease
     this.gate = new Gate(context.scheduler)
     this.clock = new MonotonicClock(this.gate)
-    this.applier = new Applier(this.id, this.gate, this.random, context.observer)
+    this.applier = new Applier(this.id, this.gate, this.random, context.observer, context.step)
     const random = seeded(Math.floor(this.random() * 2 ** 32))
     const makeDisk = (): MachineDisk => context.makeDisk(this.diskOwner(!this.isInUse), this.gate, random, { writeMs: this.calmWriteMs })
     const disk = makeDisk()

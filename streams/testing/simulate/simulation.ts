@@ -1,3 +1,5 @@
+import { fn } from '../../../src/options/checks.js'
+import { withValidHooks } from '../../base/warn.js'
 import { seeded } from '../random.js'
 import { checkOptions } from './checkOptions.js'
 import { oneOf, seedsFrom } from './random.js'
@@ -5,7 +7,7 @@ import { memoryDisk } from './faultyDisk.js'
 import { replacingFaults } from './faults/index.js'
 import { searchHistory } from './history.js'
 import { Nemesis } from './nemesis.js'
-import type { Simulated, SimulatedLinearizability, SimulateOptions } from './options.js'
+import type { Simulated, SimulatedLinearizability, SimulateOptions, StepOption } from './options.js'
 import { type PlannedRound, planRound, swarm, type Weights } from './plan.js'
 import { fullScan, recover, settleDown } from './recovery.js'
 import { SimulatedCluster } from './simulatedCluster.js'
@@ -30,7 +32,7 @@ export class Simulation {
 
   constructor(
     private readonly seed: number,
-    private readonly options: Omit<SimulateOptions, 'workload'>,
+    private readonly options: Omit<SimulateOptions, 'workload'> & StepOption,
     makeSoftware: () => Software,
   ) {
     checkOptions(seed, options)
@@ -54,8 +56,9 @@ export class Simulation {
     this.software = software
     const keepsHistory = history || (checks && linearizable && software.judged.linearizable !== undefined)
     const { disk: makeDisk = memoryDisk } = options
+    const { step } = withValidHooks(options, { step: fn })
     const common = { servers, groups, clients, operationsPerSecond, checks, tuning, software, makeDisk, keepsHistory, tell, inspect }
-    this.cluster = new SimulatedCluster({ ...common, seed: subSeed() })
+    this.cluster = new SimulatedCluster({ ...common, step, seed: subSeed() })
     this.nemesis = new Nemesis(this.cluster, options.faults !== undefined)
     this.roundSeed = seedsFrom(subSeed())
   }

@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { from, map, of } from 'rxjs'
 import type { ApplyMsg } from '../../../streams/raft/stateMachine/stateMachine.js'
 import { type Codec, json, utf8 } from '../../../streams/raft/wire/codec.js'
@@ -10,6 +10,7 @@ import type { Workload } from '../../../streams/testing/simulate/workload.js'
 import { type FaultName, faultNames } from '../../../streams/testing/simulate/faults/index.js'
 import { searchHistory } from '../../../streams/testing/simulate/history.js'
 import { type RegisterCommand, type RegisterResult, registers } from '../../../streams/testing/simulate/registers.js'
+import { checkedStep } from '../../../src/raft/invariants.js'
 import { commandEntry } from '../../../src/raft/state/entry.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import type { Committed } from '../../../streams/testing/checkers/record.js'
@@ -26,6 +27,19 @@ describe('simulate', () => {
     expect(second.plan).toEqual(plan)
     expect(first.violation).toBeNull()
     expect(first.operations).toBeGreaterThan(20)
+  })
+
+  it('finds the mistake of a wrong step', () => {
+    const step: typeof checkedStep = (server, event, at) => checkedStep({ ...server, commitIndex: server.log.lastIndex }, event, at)
+    expect(simulate(1, { forMs: 15_000, step }).violation).not.toBeNull()
+  })
+
+  it('warns of a step that is not a function', () => {
+    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const options: object = { forMs: 1_000, faults: {}, step: 5 }
+    expect(simulate(1, options).violation).toBeNull()
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('The option step is ignored')]])
+    warn.mockRestore()
   })
 
   it('other seeds give other histories', () => {
