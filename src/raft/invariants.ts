@@ -154,8 +154,10 @@ const askedWhen: ReadonlyArray<ReadonlyArray<Invariant>> = Array.from({ length: 
  * const replay = (server: Server, events: ReadonlyArray<RaftEvent>, at: number): Server =>
  *   events.reduce((reached, event) => checkedStep(reached, event, at).server, server)
  */
-export const checkedStep = (server: Server, event: RaftEvent, at: number): Step => {
-  const stepped = step(server, event, at)
+export const checkedStep = (server: Server, event: RaftEvent, at: number): Step => checked(server, event, step(server, event, at))
+
+/** Returns the step that `event` has caused at `server`. Throws `InvariantViolation` if it breaks an invariant. */
+export const checked = (server: Server, event: RaftEvent, stepped: Step): Step => {
   if (stepped.server === server) return stepped
   const moved = event._tag === 'Started' ? all : changed(server, stepped.server)
   const asked = askedWhen[moved]!

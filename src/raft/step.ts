@@ -52,6 +52,15 @@ export interface Step {
  */
 export const step = (server: Server, event: RaftEvent, at: number): Step => {
   const draft = draftOf(server)
+  const effects = recipe(server, draft, event, at)
+  return { server: isUnchanged(server, draft) ? server : draft, effects }
+}
+
+/**
+ * Runs the rules for one event: they write to the draft of `server`, and return the effects. `step` passes a plain copy
+ * as the draft, and `immerStep` passes a draft of immer.
+ */
+export const recipe = (server: Server, draft: ServerDraft, event: RaftEvent, at: number): ReadonlyArray<Effect> => {
   const decided = decide(draft, event, at)
   if (draft.role !== server.role && isSameFollower(draft.role, server.role)) draft.role = server.role
   // The states before and after are compared to find what must be persisted, so no rule can forget it.
@@ -60,8 +69,7 @@ export const step = (server: Server, event: RaftEvent, at: number): Step => {
   const numbered = numberWaits(lost.length === 0 ? decided : [...decided, ...lost], draft)
   const discards = deriveDiscards(server, draft)
   const written = persist === null ? numbered : [persist, ...numbered]
-  const effects = discards === null ? written : [...written, discards]
-  return { server: isUnchanged(server, draft) ? server : draft, effects }
+  return discards === null ? written : [...written, discards]
 }
 
 const none: Decisions = []

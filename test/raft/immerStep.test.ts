@@ -1,61 +1,63 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { isDeepStrictEqual } from 'node:util'
-import { checkedStep } from '../../src/raft/invariants.js'
+import { isDraft, produce } from 'immer'
 import { frozen, immerStep } from '../../src/raft/immerStep.js'
 import type { RaftEvent } from '../../src/raft/event.js'
-import { printStep } from '../../src/raft/print.js'
-import type { Server } from '../../src/raft/state/server.js'
-import type { Step } from '../../src/raft/step.js'
 import { ClusterByHand } from '../../streams/testing/cluster.js'
+import { simulate } from '../../streams/testing/simulate.js'
+import { bothSteps } from './bothSteps.js'
 import { mend, play, settings, shortSchedule } from './schedule.js'
 import { appendEntries, ascii, follower, leader, received } from './servers.js'
 import { thawedIn } from './thawed.js'
-
-/** A log by its contents: two logs may hold the same entries in different chunks. */
-const plain = (field: keyof Server, server: Server): unknown => (field === 'log' ? [server.log.base, ...server.log] : server[field])
-
-/**
- * The differences between the results of one event, in words; empty if they are equal. Both drafts are finished here.
- */
-const differences = (before: Server, copied: Step, drafted: Step): ReadonlyArray<string> => {
-  const found: string[] = []
-  if (!isDeepStrictEqual(drafted.effects, copied.effects)) found.push('the effects differ')
-  if ((drafted.server === before) !== (copied.server === before)) found.push('only one state is the identical one')
-  if (drafted.server === copied.server) return found
-  for (const field of Object.keys(before) as ReadonlyArray<keyof Server>) {
-    const [a, b] = [drafted.server[field], copied.server[field]]
-    if ((a === before[field]) !== (b === before[field])) found.push(`only one ${field} is the identical one`)
-    if (a !== b && !isDeepStrictEqual(plain(field, drafted.server), plain(field, copied.server))) found.push(`${field} differs`)
-  }
-  return found
-}
 
 const histories = 2_000
 
 describe('the rules through immer', () => {
   it(`have the same results as on a copy: ${histories} histories, each event by both`, () => {
-    let steps = 0
-    let unchanged = 0
-    const both = (server: Server, event: RaftEvent, at: number): Step => {
-      const copied = checkedStep(server, event, at)
-      const drafted = immerStep(server, event, at)
-      const differ = differences(server, copied, drafted)
-      if (differ.length > 0) throw new Error(`${differ.join(', ')}\n${printStep(event, copied)}\n${printStep(event, drafted)}`)
-      if (drafted.server === server) unchanged++
-      // Each continues from the other's states. Those of immer are frozen.
-      return steps++ % 2 === 0 ? drafted : copied
-    }
+    const { step, counts } = bothSteps()
     fc.assert(
       fc.property(fc.constantFrom(1, 3, 3, 5), settings, shortSchedule, (size, given, moves) => {
-        const cluster = new ClusterByHand({ size, settings: given, step: both })
+        const cluster = new ClusterByHand({ size, settings: given, step })
         play(cluster, moves)
         mend(cluster)
       }),
       { numRuns: histories },
     )
-    expect(steps).toBeGreaterThan(40 * histories)
-    expect(unchanged).toBeGreaterThan(histories)
+    expect(counts.steps).toBeGreaterThan(40 * histories)
+    expect(counts.unchanged).toBeGreaterThan(histories)
+  })
+
+  it.each([
+    { seed: 1, groups: 1 },
+    { seed: 3, groups: 1 },
+    { seed: 4, groups: 2 },
+  ])('have the same results in the simulator, and leave its history as it is: seed $seed', ({ seed, groups }) => {
+    const { step, counts } = bothSteps()
+    const options = { forMs: 15_000, groups }
+    const { hash, steps, violation } = simulate(seed, { ...options, step })
+    expect(violation).toBeNull()
+    expect(hash).toBe(simulate(seed, options).hash)
+    expect(counts.steps).toBeGreaterThan((groups - 0.5) * steps) // `steps` counts only the first group.
+  })
+
+  it('run inside of produce', () => {
+    let isInRecipe = false
+    const event: RaftEvent = {
+      get _tag() {
+        // Only the outermost `produce` freezes its result.
+        isInRecipe ||= !Object.isFrozen(produce({ n: 0 }, (draft) => void draft.n++))
+        return 'Flush' as const
+      },
+    }
+    immerStep(leader(), event, 0)
+    expect(isInRecipe).toBe(true)
+  })
+
+  it('leave the parts of a state draftable for the recipes of a program', () => {
+    const { server } = immerStep(leader(), { _tag: 'Proposed', request: 1, commands: [ascii('x')] }, 0)
+    produce(server, ({ role, counters, snapshots, writeProgress }) => {
+      expect([role, counters, snapshots, writeProgress].map(isDraft)).toEqual([true, true, true, true])
+    })
   })
 
   it('give a state in which nothing can be changed: roles, progress and the log neither', () => {

@@ -1,3 +1,4 @@
+import { types } from 'node:util'
 import type { Log } from '../../src/raft/state/log.js'
 
 const partsOf = (value: object, path: string): object =>
@@ -9,3 +10,7 @@ export const thawedIn = (value: unknown, path: string): ReadonlyArray<string> =>
   const within = Object.entries(partsOf(value, path)).flatMap(([name, part]) => thawedIn(part, `${path}.${name}`))
   return Object.isFrozen(value) ? within : [path, ...within]
 }
+
+/** True if a value has a proxy in it, such as a draft of immer, revoked or not. */
+export const hasDraft = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && !ArrayBuffer.isView(value) && (types.isProxy(value) || Object.values(value).some(hasDraft))

@@ -43,7 +43,7 @@ export interface Server extends HardState {
 
 /**
  * A server while the rules of one step write to it. A rule replaces fields. It never changes the value in a field.
- * (docs/inside/design.md says why immer's draft comes after the rules.)
+ * A rule does not spread the draft either, because `immerStep` gives it the fields only by name.
  */
 export type ServerDraft = { -readonly [Field in keyof Server]: Server[Field] }
 

@@ -1,5 +1,6 @@
-import { map, type Observable, scan } from 'rxjs'
-import { produced } from '../../../src/raft/immerStep.js'
+import { map, type MonoTypeOperatorFunction, type Observable, tap } from 'rxjs'
+import { frozen, immerStep } from '../../../src/raft/immerStep.js'
+import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from './run.js'
 
@@ -9,23 +10,29 @@ export interface States {
   readonly inspect$: Observable<Inspection>
 }
 
+/** The streams that users get, and the step that makes their states. */
+export interface UserStates extends States {
+  /** Default: the step of the server's options. */
+  readonly step?: typeof checkedStep
+}
+
 /**
- * The same streams, with each state made by immer and frozen. That happens when the first subscriber gets the state, so
- * a state that no user sees costs nothing. All subscribers of both streams get the identical object for one state.
+ * immer makes each new state while a user subscribes to `state$` or `inspect$`. Otherwise the same rules write to a
+ * plain copy, which is faster. A subscriber may come at any step, so the streams freeze a plain copy that it gets.
  */
-export const throughImmer = ({ state$, inspect$ }: States): States => {
-  const made = new WeakMap<Server, Server>()
-  const shown = (earlier: Server | null, server: Server): Server => {
-    let state = made.get(server)
-    if (state === undefined) made.set(server, (state = produced(earlier ?? server, server)))
-    return state
-  }
+export const throughImmer = ({ state$, inspect$ }: States): UserStates => {
+  let subscribers = 0
+  const counted = <T>(): MonoTypeOperatorFunction<T> => tap({ subscribe: () => subscribers++, finalize: () => subscribers-- })
   return {
-    state$: state$.pipe(scan<Server, Server, null>(shown, null)),
-    inspect$: inspect$.pipe(
-      map(({ at, event, before, after, effects }) => ({ at, event, before: shown(null, before), after: shown(before, after), effects })),
-    ),
+    step: (server, event, at) => (subscribers > 0 ? immerStep(server, event, at) : checkedStep(server, event, at)),
+    state$: state$.pipe(counted(), map(frozen)),
+    inspect$: inspect$.pipe(counted(), tap(freezeStates)),
   }
+}
+
+const freezeStates = ({ before, after }: Inspection): void => {
+  frozen(before)
+  frozen(after)
 }
 
 type Steps = States['inspect$']

@@ -133,9 +133,9 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
    */
   readonly random?: () => number
   /**
-   * How an event reduces the state. By default immer makes and freezes each state that `state$` or `inspect$` emits.
-   * `checkedStep` has the same rules and invariants, and freezes nothing. A test may pass a wrong `step`, to see that
-   * the mistake is found.
+   * How an event reduces the state. Default: `immerStep` while `state$` or `inspect$` has a subscriber, and otherwise
+   * `checkedStep`. That has the same rules and invariants, and freezes nothing. A test may pass a wrong `step`, to see
+   * that the mistake is found.
    *
    * @example
    * import { checkedStep } from 'rxraft/core'

@@ -21,13 +21,14 @@ interface LoopParts<C, R> {
   readonly machine: MachineSinks<C, R>
   /** The protocols beside Raft. The loop adds the wait with an election. */
   readonly protocols: ReadonlyArray<Protocol | undefined>
+  readonly step: typeof checkedStep
 }
 
 /** The loop of a server with all its sinks. It begins with what the storage has recovered. */
 export const serverLoop =
-  <C, R>(config: ServerConfig<C, R>, { clients, machine, protocols }: LoopParts<C, R>): LifecycleOptions['loop'] =>
+  <C, R>(config: ServerConfig<C, R>, { clients, machine, protocols, step }: LoopParts<C, R>): LifecycleOptions['loop'] =>
   (recovered, storage) => {
-    const { options, snapshots, tuning, wiring, step, observed, server, scheduler, warn } = config
+    const { options, snapshots, tuning, wiring, observed, server, scheduler, warn } = config
     const initial = firstState(config, recovered)
     const waiting = wiring.electionWaiting ?? new ElectionWaiting(server, scheduler)
     observed.state$.next(initial)

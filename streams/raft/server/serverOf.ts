@@ -2,7 +2,7 @@ import { ignoreElements, type Observable, tap } from 'rxjs'
 import { outsideRequests } from '../../base/asyncContext.js'
 import { disposing } from '../../base/dispose.js'
 import type { Protocol } from '../loop/router.js'
-import type { States } from '../loop/throughImmer.js'
+import type { States, UserStates } from '../loop/throughImmer.js'
 import { Asks } from './asks.js'
 import { callsOf } from './calls.js'
 import { clientSinks } from './clientSinks.js'
@@ -25,7 +25,7 @@ interface Variant {
   /** Finds where the state machine keeps its state: in memory, or also on a disk of its own. */
   readonly locateState: Locate
   /** Makes the states that users get, for example frozen ones. */
-  readonly statesForUsers: (states: States) => States
+  readonly statesForUsers: (states: States) => UserStates
 }
 
 /** Puts a server together. Each part is made from the parts above it, and nothing runs before `start()`. */
@@ -42,11 +42,12 @@ export const serverOf = <C, R>(
   const removal = removalOf(config)
   const asks = asksOf(config)
   const protocols = [handOver.reports, draining, machine.hung, removal, asks, ...(wiring.protocols ?? [])]
-  const loop = serverLoop(config, { clients, machine, protocols })
+  const states = statesForUsers(config.observed)
+  const loop = serverLoop(config, { clients, machine, protocols, step: states.step ?? config.step })
   const lifecycle = new Lifecycle({ observed: config.observed, storage: machine.storage, applied: machine.applied, loop })
   const closer = closing(config, { clients, draining, lifecycle })
   const calls = callsOf(config, { clients, asks, closer, lifecycle })
-  const streams = views(config, { states: statesForUsers(config.observed), machine, clients, calls, lifecycle })
+  const streams = views(config, { states, machine, clients, calls, lifecycle })
   const close = (): Observable<StopReason> => {
     outsideRequests(closer.close)
     return streams.stopped$
