@@ -32,7 +32,7 @@ import { notifying, operatedRuntime, pilotedRuntime, type Runtime, type RuntimeO
 import { watchSlowWrites } from '../../streams/open/slowWrites.js'
 import { Events } from '../../streams/raft/autopilot/events.js'
 import { Conditions } from '../../streams/raft/server/conditions.js'
-import { currentServer } from '../../streams/raft/server/milestones.js'
+import { present } from '../../streams/base/rx/present.js'
 import { defaultClock, defaultTuning } from '../../streams/raft/server/options.js'
 import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
@@ -131,7 +131,7 @@ const assemble = (setup: Setup, events: Events): Observable<Assembled> => {
   const { raft } = service.server
   const slowWrites$ = watchSlowWrites({
     id: raft.id,
-    server: () => currentServer(raft.state$),
+    server: () => present(raft.state$),
     scheduler: defaultClock,
     warn: events.notice,
   })

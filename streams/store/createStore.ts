@@ -8,7 +8,6 @@ import { once } from '../base/once.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
 import { createStoreRaft, type Raft, type StopReason } from '../raft/server/createRaft.js'
-import { currentServer } from '../raft/server/milestones.js'
 import { type WhileLeading, whileLeadingAt } from '../raft/server/whileLeading.js'
 import type { MakeRaft } from '../raft/server/wiring.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
@@ -155,15 +154,16 @@ const requestsOf = ({ raft, machine, writes }: ReplicatedStore): CatchUp =>
   })
 
 const versionsOf = ({ tuned, replicated, requests }: Omit<Parts, 'versions' | 'commands'>, { abstains }: StoreWiring): Versions => {
-  const { raft, code, machine, trialCache } = replicated
-  return manageVersions({ ...tuned, ...requests, raft, rootReducer: code.rootReducer, store$: machine.store$, trialCache, abstains })
+  const { raft, state$, code, machine, trialCache } = replicated
+  const { store$ } = machine
+  return manageVersions({ ...tuned, ...requests, raft, state$, rootReducer: code.rootReducer, store$, trialCache, abstains })
 }
 
 type Reads = StoreReader<State> & LinearizableReads<State> & Pick<Store<State>, 'size' | 'changes'>
 
 const readsOf = ({ tuned, replicated, versions, commands: { outbox } }: Parts): Reads => {
   const { version, maxHistory, maxReads, scheduler } = tuned
-  const { raft, code, machine, checks } = replicated
+  const { raft, state$, code, machine, checks } = replicated
   const { store$ } = machine
   const { served$, isStopped$ } = checks
   const reader = createStoreReader({
@@ -179,7 +179,7 @@ const readsOf = ({ tuned, replicated, versions, commands: { outbox } }: Parts): 
     ...reader,
     ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : reader.getState()), scheduler, maxReads }),
     size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
-    changes: (options) => stateChanges({ raft, readIndex: versions.readIndex, code, store$, isStopped$, scheduler }, options),
+    changes: (options) => stateChanges({ raft, state$, readIndex: versions.readIndex, code, store$, isStopped$, scheduler }, options),
   }
 }
 
@@ -199,6 +199,7 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts, core: Pick<Sto
   createJobs({
     ...tuned,
     raft: replicated.raft,
+    state$: replicated.state$,
     runs: replicated.runs,
     rootReducer: replicated.code.rootReducer,
     store$: replicated.machine.store$,
@@ -210,8 +211,8 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts, core: Pick<Sto
   })
 
 /** The work begins after a read, which also waits for a snapshot that is being read, and for an activation. */
-const whileLeadingOf = ({ tuned: { scheduler }, replicated: { raft, work }, versions }: Parts): WhileLeading['whileLeading'] => {
-  const term$ = awaitReadIndex({ readIndex: versions.readIndex, scheduler }).pipe(map(() => currentServer(raft.state$)!.currentTerm))
+const whileLeadingOf = ({ tuned: { scheduler }, replicated: { raft, state$, work }, versions }: Parts): WhileLeading['whileLeading'] => {
+  const term$ = awaitReadIndex({ readIndex: versions.readIndex, scheduler }).pipe(map(() => state$.current!.currentTerm))
   return whileLeadingAt(raft.role$, work, term$)
 }
 
@@ -232,11 +233,12 @@ const raftForUsers = (
 
 /** Starts the server, and the background work that lasts until the server stops. That work emits only warnings. */
 const start = ({ tuned: { heap, onTrouble, scheduler }, replicated, requests, versions, commands }: Parts): void => {
-  const { raft, machine, writes, checks } = replicated
+  const { raft, state$, machine, writes, checks } = replicated
   const { store$ } = machine
   commands.onStart()
   raft.start()
-  const work$ = merge(writes.run(raft), commands.outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft), requests.watch$)
+  const snapshot$ = machine.boundReplay(raft, state$)
+  const work$ = merge(writes.run(raft), commands.outbox.run$, versions.run$, checks.run$, snapshot$, requests.watch$)
   const warning$ = merge(timeWarnings(raft, store$), codeSkewWarnings(store$, scheduler), sizeWarnings(raft, store$, heap, scheduler))
   merge(work$, warning$).pipe(takeUntil(raft.stopped$)).subscribe(onTrouble)
 }

@@ -28,6 +28,8 @@ import type { AppCode } from '../../src/store/versions/migration.js'
 /** A Raft server with the state machine of a store, its write path, and its hash checks. */
 export interface ReplicatedStore {
   readonly raft: Raft<Uint8Array, StoreResult>
+  /** The states behind `raft.state$`, with their milestones. */
+  readonly state$: ServerStates
   readonly code: AppCode
   readonly machine: StoreMachine
   readonly writes: WritePath
@@ -73,7 +75,7 @@ export const createReplicatedStore = (
     },
   )
   conditions.follow(wrongClockCondition(raft, writes.clock))
-  return { raft, code, machine, writes, checks, trialCache, conditions, runs, work }
+  return { raft, state$, code, machine, writes, checks, trialCache, conditions, runs, work }
 }
 
 type MachineParts = Pick<ReplicatedStore, 'code' | 'machine' | 'trialCache'> & Pick<WriteOptions, 'timed' | 'reducedHere'>

@@ -96,8 +96,8 @@ export const createWritePath = (options: WriteOptions): WritePath => {
 
   const run = (raft: StoreRaft): Observable<string> => {
     raft$.next(raft)
-    const state$ = milestonesOf(raft.state$)
-    const isCurrent$ = combineLatest([state$, store$]).pipe(
+    const milestone$ = milestonesOf(options.state$)
+    const isCurrent$ = combineLatest([milestone$, store$]).pipe(
       changesOf(([now]) => hasAppliedFormerTerms(now) && !isRestoring()),
       shareReplay({ bufferSize: 1, refCount: true }),
     )
@@ -113,7 +113,7 @@ export const createWritePath = (options: WriteOptions): WritePath => {
       compactAfterSweeps(raft, machine, options),
       ownFieldWarnings(options, store$, scheduler),
       wrongClockWarnings(raft, clock, scheduler),
-      routes(state$, store$).pipe(
+      routes(milestone$, store$).pipe(
         tap((route) => route$.next(route)),
         ignoreElements(),
       ),

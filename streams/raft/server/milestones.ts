@@ -3,7 +3,6 @@ import { isMilestone } from '../../../src/raft/state/milestone.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { Latest } from '../../base/rx/hotInternals.js'
 import { inOrder } from '../../base/rx/inOrder.js'
-import { present } from '../../base/rx/present.js'
 import type { Listener } from '../../base/rx/watcher.js'
 
 /**
@@ -39,12 +38,5 @@ export class ServerStates extends Latest<Server> {
   }
 }
 
-/** Finds the states behind the public `state$` of a server. A stream that a program has wrapped is used as it is. */
-export const statesBehind = new WeakMap<Observable<Server>, ServerStates>()
-
 /** The present state of a server, and then each state after a change of its term, leader, members or snapshot. */
-export const milestonesOf = (state$: Observable<Server>): Observable<Server> =>
-  statesBehind.get(state$)?.milestone$.pipe(inOrder()) ?? state$
-
-/** The present state of a server, without the cost of a subscription. Null unless the server runs. */
-export const currentServer = (state$: Observable<Server>): Server | null => statesBehind.get(state$)?.current ?? present(state$)
+export const milestonesOf = ({ milestone$ }: Pick<ServerStates, 'milestone$'>): Observable<Server> => milestone$.pipe(inOrder())

@@ -14,7 +14,6 @@ import type { ServerConfig } from './config.js'
 import type { Lifecycle } from './lifecycle.js'
 import type { MachineSinks } from './machineSinks.js'
 import { type Metrics, metricsOf } from './metrics.js'
-import { statesBehind } from './milestones.js'
 import type { Raft } from './raftServer.js'
 import { warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
 import { type Leader, whenCurrent, type WhileLeading, whileLeadingAt, withLeader } from './whileLeading.js'
@@ -49,10 +48,8 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
   const log = { state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }
   const leader: Leader = { state$, inspect$: observed.inspect$, work: observed.work, hasApplied: scan?.hasApplied }
   const role$ = withLeader(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), leader)
-  const shown$ = replaying(states.state$)
-  statesBehind.set(shown$, state$)
   return {
-    state$: shown$,
+    state$: replaying(states.state$),
     role$,
     whileLeading: whileLeadingAt(role$, observed.work, whenCurrent(leader)),
     leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),

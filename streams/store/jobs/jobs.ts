@@ -28,6 +28,7 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import { randomId } from '../../service/randomId.js'
 import type { Filled } from '../../../src/filled.js'
+import type { ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { DispatchError } from '../dispatch/dispatch.js'
 import type { Execute } from '../dispatch/executor.js'
@@ -76,6 +77,7 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
 
 interface JobsContext {
   readonly raft: Raft<Uint8Array, StoreResult>
+  readonly state$: ServerStates
   readonly execute: Execute
   readonly clock: ClockCheck
   readonly dispatch: DueContext['dispatch']
@@ -102,11 +104,11 @@ export interface Jobs {
 }
 
 export const createJobs = (context: JobsContext): Jobs => {
-  const { raft, execute, clock, store$, isStopped$, runs, version, scheduler, onTrouble, codeMonitor } = context
+  const { raft, state$, execute, clock, store$, isStopped$, runs, version, scheduler, onTrouble, codeMonitor } = context
   const propose = jobLog(execute, store$, version)
   const warnings = (name: string): Observable<unknown> => warnIfUnheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
   const time$ = clock.usable$.pipe(map(wallNowOf(scheduler)))
-  const singletons = new Singletons(raft, propose, time$, () => store$.value.version, warnings, isStopped$)
+  const singletons = new Singletons(raft, state$, propose, time$, () => store$.value.version, warnings, isStopped$)
   const dueReports = new Set<DueReport>()
   const explain = once(warnOfFailure)
   /** A singleton that can still emit while it is stopped. A new version cuts no run off. */

@@ -22,7 +22,7 @@ import type { TickClaim } from '../../../src/store/log/jobs.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { type AsyncContext, presentContext, within } from '../../base/asyncContext.js'
 import { once } from '../../base/once.js'
-import { currentServer, milestonesOf } from '../../raft/server/milestones.js'
+import { milestonesOf, type ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ProposeJob } from './log.js'
 
@@ -73,7 +73,8 @@ export class Singletons {
   #hasResigned = false
 
   constructor(
-    private readonly raft: Pick<Raft<never>, 'state$' | 'stopped$'>,
+    private readonly raft: Pick<Raft<never>, 'stopped$'>,
+    state$: ServerStates,
     private readonly propose: ProposeJob,
     /** Emits the wall time once, as soon as the clock is usable. */
     private readonly time$: Observable<number>,
@@ -87,8 +88,8 @@ export class Singletons {
       const term = server === null || this.#hasResigned || isStopped$.value ? null : termOf(server)
       if (term !== term$.value) term$.next(term)
     }
-    milestonesOf(raft.state$).subscribe({ next: follow, complete: () => this.resign() })
-    isStopped$.subscribe(() => follow(currentServer(raft.state$)))
+    milestonesOf(state$).subscribe({ next: follow, complete: () => this.resign() })
+    isStopped$.subscribe(() => follow(state$.current))
   }
 
   /** Stops all jobs for good. */

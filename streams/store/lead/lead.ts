@@ -29,8 +29,7 @@ import type { ReducedBatch, ReplicaState, StoreResult } from '../../../src/store
 import { changesOf, Hot } from '../../base/rx/hotInternals.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { plainSteps } from '../../raft/loop/throughImmer.js'
-import { milestonesOf } from '../../raft/server/milestones.js'
+import { milestonesOf, type ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
@@ -87,7 +86,8 @@ export const lead = ({ applied$, request$, halted$, reduce, propose, maxInflight
   })
 
 export interface LeaderOptions extends Pick<LeaderContext, 'rootReducer' | 'commandMigrations' | 'reduce' | 'isSlow' | 'maxCommandBytes'> {
-  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'state$' | 'inspect$' | 'propose'>
+  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'inspect$' | 'propose'>
+  readonly state$: ServerStates
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while reducers may run on the state of the replica: see `Applied` in `LeadEvent`. Replays the last. */
   readonly mayReduce$: Observable<boolean>
@@ -106,7 +106,7 @@ export interface LeaderOptions extends Pick<LeaderContext, 'rootReducer' | 'comm
 
 /** Reduces the batches of all servers, whenever this one leads. Emits nothing. */
 export const reduceWhileLeading = (options: LeaderOptions): Observable<never> => {
-  const { raft, store$, mayReduce$, request$, reducedHere, clock, scheduler } = options
+  const { raft, state$, store$, mayReduce$, request$, reducedHere, clock, scheduler } = options
   const maxInflightBytes = Math.min(4 << 20, options.maxUncommittedBytes / 4)
   const wallNow = wallNowOf(scheduler)
   const commit = (entry: Uint8Array): Observable<ExecutionResult> => proposeUntilApplied(() => raft.propose(entry), scheduler)
@@ -140,9 +140,9 @@ export const reduceWhileLeading = (options: LeaderOptions): Observable<never> =>
     }
     return lead({ applied$, request$, halted$, reduce, propose, maxInflightBytes })
   }
-  return milestonesOf(raft.state$).pipe(
+  return milestonesOf(state$).pipe(
     changesOf((server) => (leads(server) ? server.currentTerm : null)),
-    withLatestFrom(handedOverTerms(plainSteps(raft.inspect$), scheduler)),
+    withLatestFrom(handedOverTerms(raft.inspect$, scheduler)),
     switchMap(([term, handedOver]) => (term === null ? EMPTY : leadIn(term, handedOver))),
   )
 }

@@ -28,7 +28,7 @@ import { repeatWhile } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { expiry } from '../../service/expiry.js'
 import { duringLead } from '../../raft/server/whileLeading.js'
-import { milestonesOf } from '../../raft/server/milestones.js'
+import { milestonesOf, type ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { initialTooLarge } from '../../../src/store/versions/migration.js'
 import { missingTimeProblem } from '../../../src/store/log/former/context.js'
@@ -44,6 +44,7 @@ import { storeMilestones } from '../log/milestones.js'
 
 export interface UpkeepOptions extends LeaderConfig {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
+  readonly state$: Pick<ServerStates, 'milestone$'>
   readonly store$: BehaviorSubject<ReplicaState>
   /** True while this server leads, and its replica has the entries of all former terms. */
   readonly isCurrent$: Observable<boolean>
@@ -60,8 +61,8 @@ const warnAfterMs = 5_000
 
 /** The leader's background work. It performs its duties, and ends unused sessions. Emits nothing. */
 export const performDuties = (options: UpkeepOptions): Observable<never> => {
-  const { raft, store$, isCurrent$, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
-  const cluster$ = milestonesOf(raft.state$).pipe(
+  const { raft, state$, store$, isCurrent$, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
+  const cluster$ = milestonesOf(state$).pipe(
     distinctUntilChanged(Object.is, ({ log, commitIndex }) => log.configurationAt(commitIndex)),
     map((server) => clusterSupportOf(server, store$.value)),
   )

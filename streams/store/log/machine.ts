@@ -21,7 +21,7 @@ import { Hot } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { AppliedOptions } from '../../raft/sinks/applied.js'
 import { shrinking } from '../../service/shrinking.js'
-import { currentServer } from '../../raft/server/milestones.js'
+import type { ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { partOf } from '../../raft/sinks/snapshotPolicy.js'
@@ -58,7 +58,7 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
   /** A leader applies its own entries without work. So it takes the time of a replay from that of its reducers. */
   readonly countAsReplay: (reducerMs: number) => void
   /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
-  readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'configuration$' | 'snapshot'>) => Observable<never>
+  readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'configuration$' | 'snapshot'>, state$: ServerStates) => Observable<never>
 }
 
 /** A snapshot is taken when a restart would need this long to replay the log. */
@@ -110,16 +110,16 @@ export const createStoreMachine = (
     scheduler,
     maxAppliesPerSlice: 256,
   })
-  const boundReplay: StoreMachine['boundReplay'] = (raft) => {
+  const boundReplay: StoreMachine['boundReplay'] = (raft, state$) => {
     // All members apply the same entries. Each has its own bound, so that they do not all write at the same time.
     const share$ = raft.configuration$.pipe(map((configuration) => 1 - (Math.max(0, members(configuration).indexOf(raft.id)) % 4) / 10))
     const isLong = ({ stateBytes }: ReplicaState, share: number): boolean =>
       appliedMs >= share * Math.max(replayMs, stateBytes / bytesPerReplayMs)
     const needsCode = (replica: ReplicaState): boolean =>
-      supports(replica, 'changes') && replica.codeIndex > (currentServer(raft.state$)?.log.base.index ?? Infinity)
+      supports(replica, 'changes') && replica.codeIndex > (state$.current?.log.base.index ?? Infinity)
     const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
     const isDue = (replica: ReplicaState, share: number): boolean =>
-      (isLong(replica, share) && !feedsLateFollower(currentServer(raft.state$)!)) || needsCode(replica)
+      (isLong(replica, share) && !feedsLateFollower(state$.current!)) || needsCode(replica)
     return share$.pipe(
       switchMap((share) => machine.store$.pipe(filter((replica) => isDue(replica, share)))),
       exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), snapshotRetryMs, scheduler))),
@@ -161,13 +161,17 @@ const mayCompact = (server: Server, { index, graceMs }: Sweeps['last'], lateMs: 
 export const compactAfterSweeps = (
   raft: Pick<Raft, 'state$' | 'snapshot'>,
   { store$, write }: Pick<StoreMachine, 'store$' | 'write'>,
-  { forgetAfterMs, scheduler }: { readonly forgetAfterMs: number; readonly scheduler: SchedulerLike },
+  {
+    state$,
+    forgetAfterMs,
+    scheduler,
+  }: { readonly state$: ServerStates; readonly forgetAfterMs: number; readonly scheduler: SchedulerLike },
 ): Observable<never> => {
   const wallNow = wallNowOf(scheduler)
   const pollMs = Math.min(Math.ceil(sweepIntervalOf(forgetAfterMs) / 8), snapshotRetryMs)
   const compactUpTo = (swept: ReplicaState): Observable<unknown> =>
     timer(0, pollMs, scheduler).pipe(
-      map(() => currentServer(raft.state$)),
+      map(() => state$.current),
       takeWhile((server) => server !== null),
       takeWhile(({ log }) => log.base.index < swept.sweeps.last.index),
       filter((server) => mayCompact(server, swept.sweeps.last, lastOverdueMs(swept.sweeps, wallNow(), forgetAfterMs))),

@@ -1,7 +1,6 @@
 import { BehaviorSubject, filter, ignoreElements, type Observable, scan, takeUntil, tap } from 'rxjs'
 import { leads } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
-import { plainSteps } from '../../raft/loop/throughImmer.js'
 import type { Execute } from '../dispatch/executor.js'
 import type { ReadIndex } from '../log/machine.js'
 
@@ -35,7 +34,7 @@ export const watchCatchUp = ({ readIndex, execute, inspect$, isRestoring }: Catc
     hasCaughtUp$,
     readIndex: () => (hasCaughtUp$.value ? readIndex() : readIndex().pipe(tap((event) => note(event)))),
     execute: (...request) => (hasCaughtUp$.value ? execute(...request) : execute(...request).pipe(tap(({ result }) => note(result)))),
-    watch$: plainSteps(inspect$).pipe(
+    watch$: inspect$.pipe(
       scan(stepCatchUp, { _tag: 'Listening', term: 0, since: 0 }),
       filter(({ _tag }) => _tag === 'CaughtUp' && !isRestoring()),
       tap(() => hasCaughtUp$.next(true)),

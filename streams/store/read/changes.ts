@@ -7,7 +7,7 @@ import { type Cursor, CursorObservable, type Step } from '../../base/rx/cursor.j
 import { present } from '../../base/rx/present.js'
 import { type Change, type ChangesOptions, changesOptions, isFromNow, type ReplayOptions } from '../../raft/server/changes.js'
 import { ChangesError } from '../../raft/server/changesError.js'
-import { currentServer } from '../../raft/server/milestones.js'
+import type { ServerStates } from '../../raft/server/milestones.js'
 import { isAfter, type Position, positionIn, positionText, statePosition } from '../../raft/server/position.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { applyPatches } from '../../../src/store/values/applyPatches.js'
@@ -66,7 +66,8 @@ type ChangeWith<S, Time> = { readonly position: string; readonly index: number; 
 )
 
 interface ChangesContext {
-  readonly raft: Pick<Raft, 'changes' | 'state$' | 'stopped$'>
+  readonly raft: Pick<Raft, 'changes' | 'stopped$'>
+  readonly state$: ServerStates
   readonly readIndex: ReadIndex
   readonly code: MachineConfig
   readonly store$: BehaviorSubject<ReplicaState>
@@ -103,7 +104,7 @@ const entriesOf = ({ raft }: ChangesContext, options: ReplayOptions): Cursor<Cha
 const changesFromNow =
   (context: ChangesContext, signal: Signal | undefined): Cursor<TimedChange<State>> =>
   (reader) => {
-    const { raft, code, store$ } = context
+    const { raft, state$, code, store$ } = context
     let readIndex: number | null = null
     let later: (() => Step<TimedChange<State>>) | null = null
     const read$ = awaitReadIndex(context).pipe(tap((index) => (readIndex = index)))
@@ -117,7 +118,7 @@ const changesFromNow =
       const replica = store$.value
       // The entries of Raft itself do not reach the replica, but a snapshot may end with one.
       const index = logIndex(Math.max(replica.appliedIndex, readIndex))
-      const position = statePosition(index, currentServer(raft.state$)?.log.termAt(index) ?? null)
+      const position = statePosition(index, state$.current?.log.termAt(index) ?? null)
       later = replayChanges(entriesOf(context, { after: position, signal }), context, null, replica)(reader)
       return { value: { _tag: 'State', position, index, state: createStateCompleter(code.rootReducer.initial, code.version)(replica) } }
     }

@@ -1,4 +1,5 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
+import type { ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { Execute } from '../dispatch/executor.js'
 import type { AppCode } from '../../../src/store/versions/migration.js'
@@ -7,6 +8,7 @@ import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.j
 /** What the rollout of a new version needs from its store. */
 export interface VersionContext extends AppCode {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'role$' | 'state$' | 'stopped$' | 'propose' | 'changeMembership'>
+  readonly state$: ServerStates
   readonly store$: BehaviorSubject<ReplicaState>
   /**
    * Emits once, when the replica has all that was committed before. So the stages that a restart replays cause nothing.

@@ -62,8 +62,8 @@ const sentenceOf = (what: string, members: ReadonlyArray<string>, isFormer: bool
 }
 
 /** Tells the log when this server's snapshot has replaced the entries that need code. Emits nothing. */
-export const reportSnapshots = ({ raft, store$, caughtUp$, execute }: VersionContext): Observable<never> => {
-  const log$ = milestonesOf(raft.state$).pipe(
+export const reportSnapshots = ({ raft, state$, store$, caughtUp$, execute }: VersionContext): Observable<never> => {
+  const log$ = milestonesOf(state$).pipe(
     map(({ log }) => log),
     distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
   )

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { distinctUntilChanged, map, type Observable, withLatestFrom } from 'rxjs'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { currentServer, milestonesOf } from '../../../streams/raft/server/milestones.js'
-import { alone, cluster, now, seen } from './cluster.js'
+import { milestonesOf, ServerStates } from '../../../streams/raft/server/milestones.js'
+import { alone, cluster, type ClusterOptions, leading, now, seen } from './cluster.js'
 import { seededRandom } from '../../virtualTime.js'
 
 /** Everything that background work reads of a state, beside the index of the step's commit. */
@@ -17,16 +17,23 @@ const concernsIn = (state$: Observable<Server>) =>
     distinctUntilChanged((a, b) => a.concerns === b.concerns),
   )
 
-/** The state machine of these servers has no state, so it reads no snapshot. */
-const quiet = { warn: () => undefined }
+/** Three started servers, and the states behind each. */
+const started = (options: ClusterOptions = {}) => {
+  const { create, network, run, servers: unused } = cluster(options)
+  const states = unused.map(() => new ServerStates())
+  // The state machine of these servers has no state, so it reads no snapshot.
+  const servers = unused.map(({ id }, i) => create(id, {}, { state$: states[i]!, warn: () => undefined }))
+  for (const server of servers) server.start()
+  return { servers, states, network, run }
+}
 
 it.each([1, 2, 3, 4, 5])('milestones show each change that concerns background work in its own step, seed %d', (seed) => {
-  const { servers, network, run, elect } = cluster({ seed, server: { snapshots: {} }, wiring: quiet })
+  const { servers, states, network, run } = started({ seed, server: { snapshots: {} } })
   const random = seededRandom(seed)
   const oneOf = <T>(all: ReadonlyArray<T>) => all[Math.floor(random() * all.length)]!
   const ofSteps = servers.map(({ state$ }) => seen(concernsIn(state$)))
-  const ofMilestones = servers.map(({ state$ }) => seen(concernsIn(milestonesOf(state$))))
-  elect()
+  const ofMilestones = states.map((state$) => seen(concernsIn(milestonesOf(state$))))
+  run(2_000)
   for (let round = 0; round < 150; round++) {
     const server = oneOf(servers)
     oneOf<() => unknown>([
@@ -45,14 +52,16 @@ it.each([1, 2, 3, 4, 5])('milestones show each change that concerns background w
 })
 
 it('commands make no milestone, but a new subscriber gets the newest state', () => {
-  const { elect, run } = cluster()
-  const { leader } = elect()
-  const indexes = seen(milestonesOf(leader.state$), ({ lastApplied }) => lastApplied)
+  const { servers, states, run } = started()
+  run(2_000)
+  const leader = leading(servers)
+  const state$ = states[servers.indexOf(leader)]!
+  const indexes = seen(milestonesOf(state$), ({ lastApplied }) => lastApplied)
   leader.propose('x')
   run(500)
-  expect([indexes, now(milestonesOf(leader.state$))?.lastApplied, currentServer(leader.state$)?.lastApplied]).toEqual([[1], 2, 2])
+  expect([indexes, now(milestonesOf(state$))?.lastApplied, state$.current?.lastApplied]).toEqual([[1], 2, 2])
   leader.kill()
-  expect([indexes, currentServer(leader.state$)]).toEqual([[1, '|'], null])
+  expect([indexes, state$.current]).toEqual([[1, '|'], null])
 })
 
 it('role$ and state$ emit in the order of their subscriptions', () => {

@@ -53,7 +53,8 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
     onTrouble: (text: string) => said.push(text),
   }
   const raft = { role$, propose, state$ } as never
-  performDuties({ raft, store$, isCurrent$, rootReducer, version: 3, scheduler, ...limits, ...options }).subscribe()
+  const states = { milestone$: state$ as never }
+  performDuties({ raft, state$: states, store$, isCurrent$, rootReducer, version: 3, scheduler, ...limits, ...options }).subscribe()
   return {
     raft,
     role$,
