@@ -17,7 +17,7 @@ import type { InputOf, ScanRaftOptions, ScanServer } from '../raft/server/scanRa
 import type { WhileLeading } from '../raft/server/whileLeading.js'
 import { type Store, storeOf } from '../store/createStore.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
-import { internalsOfStore, missingSlicesOf } from '../store/internals.js'
+import { missingSlicesOf } from '../store/internals.js'
 import { defaultDrainMs, type StoreOptions, withValidStoreHooks } from '../store/options.js'
 import { oldSpaceHere } from '../store/serve/heapLimit.js'
 import { raftAnswers } from './admin/raftAnswers.js'
@@ -69,7 +69,7 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
   // The state machine is wrapped by the restarts, and then by the abstention.
   const abstention = abstentionAt(site, restarts.createMachine)
   const monitor = createMonitor({ scheduler: given.scheduler, warn: options.onTrouble, inform: (line) => site.events.notice(line, 'info') })
-  const store = platform.storeOf(
+  const { store, internals } = platform.storeOf(
     { ...options, id: site.id, network: site.network, storage: restarts.storage, codeMonitor: monitor },
     {
       shared: site.wiring,
@@ -84,12 +84,13 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
   )
   return openReplica(site, {
     server: store,
+    internals,
     raft: store.raft,
     parts: [storeFigures, restarts, abstention, monitor, archive ?? {}],
-    readIndex: internalsOfStore(store).settledReadIndex,
-    missingSlices: () => missingSlicesOf(internalsOfStore(store)),
-    contents: (how) => storeContents(store, how),
-    answers: (replica) => storeAnswers(replica, store),
+    readIndex: internals.settledReadIndex,
+    missingSlices: () => missingSlicesOf(internals),
+    contents: (how) => storeContents(store, internals, how),
+    answers: (replica) => storeAnswers(replica, store, internals),
     failure$: monitor.failure$,
   })
 }
@@ -160,6 +161,7 @@ export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Pa
   )
   return openReplica(site, {
     server,
+    internals: null,
     raft: server,
     parts: [],
     readIndex: () => server.readIndex(),

@@ -74,10 +74,12 @@ interface Startable {
 }
 
 /** A store or a Raft server that is not started yet, and all in which the two differ. */
-interface Service<S extends Startable> extends Pick<Piloted, 'readIndex' | 'missingSlices'> {
+interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readIndex' | 'missingSlices'> {
   readonly server: S
   readonly raft: Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
-  readonly parts: ReadonlyArray<Part<S>>
+  /** The parts get these beside the server. */
+  readonly internals: Internals
+  readonly parts: ReadonlyArray<Part<S, Internals>>
   /** Returns the contents of a backup. */
   readonly contents: (options: WaitOptions) => Promise<Contents>
   /** Its answers to the command line. */
@@ -87,12 +89,15 @@ interface Service<S extends Startable> extends Pick<Piloted, 'readIndex' | 'miss
 }
 
 /** Starts a server on its site, and makes it a replica. Resolves when its disk is read and its port is open. */
-export const openReplica = async <S extends Startable>(site: Site, service: Service<S>): Promise<S & Replica> => {
-  const { server, raft, parts, readIndex, missingSlices } = service
+export const openReplica = async <S extends Startable, Internals>(site: Site, service: Service<S, Internals>): Promise<S & Replica> => {
+  const { server, internals, raft, parts, readIndex, missingSlices } = service
   const health = (): ReplicaHealth =>
-    parts.reduce((all, part) => ({ ...all, ...part.health?.(server) }), healthOf(site.autopilot, raft, server.stopped$))
+    parts.reduce((all, part) => ({ ...all, ...part.health?.(server, internals) }), healthOf(site.autopilot, raft, server.stopped$))
   const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
-  const families = (): ReadonlyArray<MetricFamily> => [backups.family(), ...parts.flatMap((part) => part.families?.(server) ?? [])]
+  const families = (): ReadonlyArray<MetricFamily> => [
+    backups.family(),
+    ...parts.flatMap((part) => part.families?.(server, internals) ?? []),
+  ]
   const probes = probesOf(() => openHealthOf(site.id, health()), raft, families, bugReporter(site.events.notice))
   const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
 
@@ -106,11 +111,11 @@ export const openReplica = async <S extends Startable>(site: Site, service: Serv
 }
 
 /** The condition of a part is followed first, so that `health()` has it by the time that the part logs it. */
-const attachParts = <S extends Startable>(site: Site, { server, raft, parts }: Service<S>): void => {
+const attachParts = <S extends Startable, Internals>(site: Site, { server, internals, raft, parts }: Service<S, Internals>): void => {
   const { conditions } = site.wiring
   for (const part of [...parts, slowWritesOf(site)]) {
     if (part.condition$ !== undefined) conditions.follow(part.condition$.pipe(takeUntil(raft.stopped$)))
-    part.attach?.(server)
+    part.attach?.(server, internals)
   }
 }
 
@@ -119,16 +124,16 @@ const slowWritesOf = ({ id, scheduler, platform: { poolJob$ }, wiring: { state$,
 })
 
 const withOrigin =
-  ({ options: { cluster }, autopilot, scheduler }: Site, contents: Service<Startable>['contents']) =>
+  ({ options: { cluster }, autopilot, scheduler }: Site, contents: Service<Startable, unknown>['contents']) =>
   async (options: WaitOptions): Promise<Backup> => {
     const now = wallNowOf(scheduler)()
     return { ...(await contents(options)), cluster, history: autopilot.history() ?? undefined, now }
   }
 
 /** Answers the command line. */
-const adminOf = <S extends Startable>(
+const adminOf = <S extends Startable, Internals>(
   { id, options, autopilot, events, scheduler }: Site,
-  { raft, readIndex, answers }: Service<S>,
+  { raft, readIndex, answers }: Service<S, Internals>,
   replica: Pick<Administered, 'health' | 'metrics' | 'backup' | 'countBackup'>,
 ): AdmitAdmin =>
   serveAdmin({
@@ -143,9 +148,9 @@ const shown = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Admin
   listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }
 
 /** Gives the events and rejections to the option `log`, and the steps to the flight recorder. */
-const logEvents = <S extends Startable>(
+const logEvents = <S extends Startable, Internals>(
   { id, options: { log, data, recorderBytes }, events }: Site,
-  { raft, failure$ }: Service<S>,
+  { raft, failure$ }: Service<S, Internals>,
 ): void => {
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
@@ -153,7 +158,7 @@ const logEvents = <S extends Startable>(
 }
 
 /** Rejects with an `OpenError` if the server stops while it starts. A later failure becomes an event. */
-const start = async <S extends Startable>(site: Site, { server, raft }: Service<S>): Promise<void> => {
+const start = async <S extends Startable, Internals>(site: Site, { server, raft }: Service<S, Internals>): Promise<void> => {
   const { id, signal, platform, events } = site
   const error = await firstValueFrom(
     merge(

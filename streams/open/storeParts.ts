@@ -5,7 +5,7 @@ import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../raft/storage/disk/layout.js'
 import { textFile } from '../raft/storage/disk/textFile.js'
 import type { Store } from '../store/createStore.js'
-import { internalsOfStore } from '../store/internals.js'
+import type { StoreInternals } from '../store/internals.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
 import { pageFamilies } from '../store/serve/metrics.js'
@@ -58,13 +58,16 @@ export const abstentionAt = (site: Site, createMachine: Abstention['createMachin
 }
 
 /** The health and the metrics that every store has. */
-export const storeFigures: Part<Pick<Store<unknown>, 'getVersion' | 'activation' | 'formerCode' | 'size' | 'hashAlarm$'>> = {
+export const storeFigures: Part<
+  Pick<Store<unknown>, 'getVersion' | 'activation' | 'formerCode' | 'size' | 'hashAlarm$'>,
+  StoreInternals
+> = {
   health: (store) => ({ version: store.getVersion(), activation: store.activation(), formerCode: store.formerCode() }),
-  families: (store) => [
+  families: (store, internals) => [
     ...sizeFamilies(store.size()),
     hashAlarmFamily(Number(present(store.hashAlarm$) !== null)),
-    clockFamily(internalsOfStore(store).clock.verdict()),
-    ...pageFamilies(internalsOfStore(store).pageCounts),
-    ...dueFamilies(internalsOfStore(store)),
+    clockFamily(internals.clock.verdict()),
+    ...pageFamilies(internals.pageCounts),
+    ...dueFamilies(internals),
   ],
 }

@@ -15,7 +15,7 @@ import { type StoreClosing, storeClosing } from './closing.js'
 import { type Commands, createCommands } from './commands.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
 import type { Dispatched, DispatchOptions } from './dispatch/dispatch.js'
-import { attachInternals, type StoreInternals } from './internals.js'
+import { type StoreInternals, withInternals } from './internals.js'
 import { transferAfterRuns } from './jobs/draining.js'
 import { createJobs, type Jobs, type StoreJobs } from './jobs/jobs.js'
 import { timeWarnings } from './lead/upkeep.js'
@@ -24,7 +24,7 @@ import { type StoreOptions, type TunedStore, tunedStore } from './options.js'
 import { type CatchUp, watchCatchUp } from './read/caughtUp.js'
 import { stateChanges, type TimedChange } from './read/changes.js'
 import { awaitReadIndex, type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
-import { type StoreQueries, storeQueries } from './read/queries.js'
+import { type LazyQueries, lazyQueries, type StoreQueries } from './read/queries.js'
 import { createStoreReader, type StoreReader } from './read/storeReader.js'
 import { createReplicatedStore, type ReplicatedStore } from './replicated.js'
 import type { ActivationApi } from './versions/activation.js'
@@ -100,26 +100,32 @@ export interface Store<S, Type extends string = string>
  */
 export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
-): Store<StateOf<Slices>, CommandTypeOf<Slices>> & WhileLeading => storeOf(options, {})
+): Store<StateOf<Slices>, CommandTypeOf<Slices>> & WhileLeading => storeOf(options, {}).store
+
+/** A store as its user gets it, and its internals for the parts of `openStore`. */
+export interface WiredStore<S> {
+  readonly store: Store<S> & WhileLeading
+  readonly internals: StoreInternals
+}
 
 /** Puts a store together. Each part is made from the parts above it, and nothing runs before `start()`. */
 export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
   wiring: StoreWiring,
   makeRaft: MakeRaft<Uint8Array, StoreResult> = createStoreRaft,
-): Store<StateOf<Slices>> & WhileLeading => {
+): WiredStore<StateOf<Slices>> => {
   const tuned = tunedStore(options)
   const replicated = createReplicatedStore(makeRaft, tuned, wiring)
   const requests = requestsOf(replicated)
   const versions = versionsOf({ tuned, replicated, requests }, wiring)
   const commands = createCommands(tuned, replicated, requests.execute)
   const parts = { tuned, replicated, requests, versions, commands }
-  // This object grows into the store. So a test that spies on `dispatch` or `read` sees the calls of jobs and queries.
-  const core = { dispatch: commands.dispatchFrom(), ...readsOf(parts) }
-  const queries = queriesOf(parts, core)
-  const jobs = jobsOf(parts, core)
+  const reads = readsOf(parts)
+  const queries = queriesOf(parts, reads)
+  const jobs = jobsOf(parts)
   const closer = storeClosing(tuned, wiring, { replicated, jobs, commands })
-  const store: Store<State> & WhileLeading = Object.assign(core, {
+  const internals = internalsOf(parts, jobs)
+  const store: Store<State> & WhileLeading = withInternals(internals, {
     id: replicated.raft.id,
     raft: raftForUsers(replicated, closer, wiring),
     hashAlarm$: replicated.checks.alarm$,
@@ -128,12 +134,17 @@ export const storeOf = <Slices extends Readonly<Record<string, AnySlice>>>(
     kill: closer.kill,
     stopped$: closer.stopped$,
     ...disposing(closer.close),
-    ...queries,
+    dispatch: commands.dispatchFrom(),
+    ...reads,
+    ...versions.api,
     ...jobs.api,
     whileLeading: whileLeadingOf(parts),
-    ...versions.api,
+    // These methods pass the store on. So a spy on its `dispatch` or `read` sees the calls of jobs and queries.
+    due: (name, options) => jobs.due(store, name, options),
+    query$: (query, ...args) => queries.engineOf(store, query).query$(query, ...args),
+    query: async (query, ...args) => queries.engineOf(store, query).query(query, ...args),
   })
-  return attachInternals(store as Store<StateOf<Slices>> & WhileLeading, internalsOf(parts, jobs))
+  return { store: store as Store<StateOf<Slices>> & WhileLeading, internals }
 }
 
 interface Parts {
@@ -183,19 +194,18 @@ const readsOf = ({ tuned, replicated, versions, commands: { outbox } }: Parts): 
   }
 }
 
-const queriesOf = ({ tuned, replicated: { raft, writes, checks }, requests }: Parts, reads: Reads): StoreQueries<State> =>
-  storeQueries({
+const queriesOf = ({ tuned, replicated: { raft, writes, checks }, requests }: Parts, reads: Reads): LazyQueries =>
+  lazyQueries({
     ...requests,
     store$: checks.served$,
     stopped$: raft.stopped$,
     clock: writes.clock,
     getState: reads.getState,
-    read: (select, options) => reads.read(select, options),
     codeMonitor: tuned.codeMonitor,
     scheduler: tuned.scheduler,
   })
 
-const jobsOf = ({ tuned, replicated, requests, versions }: Parts, core: Pick<Store<State>, 'dispatch'>): Jobs =>
+const jobsOf = ({ tuned, replicated, requests, versions }: Parts): Jobs =>
   createJobs({
     ...tuned,
     raft: replicated.raft,
@@ -207,7 +217,6 @@ const jobsOf = ({ tuned, replicated, requests, versions }: Parts, core: Pick<Sto
     isStopped$: replicated.checks.isStopped$,
     settled$: versions.settled$,
     execute: requests.execute,
-    dispatch: (command) => core.dispatch(command),
   })
 
 /** The work begins after a read, which also waits for a snapshot that is being read, and for an activation. */

@@ -11,7 +11,7 @@ import type { CodeMonitor } from './codeMonitor.js'
 import type { Command } from './define/slice.js'
 import type { Dispatched, DispatchOptions } from './dispatch/dispatch.js'
 
-/** The internals of a store that `serveStore` needs. */
+/** The internals of a store that `serveStore` and the parts of `openStore` need. */
 export interface StoreInternals extends CommandCode {
   /** The application version of this server's code. */
   readonly version: number
@@ -54,10 +54,11 @@ export interface PageCounts {
  */
 const internalsKey: unique symbol = Symbol.for('rxraft.store')
 
-export const attachInternals = <S extends object>(store: S, own: StoreInternals): S =>
-  Object.defineProperty(store, internalsKey, { value: own })
+/** Makes a store of these members. Its internals are not enumerable, so neither a copy nor the console has them. */
+export const withInternals = <S extends object>(internals: StoreInternals, members: S): S =>
+  Object.defineProperty({ ...members }, internalsKey, { value: internals })
 
-/** The internals of a store that `createStore` made. Throws `InvalidOption`. */
+/** The internals behind a user's store, for `serveStore` and the checks of `simulateStore`. Throws `InvalidOption`. */
 export const internalsOfStore = (store: unknown): StoreInternals => {
   const found = (store as { readonly [internalsKey]?: StoreInternals } | null | undefined)?.[internalsKey]
   if (found === undefined) throw new InvalidOption('store', 'must be made by `createStore`, or by `await openStore`')

@@ -167,7 +167,11 @@ it('a leader whose disk is full hands over, and goes on when there is room', asy
 
 it('the metrics of a store show a hash alarm', async () => {
   const hashAlarm$ = new BehaviorSubject<object | null>(null)
-  const alarmed: typeof storeOf<{ counter: typeof counter }> = (...given) => Object.assign(storeOf(...given), { hashAlarm$ })
+  const alarmed: typeof storeOf<{ counter: typeof counter }> = (...given) => {
+    const wired = storeOf(...given)
+    Object.assign(wired.store, { hashAlarm$ })
+    return wired
+  }
   const store = await openStoreOn(
     { storeOf: alarmed },
     { id: 'n1', peers: 'local', data: join(root, 'n1'), log: null, slices: { counter } },

@@ -5,7 +5,7 @@ import { describeStage, isInProgress } from '../../../src/store/versions/rollout
 import { present } from '../../base/rx/present.js'
 import type { Store } from '../../store/createStore.js'
 import { DispatchError } from '../../store/dispatch/dispatch.js'
-import { internalsOfStore } from '../../store/internals.js'
+import type { StoreInternals } from '../../store/internals.js'
 import { InvalidCommand } from '../../../src/store/reduce/rootReducer.js'
 import type { AnyReducer } from '../../../src/store/reduce/reducer.js'
 import { fromJson, toJson } from '../../../src/store/values/json.js'
@@ -20,8 +20,7 @@ import { showState } from './showState.js'
 type AnyStore = Pick<Store<unknown>, 'id' | 'activate' | 'getVersion' | 'size' | 'hashAlarm$'>
 
 /** The requests that a replica of `openStore` answers. */
-export const storeAnswers = (replica: Administered, store: AnyStore): Answers => {
-  const internals = internalsOfStore(store)
+export const storeAnswers = (replica: Administered, store: AnyStore, internals: StoreInternals): Answers => {
   const { replica$, isStopped$ } = internals
   const outvoted = (): Ending | null =>
     isStopped$.value ? elsewhere('Unavailable', `The state of ${store.id} differs from that of the majority: see \`rxraft status\`.`) : null
@@ -33,15 +32,22 @@ export const storeAnswers = (replica: Administered, store: AnyStore): Answers =>
       unknownType(internals, request.prefix, (type) => type.startsWith(request.prefix)) ??
       (await unfit()) ??
       follow({ replica$, unfit, scheduler: replica.scheduler }, request, caller),
-    Activate: async (request, caller) => (await unfit()) ?? activate(store, request, caller),
+    Activate: async (request, caller) => (await unfit()) ?? activate(store, internals, request, caller),
     Dispatch: async (request, caller) =>
-      unknownType(internals, request.type, (type) => type === request.type) ?? (await unfit()) ?? dispatch(store, request, caller),
+      unknownType(internals, request.type, (type) => type === request.type) ??
+      (await unfit()) ??
+      dispatch(store, internals, request, caller),
   }
 }
 
 /** Each stage is a piece of output. If the caller leaves, the activation goes on. */
-const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { signal, write, log }: Caller): Promise<Ending> => {
-  const reporting$ = internalsOfStore(store).replica$.pipe(
+const activate = async (
+  store: AnyStore,
+  { replica$ }: StoreInternals,
+  { version }: RequestOf<'Activate'>,
+  { signal, write, log }: Caller,
+): Promise<Ending> => {
+  const reporting$ = replica$.pipe(
     mergeMap(({ rollout: { stage }, version: active }) => (isInProgress(stage) ? [describeStage(stage, active)] : [])),
     distinctUntilChanged(),
     concatMap((sentence) => write(sentence)),
@@ -58,8 +64,12 @@ const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { s
   }
 }
 
-const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dispatch'>, { signal, log }: Caller): Promise<Ending> => {
-  const { rootReducer, maxCommandBytes, replica$, dispatchFrom } = internalsOfStore(store)
+const dispatch = async (
+  store: AnyStore,
+  { rootReducer, maxCommandBytes, replica$, dispatchFrom, isClosing$ }: StoreInternals,
+  { type, payload, user }: RequestOf<'Dispatch'>,
+  { signal, log }: Caller,
+): Promise<Ending> => {
   // In a former format each replica hashes the batch itself, and an older release would leave the origin out.
   const origin = supports(replica$.value, 'changes') ? 'operator' : undefined
   // The objects of a long text could fill the heap.
@@ -82,7 +92,7 @@ const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dis
     if (error instanceof InvalidCommand) return refused(error.name, error.message)
     if (!(error instanceof DispatchError)) throw error
     if (error.reason._tag === 'Overloaded' && error.reason.limit === 'maxCommandBytes') return tooLarge(payload ?? '', maxCommandBytes)
-    if (error.reason._tag === 'Stopped' && internalsOfStore(store).isClosing$.value) return elsewhere('Stopped', error.message)
+    if (error.reason._tag === 'Stopped' && isClosing$.value) return elsewhere('Stopped', error.message)
     return error.mayBeApplied ? unknown(error.message) : refused(error.reason._tag, error.message)
   }
 }

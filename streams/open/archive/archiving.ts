@@ -17,7 +17,7 @@ import { initialWriterState, unarchivedOf, unsavedSince } from '../../../src/sto
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import type { Events } from '../../raft/autopilot/events.js'
 import type { Store } from '../../store/createStore.js'
-import { internalsOfStore } from '../../store/internals.js'
+import type { StoreInternals } from '../../store/internals.js'
 import type { Part } from '../part.js'
 import { archiveFamilies, type ArchiveHealth, archiveHealthOf, failureOf } from './health.js'
 import { type HistoryOptions, writeHistories, type Writing } from './writeHistories.js'
@@ -37,30 +37,30 @@ export interface Backlog {
   readonly restore: (replica: ReplicaState, unarchived: Unarchived) => void
 }
 
-export interface Archiving extends Required<Pick<Part<ArchivedStore>, 'attach' | 'families'>> {
+export interface Archiving extends Required<Pick<Part<ArchivedStore, StoreInternals>, 'attach' | 'families'>> {
   readonly backlog: Backlog
   /** Completes after the last upload. That comes when the server has closed, so it delays no hand-over. */
   readonly lastUpload$: Observable<never>
-  readonly health: (store: ArchivedStore) => { readonly archive: ArchiveHealth }
+  readonly health: (store: ArchivedStore, internals: StoreInternals) => { readonly archive: ArchiveHealth }
 }
 
 /** Saves a store continuously. */
 export const archiving = (options: ArchivingOptions): Archiving => {
   const state$ = new BehaviorSubject<Writing>({ branch: trunk, writer: initialWriterState(options) })
   const restored = new WeakMap<ReplicaState, Unarchived>()
-  const attach = (store: ArchivedStore): void => {
-    const { scheduler } = internalsOfStore(store)
-    const deadline$ = store.raft.stopped$.pipe(switchMap(({ _tag }) => (_tag === 'Closed' ? timer(options.drainMs, scheduler) : of(0))))
-    logFailures(store.id, state$, options.notice)
+  const attach = ({ id, raft, stopped$ }: ArchivedStore, internals: StoreInternals): void => {
+    const { scheduler } = internals
+    const deadline$ = raft.stopped$.pipe(switchMap(({ _tag }) => (_tag === 'Closed' ? timer(options.drainMs, scheduler) : of(0))))
+    logFailures(id, state$, options.notice)
     // The store stops before the last upload only if it is killed.
-    writeHistories(store, { ...options, unarchivedIn: (replica) => restored.get(replica) })
-      .pipe(takeUntil(merge(deadline$, store.stopped$)))
+    writeHistories({ ...internals, id, raft }, { ...options, unarchivedIn: (replica) => restored.get(replica) })
+      .pipe(takeUntil(merge(deadline$, stopped$)))
       .subscribe(state$)
   }
-  const healthOf = (store: ArchivedStore): ArchiveHealth => {
+  const healthOf = ({ scheduler }: StoreInternals): ArchiveHealth => {
     const { branch, writer } = state$.value
     const history = options.history()?.concat(branch.suffix)
-    return { ...(history !== undefined && { history }), ...archiveHealthOf(writer, internalsOfStore(store).scheduler.now()) }
+    return { ...(history !== undefined && { history }), ...archiveHealthOf(writer, scheduler.now()) }
   }
   return {
     attach,
@@ -69,8 +69,8 @@ export const archiving = (options: ArchivingOptions): Archiving => {
       restore: (replica, unarchived) => void restored.set(replica, unarchived),
     },
     lastUpload$: state$.pipe(ignoreElements()),
-    health: (store) => ({ archive: healthOf(store) }),
-    families: (store) => archiveFamilies(healthOf(store)),
+    health: (_, internals) => ({ archive: healthOf(internals) }),
+    families: (_, internals) => archiveFamilies(healthOf(internals)),
   }
 }
 

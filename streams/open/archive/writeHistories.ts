@@ -36,14 +36,14 @@ import { isUsable } from '../../../src/store/lead/clockVerdict.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { present } from '../../base/rx/present.js'
 import type { Store } from '../../store/createStore.js'
-import { internalsOfStore } from '../../store/internals.js'
+import type { StoreInternals } from '../../store/internals.js'
 import { type BranchContext, type Departure, followBranches, parseAs } from './branches.js'
 import { listBases, type TaskContext } from './tasks.js'
 import { writeArchive } from './writeArchive.js'
 
 /* Connects a store to the writer of its present history, and begins another writer when the history changes. */
 
-type ArchivedStore = Pick<Store<unknown>, 'id' | 'raft'>
+type ArchivedStore = Pick<Store<unknown>, 'id' | 'raft'> & Pick<StoreInternals, 'replica$' | 'isStopped$' | 'clock' | 'scheduler'>
 
 export interface HistoryOptions
   extends WriterSettings, Pick<TaskContext, 'sink' | 'cluster' | 'agesFile'>, Omit<BranchContext, 'scheduler'> {
@@ -60,8 +60,7 @@ export interface Writing {
 
 /** Emits each state of each writer. It completes when the last writer does. */
 export const writeHistories = (store: ArchivedStore, options: HistoryOptions): Observable<Writing> => {
-  const { raft } = store
-  const { scheduler } = internalsOfStore(store)
+  const { raft, scheduler } = store
   const fork$ = new Subject<Departure>()
   const write = (branch: Branch): Observable<WriterState> => {
     const context = { ...options, ...taskContextOf(store, options, branch.suffix) }
@@ -92,7 +91,7 @@ export const writeHistories = (store: ArchivedStore, options: HistoryOptions): O
 
 /** An operator's bootstrap gives a cluster its plain name as its id. So the leader that begins the store branches. */
 const bootstrapOf = (store: ArchivedStore, { cluster, history }: HistoryOptions): Observable<Departure> =>
-  internalsOfStore(store).replica$.pipe(
+  store.replica$.pipe(
     filter(({ version }) => version > 0),
     take(1),
     filter(({ changes: [beginning] }) => {
@@ -144,13 +143,12 @@ const isBeyondCluster = (store: ArchivedStore, index: number): Observable<boolea
   return store.raft.readIndex().pipe(
     map((event) => event._tag === 'Read' && event.value < index),
     first((isBeyond) => isBeyond, false),
-    timeout({ first: readIndexLimitMs, with: () => of(false), scheduler: internalsOfStore(store).scheduler }),
+    timeout({ first: readIndexLimitMs, with: () => of(false), scheduler: store.scheduler }),
   )
 }
 
 const eventsOf = (store: ArchivedStore, { unarchivedIn }: HistoryOptions): Observable<WriterEvent> => {
-  const { raft } = store
-  const { replica$, scheduler } = internalsOfStore(store)
+  const { raft, replica$, scheduler } = store
   const track = (before: Progress | null, replica: ReplicaState): Progress => {
     const { log } = present(raft.state$)!
     const progress = trackProgress(before?.checkpoint ?? null, replica, log, scheduler.now())
@@ -170,8 +168,7 @@ const eventsOf = (store: ArchivedStore, { unarchivedIn }: HistoryOptions): Obser
 
 const taskContextOf = (store: ArchivedStore, options: HistoryOptions, suffix: string): TaskContext => {
   const { sink, cluster, agesFile, history, notice, gossip } = options
-  const { id, raft } = store
-  const { replica$, isStopped$, clock, scheduler } = internalsOfStore(store)
+  const { id, raft, replica$, isStopped$, clock, scheduler } = store
   const isSound = ({ mismatch, hashCheck }: ReplicaState): boolean =>
     mismatch === null && !isOutvoted(hashCheck, { id, incarnation: present(raft.state$)?.incarnation ?? null })
   return {

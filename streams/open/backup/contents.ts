@@ -15,7 +15,7 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { Snapshot } from '../../raft/storage/storage.js'
 import type { Store } from '../../store/createStore.js'
 import { linearizableReads } from '../../store/read/linearizableReads.js'
-import { internalsOfStore } from '../../store/internals.js'
+import type { StoreInternals } from '../../store/internals.js'
 import { emptyClients, type ReplicaState } from '../../../src/store/log/replica.js'
 import { noReceipts } from '../../../src/store/log/receipts.js'
 import { noSweeps } from '../../../src/store/log/sweeps.js'
@@ -25,8 +25,11 @@ import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 
 /** The present state of a store. */
-export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
-  const { replica$, scheduler } = internalsOfStore(store)
+export const storeContents = async (
+  store: Pick<Store<unknown>, 'read' | 'raft'>,
+  { replica$, scheduler }: StoreInternals,
+  options: WaitOptions,
+): Promise<Contents> => {
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
   const snapshot = await firstValueFrom(snapshotOf(trimForBackup(replica), scheduler, definitionsIn(replica.state)))
   return contentsOf(log, snapshot, snapshot.index)

@@ -5,7 +5,7 @@ import type { MetricFamily } from '../../raft/server/metricFamilies.js'
 import { culprits, stall$ } from '../../recorder/eventLoop.js'
 import type { CodeMonitor } from '../../store/codeMonitor.js'
 import type { Store } from '../../store/createStore.js'
-import { internalsOfStore } from '../../store/internals.js'
+import type { StoreInternals } from '../../store/internals.js'
 import { jobKind, logSuspects, watchJob } from './jobs.js'
 import { type Kind, type MeterContext, Meters } from './meters.js'
 import { countCommands, reducerKind, watchReducers } from './reducers.js'
@@ -20,7 +20,7 @@ interface MonitorOptions {
 
 export interface Monitor extends CodeMonitor {
   /** Follows the store that was made with this monitor. Call it before that store starts. */
-  readonly attach: (store: Pick<Store<unknown>, 'raft' | 'stopped$'>) => void
+  readonly attach: (store: Pick<Store<unknown>, 'raft' | 'stopped$'>, internals: StoreInternals) => void
   /** The logged lines about reducers that have thrown or were skipped. They quote no data. */
   readonly failure$: Observable<string>
   readonly families: () => ReadonlyArray<MetricFamily>
@@ -55,8 +55,8 @@ export const createMonitor = ({ scheduler, warn, inform }: MonitorOptions): Moni
     watchView: () => queries.of('(view)'),
     watchJob: (name, isFailure) => watchJob(jobs.of(name), context, isFailure),
     countRefusal: refusals.count,
-    attach: (store) => {
-      countCommands(reducers, store.raft, internalsOfStore(store))
+    attach: (store, internals) => {
+      countCommands(reducers, store.raft, internals)
       if (isRealTime(scheduler)) stall$.pipe(takeUntil(store.stopped$)).subscribe((stall) => logSuspects(jobs, stall, inform))
     },
     families: () => [...[reducers, queries, jobs].flatMap((meters) => meters.families()), refusals.family()],

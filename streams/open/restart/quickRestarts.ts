@@ -23,7 +23,7 @@ import type { ServerStates } from '../../raft/server/milestones.js'
 import { countSubscribers } from '../../raft/server/warnings.js'
 import type { OpenStorage, Snapshot, SnapshotStorage, Storage } from '../../raft/storage/storage.js'
 import type { Store } from '../../store/createStore.js'
-import { internalsOfStore } from '../../store/internals.js'
+import type { StoreInternals } from '../../store/internals.js'
 import type { createStoreMachine, StoreMachine } from '../../store/log/machine.js'
 import type { Backlog } from '../archive/archiving.js'
 import { type IndexedSnapshots, indexedSnapshots, type IndexedSnapshotsOptions } from './indexedSnapshots.js'
@@ -31,7 +31,7 @@ import type { RestartFile } from './restartFile.js'
 import { RestartSnapshots } from './restartSnapshots.js'
 import { restoringMachine } from './restoringMachine.js'
 
-type RestartedStore = Pick<Store<unknown>, 'raft' | 'hashAlarm$'>
+type RestartedStore = Pick<Store<unknown>, 'raft' | 'hashAlarm$'> & Pick<StoreInternals, 'replica$' | 'isRestoring' | 'hasCaughtUp$'>
 
 export interface QuickRestartsOptions extends IndexedSnapshotsOptions {
   readonly state$: ServerStates
@@ -107,7 +107,8 @@ export class QuickRestarts {
     this.closedAt ??= this.options.scheduler.now()
   }
 
-  readonly attach = (store: RestartedStore): void => this.store$.next(store)
+  readonly attach = ({ raft, hashAlarm$ }: Pick<Store<unknown>, 'raft' | 'hashAlarm$'>, internals: StoreInternals): void =>
+    this.store$.next({ ...internals, raft, hashAlarm$ })
 
   /** Emits when the server has left its cluster, and only its storage is still open. */
   private readonly closing$ = new ReplaySubject<void>(1)
@@ -143,7 +144,7 @@ export class QuickRestarts {
     const { backlog = { unarchived: () => [] } } = options
     const isSet = (options.snapshots?.everyEntries ?? options.snapshots?.everyBytes) !== undefined
     return defer(() => {
-      const { replica$, isRestoring, hasCaughtUp$ } = internalsOfStore(store)
+      const { replica$, isRestoring, hasCaughtUp$ } = store
       const server = options.state$.value!
       const replica = replica$.value
       // A replay may heal a state that differs from the other replicas, and a snapshot would keep it.

@@ -80,7 +80,6 @@ interface JobsContext {
   readonly state$: ServerStates
   readonly execute: Execute
   readonly clock: ClockCheck
-  readonly dispatch: DueContext['dispatch']
   readonly rootReducer: RootReducer
   readonly store$: BehaviorSubject<ReplicaState>
   readonly isStopped$: BehaviorSubject<boolean>
@@ -96,7 +95,13 @@ interface JobsContext {
 }
 
 export interface Jobs {
-  readonly api: StoreJobs<State>
+  readonly api: Omit<StoreJobs<State>, 'due'>
+  /** The method `due` of this store, through whose `dispatch` the job sends its commands. */
+  readonly due: <Row, Indexes>(
+    store: Pick<DueContext, 'dispatch'>,
+    name: string,
+    options: DueOptions<State, Row, Indexes>,
+  ) => Observable<DueEvent>
   /** Stops all jobs for good. */
   readonly resign: () => void
   /** One for each `due` that is subscribed. */
@@ -121,7 +126,7 @@ export const createJobs = (context: JobsContext): Jobs => {
       singletons.run(name, (holding) => work(holding, (event) => subscriber.next(event)), version$.pipe(take(1))).subscribe(subscriber),
     )
 
-  const jobs: StoreJobs<State> = {
+  const api: Jobs['api'] = {
     singleton: (name, work, options = {}) => {
       checkJobName(name)
       fn('work', work)
@@ -147,30 +152,31 @@ export const createJobs = (context: JobsContext): Jobs => {
         return new ScheduleRunner(name, tuned, work, { holding, propose, scheduler, runs, clock, mark, onCutOff }).event$
       })
     },
-    due: (name, options) => {
-      checkJobName(name)
-      const tuned = tunedDue(options as unknown as AnyDueOptions, context.rootReducer, context.maxPending)
-      const version$ = versionsFor(options, context)
-      return defer(() => {
-        const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
-        const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name, Boolean))
-        dueReports.add(report)
-        return runSingleton<DueEvent>(name, version$, (holding, emit) => {
-          const onCutOff = (event: DueEvent): void => {
-            report.add(event)
-            emit(event)
-          }
-          const log = runLog(name, holding.term, propose, store$)
-          const mark = markers.inTerm(holding.term, log)
-          return dueRuns(name, tuned, { ...context, ...holding, runs, log, mark, onCutOff, onOddTime: report.oddTime }).pipe(
-            tap((event) => report.add(event)),
-          )
-        }).pipe(finalize(() => dueReports.delete(report)))
-      })
-    },
     claimTick: createClaimTick(context, propose),
   }
-  return { api: jobs, dueReports, resign: () => singletons.resign() }
+  const due: Jobs['due'] = (store, name, options) => {
+    checkJobName(name)
+    const tuned = tunedDue(options as unknown as AnyDueOptions, context.rootReducer, context.maxPending)
+    const version$ = versionsFor(options, context)
+    const dispatch: DueContext['dispatch'] = (command) => store.dispatch(command)
+    return defer(() => {
+      const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
+      const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name, Boolean))
+      dueReports.add(report)
+      return runSingleton<DueEvent>(name, version$, (holding, emit) => {
+        const onCutOff = (event: DueEvent): void => {
+          report.add(event)
+          emit(event)
+        }
+        const log = runLog(name, holding.term, propose, store$)
+        const mark = markers.inTerm(holding.term, log)
+        return dueRuns(name, tuned, { ...context, ...holding, dispatch, log, mark, onCutOff, onOddTime: report.oddTime }).pipe(
+          tap((event) => report.add(event)),
+        )
+      }).pipe(finalize(() => dueReports.delete(report)))
+    })
+  }
+  return { api, due, dueReports, resign: () => singletons.resign() }
 }
 
 /** Says what the error of a singleton leads to. The process may end before a log is written. */

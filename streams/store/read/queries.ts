@@ -60,14 +60,17 @@ export const queryEngine: unique symbol = Symbol.for('rxraft.query')
 
 type QueryWithEngine = AnyQuery & { readonly [queryEngine]: (store: QueriedStore) => StoreQueries<State> }
 
-export const storeQueries = (store: QueriedStore): StoreQueries<State> => {
-  let queries: StoreQueries<State> | undefined
-  const engineOf = (query: AnyQuery): StoreQueries<State> => {
-    checkQuery('query', query)
-    return (queries ??= (query as QueryWithEngine)[queryEngine](store))
-  }
+export interface LazyQueries {
+  /** The methods that answer queries with this store's `read`. The first query makes them. Throws `InvalidOption`. */
+  readonly engineOf: (store: Pick<QueriedStore, 'read'>, query: AnyQuery) => StoreQueries<State>
+}
+
+export const lazyQueries = (parts: Omit<QueriedStore, 'read'>): LazyQueries => {
+  let engine: StoreQueries<State> | undefined
   return {
-    query$: (query, ...args) => engineOf(query).query$(query, ...args),
-    query: async (query, ...args) => engineOf(query).query(query, ...args),
+    engineOf: (store, query) => {
+      checkQuery('query', query)
+      return (engine ??= (query as QueryWithEngine)[queryEngine]({ ...parts, read: (select, options) => store.read(select, options) }))
+    },
   }
 }

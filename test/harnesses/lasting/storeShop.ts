@@ -13,6 +13,7 @@ import { slice } from '../../../streams/store/define/slice.js'
 import type { createStoreMachine } from '../../../streams/store/log/machine.js'
 import type { AnySlices } from '../../../streams/testing/app/application.js'
 import { heldUp } from '../../../streams/testing/app/cluster/replica.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { type OpenShop, rightPrice } from './application.js'
 
 interface Desk {
@@ -62,7 +63,7 @@ export const openStoreShop: OpenShop = async ({ platform, options, release, isAp
   return {
     replica: store,
     raft: store.raft,
-    answers: (replica) => storeAnswers(replica, store),
+    answers: (replica) => storeAnswers(replica, store, internalsOfStore(store)),
     sell: async (order) => (await store.dispatch((lacksSlice ? side : main).sold(order)).outcome()).answer,
     soldTickets: () => desks().flatMap(({ tickets }) => tickets),
     memory: {

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { createMonitor, type Monitor } from '../../../streams/open/monitor/monitor.js'
 import { prometheusText } from '../../../streams/raft/server/prometheusText.js'
 import { decline, slice, table } from '../../../streams/store.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { ids, storeCluster } from '../../store/cluster.js'
 
 /** The sum of a series, such as `jobs_total{name="mail",outcome="ok"}`, in the metrics of any number of replicas. */
@@ -50,7 +51,7 @@ export const monitoredCluster = (seed = 1) => {
   const start = (id: string): void => {
     const codeMonitor = createMonitor({ scheduler, warn, inform: warn })
     const store = cluster.make(id, { codeMonitor })
-    codeMonitor.attach(store)
+    codeMonitor.attach(store, internalsOfStore(store))
     monitors.push(codeMonitor)
     store.start()
   }

@@ -6,7 +6,6 @@ import { SimulatedDirectory } from '../../../streams/raft/storage/simulated/simu
 import { type DiskCall, type Fate, SimulatedFiles, simulatedPath } from '../../../streams/raft/storage/simulated/simulatedFiles.js'
 import { slice, type Table, table } from '../../../streams/store.js'
 import { storeOf } from '../../../streams/store/createStore.js'
-import { internalsOfStore } from '../../../streams/store/internals.js'
 
 export interface Note {
   owner: string
@@ -73,7 +72,7 @@ export class Machine {
   }
 
   /** Opens a replica. `replayed` gets each command that it applies. */
-  async open(options: object = {}, onCreated?: (store: ReturnType<typeof storeOf<{ notes: typeof notes }>>) => void) {
+  async open(options: object = {}, onCreated?: (store: ReturnType<typeof storeOf<{ notes: typeof notes }>>['store']) => void) {
     const { scheduler } = this
     const { fileSystem: files } = new SimulatedFiles(this.directory, true, (call) => {
       const fate = this.fateOf(call)
@@ -87,8 +86,8 @@ export class Machine {
     const replayed: unknown[] = []
     const watchedStore: typeof storeOf<{ notes: typeof notes }> = (given, wiring) => {
       const made = storeOf(given, wiring)
-      internalsOfStore(made).replica$.subscribe(({ changes }) => replayed.push(...changes.flatMap(({ command }) => command ?? [])))
-      scheduler.schedule(() => onCreated?.(made))
+      made.internals.replica$.subscribe(({ changes }) => replayed.push(...changes.flatMap(({ command }) => command ?? [])))
+      scheduler.schedule(() => onCreated?.(made.store))
       return made
     }
     const log = ({ level, message }: { level: string; message: string }) =>

@@ -3,6 +3,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { present } from '../../../streams/base/rx/present.js'
 import { archiving, type ArchivingOptions } from '../../../streams/open/archive/archiving.js'
 import { createGossip } from '../../../streams/open/gossip.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { memoryFile } from '../../open/archive/memoryFile.js'
 import type { counter, storeCluster } from '../cluster.js'
 
@@ -18,9 +19,9 @@ export const linkedStores = (cluster: Cluster, files = new Map<string, string>()
     /** Returns a function for the health of that archive. */
     const attachArchive = (options: ArchivingOptions) => {
       const archive = archiving(options)
-      archive.attach(store)
+      archive.attach(store, internalsOfStore(store))
       archive.lastUpload$.subscribe(lastUpload$)
-      return () => archive.health(store).archive
+      return () => archive.health(store, internalsOfStore(store)).archive
     }
     return { store, links, attachArchive }
   }

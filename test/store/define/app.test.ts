@@ -4,6 +4,7 @@ import { backupStream } from '../../../streams/open/backup/format.js'
 import { tryMigration } from '../../../streams/open/backup/migrate.js'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { type AppCommand, type AppStore, createStore, mapRows, migration, type Table, tableFrom } from '../../../streams/store.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { former, formerTill, present } from '../../testing/app/till.js'
 
 it('a migration is tried on a backup', async () => {
@@ -19,7 +20,10 @@ it('a migration is tried on a backup', async () => {
   // @ts-expect-error -- the application has no such command
   expect(() => store.dispatch({ type: 'till/emptied' })).toThrow('no slice')
   const backup = Buffer.concat(
-    await backupStream(async (how) => ({ ...(await storeContents(store, how)), cluster: 'shop' }), undefined).toArray(),
+    await backupStream(
+      async (how) => ({ ...(await storeContents(store, internalsOfStore(store), how)), cluster: 'shop' }),
+      undefined,
+    ).toArray(),
   )
   store.kill()
 

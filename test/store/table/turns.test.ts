@@ -112,7 +112,7 @@ describe('with a large table', () => {
 
   it('so does a restart from that snapshot', () => expectTimeSlices(restart))
 
-  it('so does a backup', () => expectTimeSlices(() => storeContents(store, {})))
+  it('so does a backup', () => expectTimeSlices(() => storeContents(store, internalsOfStore(store), {})))
 
   it('so does a reader of changes', () => expectTimeSlices(() => store.changes().subscribe()))
 

@@ -4,6 +4,7 @@ import { dayMs } from '../../../src/store/archive/writerState.js'
 import { archiving, type ArchivingOptions } from '../../../streams/open/archive/archiving.js'
 import { openArchive } from '../../../streams/open/archive/openArchive.js'
 import type { ArchiveSink } from '../../../streams/open/archive/sink.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { memoryFile } from '../../open/archive/memoryFile.js'
 import { virtualSink } from '../../open/archive/virtualSink.js'
 import { counter, ids } from '../cluster.js'
@@ -27,7 +28,7 @@ const waitingWithArchive = (writers: ReadonlyArray<string>) => {
   }
   const { deploy, leader, run, lostMessages } = withSecondService({
     beforeStart: (store) => {
-      if (writers.includes(store.id)) archiving(attachment).attach(store)
+      if (writers.includes(store.id)) archiving(attachment).attach(store, internalsOfStore(store))
     },
   })
   const addOne = (): void => {

@@ -63,7 +63,7 @@ export const withSecondService = ({ seed = 1, clusterVersion = newestVersion, be
     const abstention = createAbstention({ id, mayVote: id !== 'n4', state$, warn, scheduler })
     const options = { id, slices, storage: readingSlowly(disks.get(id)!, scheduler), scheduler, random, onTrouble: warn }
     const wiring = { ...abstention, protocols: [abstention.protocol], shared: { state$ } }
-    const store: Counting = storeOf({ ...options, ...tuning, ...code, network }, wiring)
+    const store: Counting = storeOf({ ...options, ...tuning, ...code, network }, wiring).store
     abstention.attach(store)
     stores.set(id, store)
     beforeStart?.(store)

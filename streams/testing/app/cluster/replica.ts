@@ -80,9 +80,9 @@ export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
     return raft
   }
   const watchedStore: typeof storeOf<AnySlices> = (options, wiring) => {
-    const store = storeOf({ ...options, scheduler: process.scheduler }, wiring, makeRaft)
-    watch(store)
-    return store
+    const wired = storeOf({ ...options, scheduler: process.scheduler }, wiring, makeRaft)
+    watch(wired.store)
+    return wired
   }
   const log: ReplicaOptions['log'] = ({ _tag, level, message }) => {
     // An application has more keys than the options of its store, such as its users. `checkApp` has checked those.

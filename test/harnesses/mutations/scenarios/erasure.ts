@@ -11,6 +11,7 @@ import { SimulatedDirectory } from '../../../../streams/raft/storage/simulated/s
 import { SimulatedFiles, simulatedPath } from '../../../../streams/raft/storage/simulated/simulatedFiles.js'
 import { answer, decline, slice, table } from '../../../../streams/store.js'
 import { atOnce } from '../../../../streams/testing/simulate/decay.js'
+import { internalsOfStore } from '../../../../streams/store/internals.js'
 import { virtualSink } from '../../../open/archive/virtualSink.js'
 import { ids, storeCluster } from '../../../store/cluster.js'
 import { machinesOf } from '../../../store/machines.js'
@@ -83,7 +84,7 @@ export const erasure: Scenario = {
         const scheduler = schedulerAt(id)
         const storage = diskStorage(simulatedPath, { fileSystem, scheduler, growBytes: 4_096 })
         const store = cluster.make(id, { storage, scheduler })
-        archiving({ ...context, ...archiveOptions, notice: context.warn }).attach(store)
+        archiving({ ...context, ...archiveOptions, notice: context.warn }).attach(store, internalsOfStore(store))
         store.start()
       }
     }
