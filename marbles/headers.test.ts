@@ -23,6 +23,7 @@ it.each(drawn)('the diagram in the header of $operator is also a test', ({ opera
 it('every operator has its diagram', () => {
   expect(drawn.map(({ operator }) => operator)).toEqual([
     'ofTag',
+    'router',
     'run',
     'applied',
     'electionTimer',

@@ -3,12 +3,12 @@ import { buildSync } from 'esbuild'
 
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set 5 % above its bundle. */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 75_100 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 72_100 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 24_000 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 30_100 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 37_000 },
   { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 34_500 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 162_200 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 153_800 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */

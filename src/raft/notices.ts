@@ -1,4 +1,3 @@
-import * as t from 'io-ts'
 import { decodeUtf8, encodeUtf8 } from '../platform.js'
 import type { Answer } from './askMessages.js'
 import { messageSeq, type NodeId } from './ids.js'
@@ -13,23 +12,34 @@ import type { Server } from './state/server.js'
  * length that no former release reads (docs/inside/formats.md).
  */
 
-/** The fields of each notice that travels as JSON. A new notice is a line here. */
+/* Every server reads notices. The codecs of io-ts would add 3 kB to a page that has no other use for them. */
+type Is<T> = (value: unknown) => value is T
+
+const number: Is<number> = (value) => typeof value === 'number'
+const boolean: Is<boolean> = (value) => typeof value === 'boolean'
+const or =
+  <T, Other extends null | undefined>(is: Is<T>, other: Other): Is<T | Other> =>
+  (value): value is T | Other =>
+    value === other || is(value)
+
+/** The fields of each notice that travels as JSON. A new notice is a line here, and must fit into 1,024 bytes. */
 const taggedNotices = {
   /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
-  Conditions: { rank: t.number, stores: t.boolean },
+  Conditions: { rank: number, stores: boolean },
   /**
    * The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. `erases` is true if
    * the leader's own codec would erase fields. Only a voter of 0.7.0 reads it.
    */
-  LossWanted: { index: t.number, erases: t.union([t.boolean, t.undefined]) },
+  LossWanted: { index: number, erases: or(boolean, undefined) },
   /** The voter's answer. Null: it has not applied that index yet. */
-  Loss: { loss: t.union([t.number, t.null]) },
+  Loss: { loss: or(number, null) },
   /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
-  Pause: { ms: t.number },
+  Pause: { ms: number },
 }
 
 type Fields = typeof taggedNotices
-type TaggedNotice = { [Tag in keyof Fields]: Readonly<{ _tag: Tag } & t.TypeOf<t.TypeC<Fields[Tag]>>> }[keyof Fields]
+type ValuesOf<Checks> = { [Name in keyof Checks]: Checks[Name] extends Is<infer T> ? T : never }
+type TaggedNotice = { [Tag in keyof Fields]: Readonly<{ _tag: Tag } & ValuesOf<Fields[Tag]>> }[keyof Fields]
 
 export type Notice =
   | TaggedNotice
@@ -117,8 +127,8 @@ export const decodeNotice = (data: Uint8Array): Notice | null => {
 const decodeTagged = (data: Uint8Array): Notice | null => {
   try {
     const json = JSON.parse(decodeUtf8(data)) as Record<string, unknown>
-    const [_tag, fields] = Object.entries<t.Props>(taggedNotices).find(([tag]) => tag === json['_tag']) ?? []
-    if (fields === undefined || !Object.entries(fields).every(([name, type]) => type.is(json[name]))) return null
+    const [_tag, fields] = Object.entries<Record<string, Is<unknown>>>(taggedNotices).find(([tag]) => tag === json['_tag']) ?? []
+    if (fields === undefined || !Object.entries(fields).every(([name, is]) => is(json[name]))) return null
     return { _tag, ...Object.fromEntries(Object.keys(fields).map((name) => [name, json[name]])) } as Notice
   } catch {
     return null

@@ -23,5 +23,7 @@ export interface PureProtocol<State, Event extends { readonly _tag: string }, Ef
   /** The events that are messages of other servers. */
   readonly owns: ReadonlyArray<Event['_tag'] & BesideTag>
   readonly initial: State
+  /** It gets each new state of Raft, and returns the event for which the protocol takes a step, if any. */
+  readonly eventAt?: (state: State, server: Server) => Event | null
   readonly step: (state: State, event: Event, moment: Moment) => Transition<State, Tell | Effect>
 }

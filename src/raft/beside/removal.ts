@@ -51,11 +51,12 @@ const stepRemoval = (removal: Removal, event: RemovalEvent, { server }: Moment):
 export const removalProtocol: PureProtocol<Removal, RemovalEvent, ReportRemoval> = {
   owns: ['Removed'],
   initial: { settled: null, reported: null },
+  eventAt: (removal, server) => (hasSettledAnew(removal, server) ? { _tag: 'Moved' } : null),
   step: stepRemoval,
 }
 
 /** False while `Moved` changes nothing. */
-export const hasSettledAnew = ({ settled }: Removal, { log, commitIndex }: Server): boolean =>
+const hasSettledAnew = ({ settled }: Removal, { log, commitIndex }: Server): boolean =>
   log.configuration !== settled && log.configurationIndex <= commitIndex
 
 /** Only a committed configuration is certain. A server that joins may know none yet. */

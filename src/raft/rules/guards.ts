@@ -82,9 +82,9 @@ const ignored = ({ from }: Message, why: Disbelief): Decision => ({ _tag: 'Ignor
 const isOfLeader = ({ _tag }: Message): boolean => _tag === 'AppendEntries' || _tag === 'InstallSnapshot'
 
 /**
- * An absurd term raises the server's own term by `maxTermLead` at most. A stranger may have led another server that
- * far, step by step, and the two servers must meet again. A server without a leader follows. A leader follows only a
- * server that answers its own request, because it cannot serve that server in any other way.
+ * An absurd term raises the server's own term by `maxTermLead` at most. A stranger's messages may have pushed another
+ * server's term that high, step by step, and the two servers must meet again. A server without a leader follows. A
+ * leader follows only a server that answers its own request, because it cannot serve that server in any other way.
  */
 const followTermLead = (server: ServerDraft, message: Message): Decisions =>
   hasLeader(server) && !isAsked(server, message) ? [] : observeTerm(server, term(server.currentTerm + maxTermLead))

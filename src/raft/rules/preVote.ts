@@ -19,24 +19,24 @@ import { isElected, isEqualLog, isUpToDate, rivals } from './votes.js'
 
 /**
  * The election timeout has elapsed: this server asks every voter, and stands only if it would be elected. If the
- * leader's process has ended, a follower asks as a follower. It may be wrong, and its clients would lose their writes
- * for nothing.
+ * leader's process has ended, a follower stays a follower while it asks. That report may be false, and giving up its
+ * leader would fail the writes that it has forwarded.
  */
 export const askForPreVotes = (server: ServerDraft, at: number): Decisions => {
   const { role } = server
-  const isSure = lacksLeader(server, at)
+  const hasLeaderEnded = lacksLeader(server, at)
   // If it still hears the leader, it has promised a lease, and must not vote for itself.
-  if ((isSure && hearsLeader(server, at)) || letsOthersAskFirst(server, at)) return [armSoon(server)]
-  server.role = (isSure && role._tag === 'Follower' ? role : new PreCandidate()).withVotes([])
+  if ((hasLeaderEnded && hearsLeader(server, at)) || letsOthersAskFirst(server, at)) return [armSoon(server)]
+  server.role = (hasLeaderEnded && role._tag === 'Follower' ? role : new PreCandidate()).withVotes([])
   const counted = countPreVote(server, { id: server.id, incarnation: server.incarnation })
   if (counted.length > 0) return counted
   return [armElectionTimer(server), ...rivals(server).map((to): Decision => ({ _tag: 'Send', message: preVote(server, to), after: null }))]
 }
 
 /**
- * Not in the thesis. A server that has missed the addition of a voter does not ask it for votes, and so does not tell
- * it the new terms. If that voter has longer timeouts, it stands in a used term each time, though it may be the only
- * one that can win. So a server that has refused such a better log asks before it stands, also without `preVote`.
+ * Not in the thesis. If A has missed that B became a voter, A does not ask B for votes, and B does not learn A's terms.
+ * If B has longer timeouts, B then stands in a used term each time, though B may be the only one that can win.
+ * So a server that has refused such a better log asks before it stands, also without `preVote`.
  */
 export const yieldToUnknownVoter = (server: ServerDraft, rpc: RequestVote): void => {
   const { settings, log } = server
@@ -67,8 +67,9 @@ const preVote = (server: ServerDraft, to: NodeId): PreVote => ({
 })
 
 /**
- * True if this server would grant that vote. It has not entered the term in question, so its vote there is free. If it
- * heard its leader, guards.ts has refused already.
+ * Answers whether this server would grant that vote. It has not entered the term in question, so its vote there is
+ * free. If it heard its leader, guards.ts has refused already. A server that asks too may withdraw or advance its own
+ * question.
  */
 export const receivePreVote = (server: ServerDraft, rpc: PreVote, incarnation: Incarnation | null, at: number): Decisions => {
   const { role, log, currentTerm } = server
@@ -103,7 +104,7 @@ export const withdrawQuestion = (server: ServerDraft): void => {
 
 /**
  * True if this server replaces a leader whose process has ended, and its own vote is on its way to the disk.
- * Its requests for the others' votes follow. Another question after a few milliseconds must not be faster.
+ * Its requests for the others' votes follow. It refuses pre-votes until then, so that no rival overtakes them.
  */
 const isAboutToAsk = (server: ServerDraft, at: number): boolean => {
   const { role, writeProgress } = server

@@ -15,6 +15,7 @@ export const fingerprintOf = (value: unknown, bytes: Uint8Array): string => {
 }
 
 export const isSameCommand = (fingerprint: string, other: string): boolean => {
+  if (fingerprint === other) return true
   const checksums = other.split('.')
   return fingerprint.split('.').some((checksum, i) => checksum === checksums[i])
 }

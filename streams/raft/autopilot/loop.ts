@@ -106,6 +106,7 @@ export const autopilotLoop = (
     return status()
   }
   const addresses$ = state$.pipe(changesOf(({ addresses }) => addresses))
+  // An empty replica that is not a founder sends no message of an election.
   const sent$ = message$.pipe(filter((message) => !isOfElection(message) || joinsElections(current())))
   const received$ = state$.pipe(
     map(openClusterId),

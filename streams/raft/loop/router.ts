@@ -33,7 +33,7 @@ type Screen<M extends Message = Message> = (event: Received & { readonly message
  * Stands between the network and the step. It hands each message beside Raft to the protocol that owns its tag, and
  * passes the rest on to Raft. The order of the protocols does not decide who gets a message.
  *
- *   network  --a--F--p--?--a--     a: AppendEntries, p: PreVote, F: Fitness, ?: a notice without an owner
+ *   network  --a--F--p--x--a--     a: AppendEntries, p: PreVote, F: Fitness, x: a notice without an owner
  *   owner    -----F-----------
  *   Raft     --a-----------a--     a screen has dropped p
  */

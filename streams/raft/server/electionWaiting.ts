@@ -18,7 +18,7 @@ const lateElectionsToWarn = 10
 
 const advice = `No leader is elected, because the votes of ${lateElectionsToWarn} elections came after their timeouts. The disks or the links are slow, or Node's thread pool is busy. Set \`tolerateSlowness: true\` and keep \`preVote\` on at every server, or raise \`electionTimeoutMs\`.`
 
-/** Keeps the `ElectionWait` of a server. The election timer asks it, and it drops pre-votes while the server waits. */
+/** Keeps the `ElectionWait` of a server. While the server waits, its timer starts again, and pre-votes are dropped. */
 export class ElectionWaiting implements Protocol {
   #wait = noElectionWait
 
@@ -51,7 +51,7 @@ export class ElectionWaiting implements Protocol {
     this.#wait = afterGraces(this.#wait, graces, this.scheduler.now())
   }
 
-  /** Takes each step. A server that may not wait for slow votes warns, once for each time without a leader. */
+  /** Takes each step. If the settings forbid waiting for slow votes, it warns after ten late elections in a row. */
   follow(step: Inspection, warn: Warn): void {
     const before = this.#wait.votes.lateElections
     this.#wait = afterStep(this.#wait, step)

@@ -1,4 +1,4 @@
-import { hasSettledAnew, removalProtocol } from '../../../src/raft/beside/removal.js'
+import { removalProtocol } from '../../../src/raft/beside/removal.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Protocol } from '../loop/router.js'
 import type { Rejected } from '../network/network.js'
@@ -8,9 +8,6 @@ import type { ServerContext } from './wiring.js'
 /** Tells other servers that they are not members, and reports if this server is told so. */
 export const runRemoval = (id: NodeId, context: ServerContext, report: (rejected: Rejected) => void): Protocol => {
   const removal = runProtocol(removalProtocol, context, ({ from }) => report(rejectionOf(id, from)))
-  context.state$.subscribe((server) => {
-    if (hasSettledAnew(removal.state(), server)) removal.dispatch({ _tag: 'Moved' })
-  })
   return {
     ...removal,
     watch: (arrived) => {

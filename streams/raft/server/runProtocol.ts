@@ -11,6 +11,8 @@ type Tagged = { readonly _tag: string }
 export interface ProtocolContext {
   /** The present state of Raft. Null unless the server runs. */
   readonly server: () => Server | null
+  /** A protocol with `eventAt` needs it. */
+  readonly state$?: Observable<Server>
   readonly scheduler: SchedulerLike
 }
 
@@ -23,7 +25,7 @@ export interface RunningProtocol<State, Event> extends Protocol {
 
 /** Keeps the state of a pure protocol for the router, and sends its messages. `perform` gets its other effects. */
 export const runProtocol = <State, Event extends Tagged, Effect extends Tagged = never>(
-  { owns, initial, step }: PureProtocol<State, Event, Effect>,
+  { owns, initial, eventAt, step }: PureProtocol<State, Event, Effect>,
   context: ProtocolContext,
   perform?: (effect: Effect) => void,
 ): RunningProtocol<State, Event> => {
@@ -38,6 +40,11 @@ export const runProtocol = <State, Event extends Tagged, Effect extends Tagged =
       if (isTell(effect)) message$.next(messageTo(server, effect.to, effect.content))
       else perform?.(effect)
   }
+  if (eventAt !== undefined)
+    context.state$!.subscribe((server) => {
+      const event = eventAt(state, server)
+      if (event !== null) dispatch(event)
+    })
   return { message$, owns: Object.fromEntries(owns.map((tag) => [tag, dispatch])), state: () => state, dispatch }
 }
 
