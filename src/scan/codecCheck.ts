@@ -20,7 +20,8 @@ import { dataOf, type Replica } from './replica.js'
  * 2. A verdict ends with its state. A refusal also expires, because `encode` may recover. The verdict on a small state
  *    is then renewed, and the verdict on a large one only when it is needed.
  * 3. If the codec refuses the result of a command, the leader judges the former state again, because `encode` may have
- *    begun to throw. So that leader hands over.
+ *    begun to throw. So that leader hands over, but only to a voter that keeps as many fields. As a follower it
+ *    has its former verdict again, so that a leader which would erase those fields returns the lead.
  */
 
 /** A refusal lasts for this many heartbeats. The same pause lies between two checks that no leader has asked for. */
@@ -45,11 +46,13 @@ export interface CodecCheck {
   readonly verdict: CodecVerdict
   /** What the voters have said about the state of the verdict. */
   readonly poll: Poll
-  /** When rule 3 was last applied. */
-  readonly doubtedAt: number
+  /** When rule 3 was last applied, and the verdict before that. */
+  readonly doubted: { readonly at: number; readonly verdict: CodecVerdict }
 }
 
-export const noCodecCheck: CodecCheck = { verdict: { _tag: 'Unchecked' }, poll: noPoll, doubtedAt: -Infinity }
+const unchecked: CodecVerdict = { _tag: 'Unchecked' }
+
+export const noCodecCheck: CodecCheck = { verdict: unchecked, poll: noPoll, doubted: { at: -Infinity, verdict: unchecked } }
 
 export type CodecEvent =
   | BesideOf<'LossWanted' | 'Loss'>
@@ -89,8 +92,8 @@ export const stepCodecCheck = (check: CodecCheck, event: CodecEvent, context: Co
       // An `encode` that has recovered would let the write succeed, although no check has seen which fields it erases.
       return [fitOf(check, event.replica)?._tag === 'Refuses' ? judgeAgain(check, event.replica, context) : check, []]
     case 'ResultRefused':
-      if (fitOf(check, event.replica)?._tag === 'Refuses' || now - check.doubtedAt < heartbeatsPerCheck * heartbeatMs) return [check, []]
-      return [judgeAgain({ ...check, doubtedAt: now }, event.replica, context), []]
+      if (fitOf(check, event.replica)?._tag === 'Refuses' || now - check.doubted.at < heartbeatsPerCheck * heartbeatMs) return [check, []]
+      return [judgeAgain({ ...check, doubted: { at: now, verdict: check.verdict } }, event.replica, context), []]
     case 'CheckDue': {
       // A follower that replays or catches up may pass states of a former shape.
       const mayCheck = followsAsVoter(server) && server.lastApplied >= event.committed && isSmall(context)
@@ -135,19 +138,20 @@ const withVerdict = (check: CodecCheck, replica: Replica, context: CodecContext)
 const judge = (check: CodecCheck, replica: Replica, { code }: CodecContext): CodecCheck => ({
   verdict: { _tag: 'Judged', value: replica.value, fit: codecFitOf(code, replica), heartbeats: 0 },
   poll: noPoll,
-  doubtedAt: check.doubtedAt,
+  doubted: { ...check.doubted, verdict: unchecked },
 })
 
-/** The poll goes on if the verdict is the same, because the time for which it holds commands must come to an end. */
 const judgeAgain = (check: CodecCheck, replica: Replica, { code, server }: CodecContext): CodecCheck => {
   const fit = recheckedFitOf(code, replica)
-  const formerLoss = lastLossOf(check, replica)
-  const anew = formerLoss === lossOfRefusal ? pollAfterRecovery(check.poll, server) : noPoll
-  return {
-    ...check,
-    verdict: { _tag: 'Judged', value: replica.value, fit, heartbeats: 0 },
-    poll: formerLoss === lossOf(fit) ? check.poll : anew,
-  }
+  const poll = nextPoll(check.poll, lastLossOf(check, replica), lossOf(fit), server)
+  return { ...check, verdict: { _tag: 'Judged', value: replica.value, fit, heartbeats: 0 }, poll }
+}
+
+/** The poll goes on if the verdict is the same, because the time for which it holds commands must come to an end. */
+const nextPoll = (poll: Poll, formerLoss: number | null, loss: number, server: Server): Poll => {
+  if (formerLoss === loss) return poll
+  if (formerLoss === lossOfRefusal) return pollAfterRecovery(poll, server)
+  return loss === lossOfRefusal && formerLoss !== null ? { ...noPoll, formerLoss } : noPoll
 }
 
 const lastLossOf = ({ verdict }: CodecCheck, { value }: Replica): number | null => {
@@ -159,6 +163,7 @@ const lastLossOf = ({ verdict }: CodecCheck, { value }: Replica): number | null 
 const afterHeartbeat = (check: CodecCheck, context: CodecContext): CodecCheck => {
   const { server, applied } = context
   if (check.verdict._tag !== 'Judged') return check
+  if (!leads(server) && check.poll.formerLoss !== undefined) return { ...check, verdict: check.doubted.verdict, poll: noPoll }
   const { value, fit, heartbeats } = check.verdict
   const aged = { ...check, verdict: { ...check.verdict, heartbeats: heartbeats + 1 } }
   const isOld = heartbeats + 1 >= heartbeatsPerCheck
@@ -166,7 +171,7 @@ const afterHeartbeat = (check: CodecCheck, context: CodecContext): CodecCheck =>
   if (leads(server) && !isAtRest(context)) return aged
   if (value !== applied.value) {
     if (leads(server)) return judge(check, applied, context)
-    if (!isSmall(context)) return { ...check, verdict: noCodecCheck.verdict }
+    if (!isSmall(context)) return { ...check, verdict: unchecked }
     return isOld ? judge(check, applied, context) : aged
   }
   if (fit._tag !== 'Refuses' || !isOld) return aged

@@ -24,6 +24,11 @@ export interface Poll {
   readonly offered: ReadonlySet<NodeId>
   /** The time for which commands have waited. */
   readonly heldMs: number
+  /**
+   * The loss of this server's codec on that state, before its `encode` began to throw. The fields that it kept are safe
+   * while it leads, so it gives the lead to no voter that may lose more.
+   */
+  readonly formerLoss?: number
 }
 
 export const noPoll: Poll = { term: 0, answers: new Map(), offered: new Set(), heldMs: 0 }
@@ -93,11 +98,12 @@ type Standing = 'Better' | 'NoBetter' | 'Awaited' | 'Untried'
 
 export const resultOf = (poll: Poll, ownLoss: number, context: PollContext): PollResult => {
   const { server, now, heartbeatMs } = context
+  const { formerLoss = Infinity } = poll
   const standingOf = (id: NodeId): Standing => {
     const { loss, at } = answerOf(poll, id, context)
-    if (now - at >= patienceMs(server)) return poll.offered.has(id) ? 'NoBetter' : 'Untried'
+    if (now - at >= patienceMs(server)) return poll.offered.has(id) || formerLoss < Infinity ? 'NoBetter' : 'Untried'
     if (loss === null || now - at > answerHeartbeats * heartbeatMs) return 'Awaited'
-    if (loss < ownLoss) return 'Better'
+    if (loss < ownLoss && loss <= formerLoss) return 'Better'
     // An `encode` that throws may recover, and then keep the fields that this leader would erase.
     return loss === lossOfRefusal && ownLoss < lossOfRefusal ? 'Awaited' : 'NoBetter'
   }

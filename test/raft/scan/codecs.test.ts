@@ -227,6 +227,26 @@ describe.each([
     expect([...send(0, [{ bob }], 1_000), ...send(1, [{ bob }])]).toMatchObject([{ _tag: 'Threw' }, { _tag: 'Applied' }])
     expect(leader()?.id).not.toBe('n1')
   })
+
+  it.each([false, true])('keeps the lead if the other voters would erase its fields, and gets it back after a transfer: %p', (isMoved) => {
+    const { start, run, send, leader, values } = scanCluster()
+    const plain = json()
+    let hasKey = true
+    const encode = (state: unknown) => {
+      if (!hasKey) throw new Error('The key is not available.')
+      return plain.encode(state)
+    }
+    for (const i of [0, 1, 2]) start(i, i === 0 ? release({ ...plain, encode }) : narrow, create())
+    run(3_000)
+    send(0, [{ ann }])
+    hasKey = false
+    for (let second = 0; second < 40; second++) {
+      if (isMoved && second === 2) leader()!.transferLeadership('n2')
+      send(1, [{ bob }], 1_000)
+    }
+    hasKey = true
+    expect([send(1, [{ bob }], 5_000), leader()?.id, values()[0]]).toMatchObject([[{ _tag: 'Applied' }], 'n1', { users: { ann, bob } }])
+  })
 })
 
 it('a slow refusal of a large state is not repeated while that state stays', () => {
