@@ -125,6 +125,6 @@ const conditionOf = (fit: Unfit): Condition => {
     }
   return {
     _tag: 'RefusingCodec',
-    message: `The codec of this server cannot write the stored state back, so it leads only if no other voter can. Deploy a codec that accepts the state, or send a command that mends it. ${fit.why}`,
+    message: `The codec of this server cannot write the stored state back, so it leads only if no other voter can. Remove the cause of this error, deploy a codec that accepts the state, or send a command that mends the state. ${fit.why}`,
   }
 }

@@ -3,8 +3,11 @@ import { preciseNow } from '../../base/time/defaultClock.js'
 
 /** A page that is behind, as the line sees it. Neither method may throw, or the line would stand still for all. */
 export interface WaitingPage {
-  /** Works on the page's next message for one time slice. The page joins the line again if it needs more. */
-  prepare(): void
+  /**
+   * Works on the page's next message for one time slice. The page joins the line again if it needs more. Returns the
+   * length of the message, or 0 unless one has become ready.
+   */
+  prepare(): number
   /** Sends what is ready. */
   pump(): void
 }
@@ -15,6 +18,8 @@ export type Lane = 'Ordinary' | 'Urgent'
 /** A turn ends after this many time slices, or after this time, because the functions of a single page may be slow. */
 const slicesInTurn = 16
 const turnMs = 2
+/** It also ends with this many characters, because a text that pages share is quick to prepare and slow to send. */
+const charactersInTurn = 1 << 18
 
 /**
  * The pages of one server that wait to be served. One change may concern all of them, so they are served in turns. A
@@ -73,11 +78,12 @@ export class Line {
   private serve(pages: Set<WaitingPage>): void {
     const endsAt = preciseNow(this.scheduler) + turnMs
     const served: WaitingPage[] = []
+    let characters = 0
     for (const page of pages) {
       pages.delete(page)
-      page.prepare()
+      characters += page.prepare()
       served.push(page)
-      if (served.length === slicesInTurn || preciseNow(this.scheduler) >= endsAt) break
+      if (served.length === slicesInTurn || characters >= charactersInTurn || preciseNow(this.scheduler) >= endsAt) break
     }
     for (const page of served) page.pump()
   }

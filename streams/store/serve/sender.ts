@@ -98,18 +98,22 @@ export class Sender implements PageConnection, WaitingPage {
   }
 
   /** A throw ends only this page. */
-  prepare(): void {
-    if (this.socket.readyState !== this.socket.OPEN) return
+  prepare(): number {
+    if (this.socket.readyState !== this.socket.OPEN) return 0
     try {
       const work = this.transfer?._tag === 'Making' ? this.transfer.work : this.feed!.next()
       this.transfer = { _tag: 'Making', work }
       const step = work.next()
       if (step.done !== true) this.context.line.add(this, 'Urgent')
       else if (step.value === null) this.transfer = null
-      else this.beginSending(step.value)
+      else {
+        this.beginSending(step.value)
+        return lengthOf(step.value)
+      }
     } catch (error) {
       this.fail(error)
     }
+    return 0
   }
 
   /** Sends as much as the connection can take. A throw ends only this page. */
@@ -194,6 +198,9 @@ export class Sender implements PageConnection, WaitingPage {
     else yield* inParts({ _tag: 'Long' }, [message])
   }
 }
+
+const lengthOf = (text: FeedText): number =>
+  text._tag === 'Changes' ? text.message.length : text.parts.reduce((sum, { length }) => sum + length, 0)
 
 const headerOf = ({ replica, place, kept }: SnapshotText, session: number | null): Omit<Snapshot, 'parts'> => ({
   _tag: 'Snapshot',

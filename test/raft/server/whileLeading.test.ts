@@ -58,12 +58,16 @@ const kinds = {
 
 const ids = ['n1', 'n2', 'n3']
 
+/** A `close()` that a test leaves unfinished would watch the real clock. */
+const endings: Array<() => void> = []
+
 const clusterOf = (kind: keyof typeof kinds) => {
   const { scheduler, random, network, run } = virtualTime(seededRandom(1))
   const make = (id: string): Counting => kinds[kind]({ id, network: network.join(id), storage: memoryStorage(ids), scheduler, random })
   const servers = ids.map(make)
   for (const server of servers) server.start()
   run(3_000)
+  endings.push(() => run(10_000))
   const leader = servers.find(({ raft }) => now(raft.role$) === 'Leader')!
   /** Emits whether a command was applied. */
   const add = () =>
@@ -75,7 +79,10 @@ const clusterOf = (kind: keyof typeof kinds) => {
   return { scheduler, network, run, leader, add, followers: servers.filter((server) => server !== leader) }
 }
 
-afterEach(() => void jest.restoreAllMocks())
+afterEach(() => {
+  for (const end of endings.splice(0)) end()
+  jest.restoreAllMocks()
+})
 
 describe.each(['plain server', 'scan', 'store'] as const)('whileLeading of a %s', (kind) => {
   it('begins with the term, when the last acknowledged command is applied', () => {

@@ -7,13 +7,14 @@ const lineWithPages = () => {
   let events: string[] = []
   const line = new Line(scheduler, () => events.push('empty'))
   /** A page whose message needs this many time slices, each of this length. */
-  const pageOf = (name: string, { slices = 1, sliceMs = 0 } = {}): WaitingPage => {
+  const pageOf = (name: string, { slices = 1, sliceMs = 0, length = 1 } = {}): WaitingPage => {
     let left = slices
     const page = {
-      prepare: (): void => {
+      prepare: (): number => {
         events.push(name)
         scheduler.moveTo(scheduler.now() + sliceMs)
         if (--left > 0) line.add(page, 'Urgent')
+        return left > 0 ? 0 : length
       },
       pump: (): void => void (left === 0 && events.push(`${name}!`)),
     }
@@ -51,6 +52,12 @@ describe('the line of pages', () => {
     line.add(pageOf('slow', { sliceMs: 20 }), 'Ordinary')
     for (const name of 'abc') line.add(pageOf(name, { sliceMs: 1 }), 'Ordinary')
     expect(turns()).toEqual(['slow slow!', 'a b a! b!', 'c c! empty'])
+  })
+
+  it('ends a turn with a long message, which is slow to send even if it was quick to make', () => {
+    const { line, pageOf, turns } = lineWithPages()
+    for (const name of 'aBCd') line.add(pageOf(name, { length: name < 'a' ? 2_500_000 : 100 }), 'Ordinary')
+    expect(turns()).toEqual(['a B a! B!', 'C C!', 'd d! empty'])
   })
 
   it('alternates between long messages and the other pages', () => {
