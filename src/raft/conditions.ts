@@ -42,6 +42,8 @@ export const meanings = {
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
   RefusingCodec:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
   ErasingCodec:      { isReady: true,  reduces: true,  stores: true,  rank: avoided },
+  BusyEventLoop:     { isReady: true,  reduces: true,  stores: true,  rank: wanted },
+  Overload:          { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   BusyThreadPool:    { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   SlowDisk:          { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   NoSuccessor:       { isReady: true,  reduces: true,  stores: true,  rank: wanted },

@@ -1,5 +1,6 @@
 import { type Condition, meaningOf, meanings, ranks } from './conditions.js'
 import type { NodeId } from './ids.js'
+import { timeoutsOf } from './lag.js'
 import { isSilent } from './rules/checkQuorum.js'
 import { leads, type Server } from './state/server.js'
 import { awaitsAnswers, type Fitness, type Successor, successorsOf } from './successors.js'
@@ -12,7 +13,7 @@ import { awaitsAnswers, type Fitness, type Successor, successorsOf } from './suc
 
 /** The conditions for which a leader should hand over now. */
 export const causesAmong = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Condition> =>
-  conditions.filter(({ _tag, successors }) => meanings[_tag].rank > ranks.wanted && successors?.length !== 0)
+  conditions.filter(({ _tag, successors }) => (successors === undefined ? meanings[_tag].rank > ranks.wanted : successors.length > 0))
 
 /** The recent hand-overs of a server. They outlast its terms, because each hand-over ends a term. */
 export interface Attempts {
@@ -69,14 +70,14 @@ export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now
     .filter(({ unapplied }) => rank > ranks.avoided || unapplied === 0)
     .sort((a, b) => turnOf(a, tried) - turnOf(b, tried))
   // A voter whose disk hangs is never silent, and never answers the first entry. So this wait has a limit.
-  const mayHearBetter = awaitsAnswers(server) && now - since < server.settings.electionTimeoutMs.min
+  const mayHearBetter = awaitsAnswers(server) && now - since < timeoutsOf(server).min
   if (best?.rank !== ranks.wanted && mayHearBetter) return { _tag: 'Wait' }
   if (best === undefined) return { _tag: 'Stay' }
 
   const isPauseOver = now >= attempts.endedAt + pauseMs(tried.length, isUnable)
   // A failover must not wait for a pause. A shorter silence may come from a slow link.
   const last = server.role.followers.find(({ id }) => id === tried.at(-1))
-  const isFailover = last !== undefined && isSilent(last) && now - last.heardAt > server.settings.electionTimeoutMs.max
+  const isFailover = last !== undefined && isSilent(last) && now - last.heardAt > timeoutsOf(server).max
   const isDue = isPauseOver || isFailover || (isUrgent && !tried.includes(best.id))
   return isDue ? { _tag: 'HandOver', to: best.id, drainsJobs: !isUrgent } : { _tag: 'Wait' }
 }
@@ -87,5 +88,7 @@ const turnOf = ({ id, rank }: Successor, tried: ReadonlyArray<NodeId>): number =
 /**
  * A follower that needs a snapshot cannot catch up within a transfer, and an outvoted leader does not even send one.
  */
-const relieves = ({ id, rank, flow }: Successor, { _tag, successors }: Condition): boolean =>
-  flow !== 'Snapshot' && (successors === undefined ? rank < meanings[_tag].rank : successors.includes(id) && rank < ranks.yielding)
+const relieves = ({ id, rank, flow }: Successor, { _tag, successors }: Condition): boolean => {
+  const own = meanings[_tag].rank
+  return flow !== 'Snapshot' && (successors === undefined ? rank < own : successors.includes(id) && rank <= Math.min(own, ranks.avoided))
+}

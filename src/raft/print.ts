@@ -209,7 +209,7 @@ export const printEvent = (event: RaftEvent): string => {
     case 'ReadRequested':
       return `> ReadRequested ${event.request}`
     case 'Paused':
-      return `> Paused ${event.forMs}`
+      return event.lagMs === undefined ? `> Paused ${event.forMs}` : `> Paused lag=${event.lagMs}`
     case 'MembershipRequested':
       return `> MembershipRequested request ${event.request} ${printChange(event.change)}`
     case 'TransferRequested':

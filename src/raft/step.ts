@@ -99,6 +99,7 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
     case 'ReadRequested':
       return readRequested(server, event.request, at)
     case 'Paused':
+      if (event.lagMs !== undefined) return allowFor(server, event.lagMs)
       if (event.isAnnounced === true && leads(server)) excuseFollowers(server, at)
       return paused(server)
     case 'MembershipRequested':
@@ -140,6 +141,11 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
 const started = (server: ServerDraft, at: number): Decisions => {
   const armed = server.settings.leases === null ? armElectionTimer(server) : hearLeader(server, messageSeq(0), at)
   return [armed, ...applyCommitted(server)]
+}
+
+const allowFor = (server: ServerDraft, lagMs: number): Decisions => {
+  server.lagMs = lagMs > 0 ? lagMs : undefined
+  return none
 }
 
 const persisted = (server: ServerDraft, seq: WriteSeq, at: number): Decisions => {

@@ -1,5 +1,6 @@
 import { absurd } from '../absurd.js'
 import type { NodeId } from '../raft/ids.js'
+import { timeoutsOf } from '../raft/lag.js'
 import { isSilent } from '../raft/rules/checkQuorum.js'
 import { voterSets } from '../raft/state/configuration.js'
 import { leads, type Server } from '../raft/state/server.js'
@@ -51,7 +52,7 @@ export interface PollContext {
 const answerHeartbeats = 5
 
 /** A voter may be silent for this time and still count, since its codec may be busy with a large state. */
-const patienceMs = ({ settings }: Server): number => Math.max(2_000, 2 * settings.electionTimeoutMs.max)
+const patienceMs = (server: Server): number => Math.max(2_000, 2 * timeoutsOf(server).max)
 
 /** This is enough for several hand-overs that fail, with the pauses between them. */
 const maxHeldMs = (server: Server): number => 8 * patienceMs(server)

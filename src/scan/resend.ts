@@ -3,6 +3,7 @@ import { annotationIn, contentIn, hasCommand, kindIn, lacksOutcome } from '../ra
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
+import { timeoutsOf } from '../raft/lag.js'
 import type { Propose, ProposeReply } from '../raft/messages.js'
 import { leaderOf, type Server } from '../raft/state/server.js'
 import type { Transition } from '../transition.js'
@@ -97,13 +98,13 @@ const sentBy = ({ currentTerm: term, counters, log, commitIndex }: Server, leade
 }
 
 /** An election with a split vote, and the first commit after it, take no longer than this. */
-const afterElection = ({ server, now }: ResendContext): number => now + 4 * server.settings.electionTimeoutMs.max
+const afterElection = ({ server, now }: ResendContext): number => now + 4 * timeoutsOf(server).max
 
 /** A leader that holds the batch says so with each heartbeat. */
 const awaited = (sent: Sent, context: ResendContext): Resend => {
   const { server, now } = context
   const isLed = server.currentTerm === sent.term && leaderOf(server) === sent.leader && !isResent(sent.batch)
-  return { _tag: 'Awaited', sent, until: isLed ? now + server.settings.electionTimeoutMs.max : afterElection(context) }
+  return { _tag: 'Awaited', sent, until: isLed ? now + timeoutsOf(server).max : afterElection(context) }
 }
 
 type Returned = Extract<Resend, { readonly _tag: 'Returned' }>

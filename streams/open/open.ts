@@ -27,6 +27,7 @@ import { raftContents, storeContents } from './backup/contents.js'
 import { warnOfIgnoredRaftOptions, warnOfIgnoredStoreOptions } from './ignoredOptions.js'
 import { createMonitor } from './monitor/monitor.js'
 import { othersIn, type ReplicaOptions } from './options.js'
+import { overloadAt } from './overload.js'
 import { openReplica, type Replica } from './replica.js'
 import type { Platform } from './runtime.js'
 import { type Site, siteOf } from './site.js'
@@ -69,11 +70,13 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
   // The state machine is wrapped by the restarts, and then by the abstention.
   const abstention = abstentionAt(site, restarts.createMachine)
   const monitor = createMonitor({ scheduler: given.scheduler, warn: options.onTrouble, inform: (line) => site.events.notice(line, 'info') })
+  const overload = overloadAt(site)
   const { store, internals } = platform.storeOf(
     { ...options, id: site.id, network: site.network, storage: restarts.storage, codeMonitor: monitor },
     {
       shared: site.wiring,
       reporting,
+      queueWatch: overload,
       protocols: [abstention.protocol, archive?.protocol ?? {}],
       createMachine: abstention.createMachine,
       abstains: abstention.abstains,
@@ -86,7 +89,7 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
     server: store,
     internals,
     raft: store.raft,
-    parts: [storeFigures, restarts, abstention, monitor, archive ?? {}],
+    parts: [storeFigures, restarts, abstention, monitor, overload, archive ?? {}],
     readIndex: internals.settledReadIndex,
     missingSlices: () => missingSlicesOf(internals),
     contents: (how) => storeContents(store, internals, how),
@@ -155,15 +158,16 @@ export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Pa
   const options = raftOptionsIn(given, site)
   const handOver = createHandOver({ conditions: site.wiring.conditions, reports: reporting() })
   const draining = withPlannedTransfers(withResigning(drainingFollowers))
+  const overload = overloadAt(site)
   const server: Raft = createWiredRaft(
     { ...options, id: site.id, network: site.network, storage: site.storage },
-    { ...site.wiring, handOver, draining, linger },
+    { ...site.wiring, handOver, draining, linger, queueWatch: overload },
   )
   return openReplica(site, {
     server,
     internals: null,
     raft: server,
-    parts: [],
+    parts: [overload],
     readIndex: () => server.readIndex(),
     contents: raftContents(server, given.scheduler),
     answers: raftAnswers,

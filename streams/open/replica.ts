@@ -91,8 +91,10 @@ interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readInd
 /** Starts a server on its site, and makes it a replica. Resolves when its disk is read and its port is open. */
 export const openReplica = async <S extends Startable, Internals>(site: Site, service: Service<S, Internals>): Promise<S & Replica> => {
   const { server, internals, raft, parts, readIndex, missingSlices } = service
-  const health = (): ReplicaHealth =>
-    parts.reduce((all, part) => ({ ...all, ...part.health?.(server, internals) }), healthOf(site.autopilot, raft, server.stopped$))
+  const health = (): ReplicaHealth => {
+    site.wiring.lags.look()
+    return parts.reduce((all, part) => ({ ...all, ...part.health?.(server, internals) }), healthOf(site.autopilot, raft, server.stopped$))
+  }
   const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
   const families = (): ReadonlyArray<MetricFamily> => [
     backups.family(),
@@ -112,8 +114,9 @@ export const openReplica = async <S extends Startable, Internals>(site: Site, se
 
 /** The condition of a part is followed first, so that `health()` has it by the time that the part logs it. */
 const attachParts = <S extends Startable, Internals>(site: Site, { server, internals, raft, parts }: Service<S, Internals>): void => {
-  const { conditions } = site.wiring
-  for (const part of [...parts, slowWritesOf(site)]) {
+  const { conditions, lags } = site.wiring
+  const ofEveryReplica: ReadonlyArray<Part<unknown>> = [slowWritesOf(site), lags]
+  for (const part of [...parts, ...ofEveryReplica]) {
     if (part.condition$ !== undefined) conditions.follow(part.condition$.pipe(takeUntil(raft.stopped$)))
     part.attach?.(server, internals)
   }

@@ -66,13 +66,16 @@ export const pilotedRuntime = (
   options: TunedReplica,
   events: Events,
   conditions: Conditions,
-  { clientPort, tcp, disk, port: given, admitAdmin }: Partial<RuntimeOptions> & Platform & Pick<TcpHooks, 'admitAdmin'> = {},
+  { clientPort, tcp, disk, port: given, admitAdmin, slackMs }: Partial<RuntimeOptions> & Platform & TcpHooks = {},
 ): Runtime & { readonly autopilot: Autopilot } => {
   const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
   const tcpPort =
     listen === null || given !== undefined
       ? null
-      : new TcpPort({ ...tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), admitAdmin }, { ...own })
+      : new TcpPort(
+          { ...tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), admitAdmin, slackMs },
+          { ...own },
+        )
   if (tcpPort !== null) trapsIn(options, events.event$).subscribe(events.notice)
   const port = given ?? tcpPort ?? noPort(options.peers.get(id)!)
   const files = diskStorage(data, { id, notify: notifying(events, conditions), ...disk })

@@ -1,10 +1,11 @@
 import { BehaviorSubject, type Observable, type SchedulerLike, Subject } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import { type Signal, signalIn } from '../base/abort.js'
-import { defaultClock } from '../base/time/defaultClock.js'
+import { clockOf, defaultClock } from '../base/time/defaultClock.js'
 import { Events } from '../raft/autopilot/events.js'
 import type { AdmitAdmin } from '../raft/network/tcp/options.js'
 import { Conditions } from '../raft/server/conditions.js'
+import { LagWatch } from '../raft/server/lagWatch.js'
 import { ServerStates } from '../raft/server/milestones.js'
 import type { SharedWiring } from '../raft/server/wiring.js'
 import type { Notify } from '../raft/storage/disk/notice.js'
@@ -42,7 +43,11 @@ export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
   }
   const admin$ = new BehaviorSubject<AdmitAdmin | null>(null)
   const admitAdmin: AdmitAdmin = (socket, mayBe) => admin$.value!(socket, mayBe)
-  const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, admitAdmin })
-  const wiring = { state$: new ServerStates(), conditions, warn: events.notice, reword: rewording(runtime.autopilot) }
+  const state$ = new ServerStates()
+  const warn = events.notice
+  const lags = new LagWatch({ id, server: () => state$.current, scheduler: clockOf(scheduler), warn })
+  const hooks = { admitAdmin, slackMs: lags.slackMs }
+  const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, ...hooks })
+  const wiring = { state$, conditions, lags, warn, reword: rewording(runtime.autopilot) }
   return { ...runtime, id, options, signal, platform, scheduler, events, wiring, diskFull$, admin$ }
 }

@@ -54,7 +54,7 @@ export class TcpPort implements PeerPort {
     return this.sockets$.pipe(
       take(1),
       switchMap((sockets) =>
-        probe(sockets, address, question, this.options.scheduler).pipe(
+        probe(sockets, address, question, this.options).pipe(
           map(({ answer, socket }) => {
             const other = statusIn(answer, (peer) => sockets.rejection(socket, peer) === null)
             if (other === null) throw new Error('its answer is not understood, or its certificate has another name')

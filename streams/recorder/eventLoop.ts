@@ -1,6 +1,7 @@
 import { type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import { Observable, share } from 'rxjs'
 import { realClock } from '../base/time/clock.js'
+import { type Look, loopWatchOf } from '../base/time/loopWatch.js'
 import { Histogram } from '../raft/server/durations.js'
 import { stopwatchOf } from '../base/time/stopwatch.js'
 import { type Blame, Culprits } from './culprits.js'
@@ -21,7 +22,6 @@ export const eventLoopTimes = { delay: new Histogram(), gc: new Histogram() }
 /** The stores of this process note their code here, so that a stall can name it. */
 export const culprits = new Culprits(stopwatchOf(realClock))
 
-const everyMs = 50
 /** A shorter delay causes no election with the default timeouts. */
 const stallMs = 200
 
@@ -36,10 +36,9 @@ export const stall$: Observable<Stall> = new Observable<Stall>((subscriber) => {
   /** A collection is reported after the turn in which it ran. So a stall waits for the next tick. */
   let stalled: Omit<Stall, 'gcMs'> | null = null
   let collections: ReadonlyArray<PerformanceEntry> = []
-  const tick = (): void => {
-    const now = { at: realClock.now(), cpuMs: cpuMsNow() }
+  const tick = ({ at, stallMs: forMs }: Look): void => {
+    const now = { at, cpuMs: cpuMsNow() }
     if (stalled !== null) subscriber.next({ ...stalled, gcMs: within(collections, stalled) })
-    const forMs = Math.max(0, now.at - last.at - everyMs)
     eventLoopTimes.delay.add(forMs)
     stalled = forMs < stallMs ? null : { at: now.at, forMs, cpuMs: Math.round(now.cpuMs - last.cpuMs), ...culprits.blame(forMs) }
     culprits.clear()
@@ -47,8 +46,7 @@ export const stall$: Observable<Stall> = new Observable<Stall>((subscriber) => {
     last = now
   }
   culprits.clear()
-  const timer = setInterval(tick, everyMs).unref()
-  subscriber.add(() => clearInterval(timer))
+  subscriber.add(loopWatchOf(realClock).look$.subscribe(tick))
   // Bun and Deno report no collections.
   if (!(PerformanceObserver as { readonly supportedEntryTypes?: ReadonlyArray<string> }).supportedEntryTypes?.includes('gc')) return
   const observer = new PerformanceObserver((list) => {

@@ -20,6 +20,7 @@ import type { StoreInternals } from './internals.js'
 import { defaultStateLimit } from './log/warnings.js'
 import type { TunedStore } from './options.js'
 import type { ReplicatedStore } from './replicated.js'
+import type { StoreWiring } from './wiring.js'
 
 /** The commands that are dispatched at one server. */
 export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosing$'> {
@@ -31,12 +32,19 @@ export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosi
 }
 
 /** Checks each command, and adds it to the outbox unless this server must refuse it. */
-export const createCommands = (options: TunedStore, { raft, code, machine, checks, work }: ReplicatedStore, execute: Execute): Commands => {
+export const createCommands = (
+  options: TunedStore,
+  { raft, code, machine, checks, work }: ReplicatedStore,
+  execute: Execute,
+  { queueWatch }: StoreWiring,
+): Commands => {
   const { maxPending, lingerMs, maxCommandBytes, maxStateBytes, heap, scheduler } = options
   const { rootReducer } = code
   const { store$ } = machine
   const bounds = { maxPending, lingerMs, maxCommandBytes: () => maxCommandBytes }
-  const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch })
+  const onAbandoned = queueWatch?.onAbandoned
+  const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch, onAbandoned })
+  queueWatch?.follow({ limit: 'maxPending', counts: () => ({ served: outbox.served, pending: outbox.size }) })
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const isClosing$ = new BehaviorSubject(false)
   let hasStarted = false

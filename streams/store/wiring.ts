@@ -1,7 +1,7 @@
 import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
 import type { Protocol } from '../raft/loop/router.js'
 import type { reporting } from '../raft/server/reports.js'
-import type { SharedWiring } from '../raft/server/wiring.js'
+import type { QueueWatch, SharedWiring } from '../raft/server/wiring.js'
 import type { Snapshot } from '../raft/storage/storage.js'
 import type { createStoreMachine } from './log/machine.js'
 
@@ -9,6 +9,7 @@ import type { createStoreMachine } from './log/machine.js'
 export interface StoreWiring {
   /** It goes on to the Raft server. */
   readonly shared?: SharedWiring
+  readonly queueWatch?: QueueWatch
   /** Default: followers report nothing to their leader. */
   readonly reporting?: typeof reporting
   /** Further protocols beside Raft. */

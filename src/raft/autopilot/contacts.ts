@@ -1,4 +1,5 @@
 import type { LogIndex, NodeId } from '../ids.js'
+import { timeoutsOf } from '../lag.js'
 import { isCaughtUp } from '../rules/membership.js'
 import type { Progress } from '../state/progress.js'
 import { leads, type Server } from '../state/server.js'
@@ -24,7 +25,7 @@ interface Stored {
 }
 
 /** The time within which a member answers, and stores a committed entry. */
-export const patienceMs = ({ settings }: Server): number => 2 * settings.electionTimeoutMs.max
+export const patienceMs = (server: Server): number => 2 * timeoutsOf(server).max
 
 const followersOf = (server: Server): ReadonlyArray<Progress> => (leads(server) ? server.role.followers : [])
 

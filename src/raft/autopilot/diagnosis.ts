@@ -36,6 +36,7 @@ const causesOfLag: ReadonlyArray<ConditionTag> = [
   'DiskStalled',
   'NoRoomForSnapshot',
   'HungStateMachine',
+  'BusyEventLoop',
   'BusyThreadPool',
   'SlowDisk',
   'NoCommits',

@@ -1,5 +1,6 @@
 import type { Condition } from '../conditions.js'
 import type { Term } from '../ids.js'
+import { slackOfCall } from '../lag.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
 import { leaderOf, type Server } from '../state/server.js'
@@ -12,7 +13,7 @@ import type { Prospect } from './status.js'
  */
 
 /** A replica becomes ready by a read that takes so long at most. It stays ready until one takes twice as long. */
-const promptMs = 1_000
+const promptMs = (server: Server): number => 1_000 + slackOfCall(server)
 /** The time between two reads, while they are prompt. */
 export const readEveryMs = 500
 /** A promotion that is later than `promoteAfterMs` by this time does not come. */
@@ -26,19 +27,22 @@ export type Pace =
 export const slow: Pace = { _tag: 'Slow' }
 
 /** True until the next read has waited too long. Refused attempts count as waiting. */
-export const isPrompt = (pace: Pace, now: number): boolean =>
-  pace._tag === 'Prompt' && now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) <= 2 * promptMs
+export const isPrompt = (pace: Pace, server: Server, now: number): boolean =>
+  pace._tag === 'Prompt' && now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) <= 2 * promptMs(server)
 
 /** The pace after a read was served. */
-export const served = (pace: Pace, askedAt: number, now: number): Pace =>
-  now - askedAt <= promptMs || isPrompt(pace, now) ? { _tag: 'Prompt', askedAt, servedAt: now } : slow
+export const served = (pace: Pace, server: Server, askedAt: number, now: number): Pace =>
+  now - askedAt <= promptMs(server) || isPrompt(pace, server, now) ? { _tag: 'Prompt', askedAt, servedAt: now } : slow
 
 /** Why this server, which has data, serves no read promptly; null if it does. */
 export const whyNotServing = (server: Server, pace: Pace, now: number): Condition | null => {
   const { id, incarnation, log, commitIndex, currentTerm } = server
-  if (!hearsLeader(server, now) || leaderOf(server) === null) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
+  // A late heartbeat alone is no reason. The election timer or the next read will tell.
+  const isLed =
+    leaderOf(server) !== null && (hearsLeader(server, now) || (isPrompt(pace, server, now) && server.counters.leaderEndedAt === null))
+  if (!isLed) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
   if (incarnationOf(log.configuration, id) !== incarnation) return { _tag: 'Joining', message: `${id} is not a member yet.` }
-  if (log.termAt(commitIndex) === currentTerm && isPrompt(pace, now)) return null
+  if (log.termAt(commitIndex) === currentTerm && isPrompt(pace, server, now)) return null
   return { _tag: 'Lagging', message: `${id} is catching up: it cannot serve a read within a second.` }
 }
 
@@ -75,7 +79,7 @@ export const committedMembers = ({ log, commitIndex }: Server): Simple => {
 export const nextVote = (before: Vote, { server, pace, estimateIn, promoteAfterMs }: Outlook, now: number): Vote => {
   const configuration = committedMembers(server)
   if (isVoter(configuration, server)) return notDue
-  if (whyNotServing(server, pace, now) !== null) return outlastsPause(before, pace, now) ? before : notDue
+  if (whyNotServing(server, pace, now) !== null) return outlastsPause(before, pace, server, now) ? before : notDue
   const term = server.currentTerm
   const since = before._tag === 'Awaited' && before.term === term ? before.since : now
   const awaited: Vote = { _tag: 'Awaited', term, since }
@@ -97,5 +101,5 @@ const mustWait = (before: Vote, prospect: Prospect): boolean =>
   prospect === 'Certain' || (prospect === 'Likely' && before._tag !== 'NotExpected')
 
 /** The leader's word outlasts an election. In a longer pause it may have told another learner not to wait. */
-const outlastsPause = (vote: Vote, pace: Pace, now: number): boolean =>
-  vote._tag === 'NotExpected' && (vote.by === 'Estimate' || isPrompt(pace, now))
+const outlastsPause = (vote: Vote, pace: Pace, server: Server, now: number): boolean =>
+  vote._tag === 'NotExpected' && (vote.by === 'Estimate' || isPrompt(pace, server, now))

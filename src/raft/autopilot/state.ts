@@ -147,7 +147,7 @@ export const statusOf = (state: AutopilotState): Status => {
     failureTolerance: null,
     clusterVersion: server.commitIndex === 0 ? 1 : versionOf(server.log.configurationAt(server.commitIndex)),
     mayVote: settings.mayVote ?? true,
-    isPrompt: isPrompt(state.pace, now),
+    isPrompt: isPrompt(state.pace, server, now),
     missingSlices: state.missingSlices?.length ?? 0,
   }
 }

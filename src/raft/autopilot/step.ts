@@ -165,10 +165,10 @@ const endRead =
   (state) => {
     const { read, now } = state
     if (read._tag !== 'InFlight') return [state, []]
-    const pace = isServed ? served(state.pace, read.askedAt, now) : state.pace
+    const pace = isServed ? served(state.pace, state.server, read.askedAt, now) : state.pace
     const until = isServed ? read.askedAt + readEveryMs : now + retryMs
     // A pause ends the leader's word on the vote, also if no step has seen it. This read must not hide it.
-    const [noted] = isPrompt(state.pace, now) ? [state] : awaitVote(state)
+    const [noted] = isPrompt(state.pace, state.server, now) ? [state] : awaitVote(state)
     return wakeBy({ ...noted, pace, read: { _tag: 'Idle', until } }, until)
   }
 

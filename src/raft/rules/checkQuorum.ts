@@ -1,4 +1,5 @@
 import type { NodeId } from '../ids.js'
+import { timeoutsOf } from '../lag.js'
 import { quorumValue } from '../quorum.js'
 import { voterSets } from '../state/configuration.js'
 import type { Progress } from '../state/progress.js'
@@ -14,10 +15,8 @@ const quorumHeardAt = ({ id, role, log }: LeaderDraft, at: number): number =>
   quorumValue(voterSets(log.configuration), (voter) => (voter === id ? at : (role.follower(voter)?.heardAt ?? 0)))
 
 /** True if the leader must step down: it may be cut off, and the others may have elected another. */
-export const hasLostQuorum = (leader: LeaderDraft, at: number): boolean => {
-  const { checkQuorum, electionTimeoutMs } = leader.settings
-  return checkQuorum && at - quorumHeardAt(leader, at) > electionTimeoutMs.max
-}
+export const hasLostQuorum = (leader: LeaderDraft, at: number): boolean =>
+  leader.settings.checkQuorum && at - quorumHeardAt(leader, at) > timeoutsOf(leader).max
 
 /**
  * True if this server heard its leader within the minimum election timeout, or leads and heard a quorum within it. No
@@ -25,11 +24,11 @@ export const hasLostQuorum = (leader: LeaderDraft, at: number): boolean => {
  * leases it is, because the server promised it that time (leases.ts).
  */
 export const hearsLeader = (server: ServerDraft, at: number): boolean => {
-  const { electionTimeoutMs, leases } = server.settings
-  if (leads(server)) return at - quorumHeardAt(server, at) < electionTimeoutMs.min
+  const { min } = timeoutsOf(server)
+  if (leads(server)) return at - quorumHeardAt(server, at) < min
   const { heardLeaderAt, leaderEndedAt } = server.counters
-  if (leaderEndedAt !== null && leases === null) return false
-  return heardLeaderAt !== null && at - heardLeaderAt < electionTimeoutMs.min
+  if (leaderEndedAt !== null && server.settings.leases === null) return false
+  return heardLeaderAt !== null && at - heardLeaderAt < min
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { Decisions } from '../decision.js'
 import type { MessageSeq, NodeId } from '../ids.js'
+import { timeoutsOf } from '../lag.js'
 import type { AppendEntries, Message, ReadIndexReply } from '../messages.js'
 import type { Settings } from '../settings.js'
 import type { Forwarded } from '../state/forwarded.js'
@@ -58,7 +59,7 @@ export const watchForwarded = (server: ServerDraft, message: Message, at: number
   if (message._tag === 'ReadIndexReply' && message.term === currentTerm) return endCheck(server, role, role.forwarded, message, at)
   if (message._tag !== 'AppendEntries') return []
   const forwarded = behindEntries(role.forwarded, message, settings, at)
-  if (at - forwarded.sentAt > settings.electionTimeoutMs.max) return giveUp(server, role, forwarded)
+  if (at - forwarded.sentAt > timeoutsOf(server).max) return giveUp(server, role, forwarded)
   if (forwarded !== role.forwarded) server.role = role.forwarding(forwarded)
   return askForCheck(server, role, forwarded, at)
 }

@@ -2,6 +2,7 @@ import type { Decision, Decisions } from '../decision.js'
 import type { TransferRefusal } from '../error.js'
 import type { RequestId } from '../event.js'
 import type { NodeId } from '../ids.js'
+import { timeoutsOf } from '../lag.js'
 import { voterSets } from '../state/configuration.js'
 import type { Progress } from '../state/progress.js'
 import type { Transfer } from '../state/transfer.js'
@@ -98,7 +99,7 @@ export const resendTimeoutNow = (leader: LeaderDraft): Decisions => {
  */
 export const endInTime = (leader: LeaderDraft, at: number): Decisions => {
   const { transfer } = leader.role
-  return transfer === null || at - transfer.since < leader.settings.electionTimeoutMs.max ? [] : abort(leader, transfer)
+  return transfer === null || at - transfer.since < timeoutsOf(leader).max ? [] : abort(leader, transfer)
 }
 
 /** A target whose process has ended will not take over. So the clients need not wait for the time limit. */

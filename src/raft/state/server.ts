@@ -39,6 +39,8 @@ export interface Server extends HardState {
   readonly counters: Counters
   /** The last run of each member that was heard. */
   readonly lastRuns: ReadonlyArray<LastRun>
+  /** The lag of busy event loops by which its timeouts are stretched (lag.ts). Undefined while there is none. */
+  readonly lagMs?: number | undefined
 }
 
 /**
@@ -68,6 +70,7 @@ export const draftOf = (s: Server): ServerDraft => ({
   snapshots: s.snapshots,
   counters: s.counters,
   lastRuns: s.lastRuns,
+  lagMs: s.lagMs,
 })
 
 /** True if no field differs. Then a step returns the server that it got. */
@@ -85,7 +88,8 @@ export const isUnchanged = (a: Server, b: Server): boolean =>
   a.role === b.role &&
   a.writeProgress === b.writeProgress &&
   a.snapshots === b.snapshots &&
-  a.lastRuns === b.lastRuns
+  a.lastRuns === b.lastRuns &&
+  a.lagMs === b.lagMs
 
 /** The state that a server finds on its disk when it starts. */
 export interface Recovered extends HardState {

@@ -66,6 +66,9 @@ export const allowsOverlappingReads = (version: ClusterVersion): boolean => vers
 /** True if the commands of a scan may have idempotency keys. An older member would neither honour nor keep them. */
 export const allowsIdempotencyKeys = (version: ClusterVersion): boolean => version >= 8
 
+/** True if a member that tells no lag has none. An older member tells none, however busy it is. */
+export const allowsTrustInCalm = (version: ClusterVersion): boolean => version >= 8
+
 /**
  * The version of a cluster whose members know these versions: the lowest of them. Without members it is this build's
  * version.

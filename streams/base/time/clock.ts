@@ -27,6 +27,10 @@ export interface ClockHost {
 interface FakeableHost extends ClockHost {
   /** True if that may have happened since the last call. The clock then requests its turn and its timer again. */
   mayHaveDroppedTasks?(): boolean
+  /** True if the clock may take a share of a long turn, which needs `afterPromises`. */
+  takesShare?(): boolean
+  /** Runs `task` in this turn of the event loop, after the callbacks of promises. */
+  afterPromises?(task: () => void): void
 }
 
 /**
@@ -36,6 +40,9 @@ interface FakeableHost extends ClockHost {
  *  - No timer fires early: the present time is rounded up before a delay is added.
  *  - Actions without delay run in one task, at the end of the present phase of the event loop. Actions that they
  *    schedule run in the same task, for at most `maxTimeSliceMs`. Then other work gets a turn.
+ *  - In Node, the clock takes a fair share of a long turn: half of the time for which other work has kept it waiting.
+ *    Within that share it goes on after the callbacks of promises. Otherwise a busy application would leave it 4 ms of
+ *    each turn, and each step of a command would cost a turn.
  *  - Time stands still while an action runs. So everything in it happens at the same time, and reading the clock is
  *    cheap.
  *  - A timer lets one phase of input pass before it acts. After a stall the host runs timers before sockets, but an
@@ -52,6 +59,9 @@ class Clock extends HeapScheduler {
   private timersUpTo = -Infinity
   /** The time at which the running time slice ends. */
   private endMs = -Infinity
+  /** The times at which the clock has asked for this turn, and has last acted. */
+  private askedAt = -Infinity
+  private actedAt = -Infinity
 
   constructor(private readonly host: FakeableHost) {
     super()
@@ -112,25 +122,48 @@ class Clock extends HeapScheduler {
   private takeTurn(): void {
     if (this.turnComing) return
     this.turnComing = true
+    this.askedAt = this.host.now()
     outsideRequests(() => this.host.soon(this.runTimeSlice))
   }
 
   private readonly runTimeSlice = (): void => {
-    let now = this.host.now()
-    this.endMs = now + maxTimeSliceMs
+    const now = this.host.now()
+    const waitedMs = now - Math.max(this.actedAt, Math.min(this.askedAt, this.nextDue()))
+    const shareMs = Math.min(waitedMs / 2, maxShareMs)
+    if (shareMs > maxTimeSliceMs && this.host.takesShare?.() === true) this.takeShare(now + shareMs)
+    else this.act(now, now + maxTimeSliceMs, () => this.endTurn())
+  }
+
+  /** Acts in time slices, with the callbacks of promises between them, until nothing is left or the share is used. */
+  private takeShare(untilMs: number): void {
+    const now = this.host.now()
+    if (now >= untilMs || !(this.hasTurn() || this.nextDue() <= this.timersUpTo)) return this.endTurn()
+    this.act(now, Math.min(now + maxTimeSliceMs, untilMs), () => this.host.afterPromises!(() => this.takeShare(untilMs)))
+  }
+
+  /** `andThen` is called also if an action throws. */
+  private act(begunAt: number, endMs: number, andThen: () => void): void {
+    let now = begunAt
+    this.endMs = endMs
     const { timersUpTo } = this
     try {
       for (this.actingAt = now; now < this.endMs && this.runNext(timersUpTo); this.actingAt = now) now = this.host.now()
     } finally {
       this.actingAt = null
-      this.turnComing = false
-      if (this.hasTurn() || this.nextDue() <= now) this.letTimersAct()
-      else if (this.nextDue() < Infinity) this.armFor(this.nextDue())
+      this.actedAt = now
+      andThen()
     }
+  }
+
+  private endTurn(): void {
+    this.turnComing = false
+    if (this.hasTurn() || this.nextDue() <= this.actedAt) this.letTimersAct()
+    else if (this.nextDue() < Infinity) this.armFor(this.nextDue())
   }
 }
 
 const maxTimeSliceMs = 4
+const maxShareMs = 250
 const maxTimeoutMs = 2 ** 31 - 1
 
 /**
@@ -151,6 +184,11 @@ export const createClock = (host: ClockHost): SchedulerLike => {
 
 /** The fakes of sinon, and so those of jest and vitest, have their clock as a field. */
 export const isFake = (timer: object): boolean => 'clock' in timer
+
+/** The mock timers of `node:test` differ from the real ones only by this name. */
+const nodeMockName = 'bound #createTimer'
+
+export const hasFakeTimers = (): boolean => isFake(setTimeout) || setTimeout.name === nodeMockName
 
 /** `setImmediate` in Node; in a browser, a message to itself. Fake timers ignore messages, and jsdom has none. */
 const soon = (task: () => void): void => {
@@ -204,8 +242,15 @@ const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTa
   }
 }
 
+/** Node runs a tick that the callback of a promise asks for only when no such callback is left. */
+const afterPromises = (task: () => void): void => void Promise.resolve().then(() => process.nextTick(task))
+
+/** A page must stay responsive, and a test with fake timers moves the time by jumps. So neither takes a share. */
+const takesShare = (): boolean => typeof process === 'object' && typeof setImmediate === 'function' && !hasFakeTimers()
+
 /** The clock of this machine, with timers of another kind. */
-export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike => new Clock({ ...machineTime(), startTimer, soon })
+export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike =>
+  new Clock({ ...machineTime(), startTimer, soon, afterPromises, takesShare })
 
 /**
  * The real clock, which is monotonic and counts whole milliseconds. Outside of `TestScheduler.run` it is the default of

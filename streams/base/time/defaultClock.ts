@@ -1,5 +1,5 @@
 import { ReplaySubject, type SchedulerLike } from 'rxjs'
-import { endTimeSlice, isFake, realClock, wallNowOf } from './clock.js'
+import { endTimeSlice, hasFakeTimers, realClock, wallNowOf } from './clock.js'
 import { TestClock, type TestScheduler } from './testClock.js'
 
 /** The clock of RxJS, which has no export. Within `TestScheduler.run`, its delegate is that scheduler. */
@@ -40,20 +40,17 @@ const switching: SchedulerLike & { readonly wallNow: () => number; readonly endT
  */
 export const defaultClock: SchedulerLike = switching
 
-const resolve = (scheduler: SchedulerLike): SchedulerLike => (scheduler === defaultClock ? clockInForce() : scheduler)
-
-/** The mock timers of `node:test` differ from the real ones only by this name. */
-const nodeMockName = 'bound #createTimer'
+/** The scheduler for which `defaultClock` stands at this moment. Any other one stands for itself. */
+export const resolved = (scheduler: SchedulerLike): SchedulerLike => (scheduler === defaultClock ? clockInForce() : scheduler)
 
 /** True if this is the machine's clock, and a test has replaced its timers. Its time may then never move again. */
-export const runsOnFakeTimers = (scheduler: SchedulerLike): boolean =>
-  resolve(scheduler) === realClock && (isFake(setTimeout) || setTimeout.name === nodeMockName)
+export const runsOnFakeTimers = (scheduler: SchedulerLike): boolean => resolved(scheduler) === realClock && hasFakeTimers()
 
 /** True for the clock of a real or a simulated machine, whose time moves without the help of a test. */
-export const isMachineClock = (scheduler: SchedulerLike): boolean => 'wallNow' in resolve(scheduler) && !runsOnFakeTimers(scheduler)
+export const isMachineClock = (scheduler: SchedulerLike): boolean => 'wallNow' in resolved(scheduler) && !runsOnFakeTimers(scheduler)
 
 /** The monotonic time. Unlike `now()` it moves during an action, so it can measure work that blocks. */
 export const preciseNow = (scheduler: SchedulerLike): number => {
-  const clock: SchedulerLike & { readonly present?: () => number } = resolve(scheduler)
+  const clock: SchedulerLike & { readonly present?: () => number } = resolved(scheduler)
   return clock.present?.() ?? clock.now()
 }

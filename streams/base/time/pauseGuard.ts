@@ -1,5 +1,6 @@
 import { Observable, type SchedulerLike, type Subscriber } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
+import { LoopWatch } from './loopWatch.js'
 
 /** The options of `pauseGuard`. */
 export interface PauseGuardOptions {
@@ -43,31 +44,22 @@ export const pauseGuard = ({ scheduler, wallNow, everyMs, maxLateMs, maxUnnotice
   let since = { now: 0, wall: 0 }
 
   /** True if there was a pause. */
-  const look = (dueMs: number): boolean => {
+  const look = (lateMs: number): boolean => {
     const now = scheduler.now()
     const wall = wallNow()
     // Short pauses add up. A wall clock that was set back must not hide them.
     const suspendedMs = wall - since.wall - (now - since.now)
-    const isPaused = now - dueMs > maxLateMs || suspendedMs > maxUnnoticedMs
+    const isPaused = lateMs > maxLateMs || suspendedMs > maxUnnoticedMs
     if (isPaused || suspendedMs < 0) since = { now, wall }
-    if (isPaused) out?.next({ _tag: 'Paused', forMs: Math.max(now - dueMs, suspendedMs) })
+    if (isPaused) out?.next({ _tag: 'Paused', forMs: Math.max(lateMs, suspendedMs) })
     return isPaused
   }
 
   const paused$ = new Observable<RaftEvent>((subscriber) => {
     out = subscriber
     since = { now: scheduler.now(), wall: wallNow() }
-    subscriber.add(
-      scheduler.schedule<number>(
-        function (dueMs) {
-          look(dueMs)
-          this.schedule(scheduler.now() + everyMs, everyMs)
-        },
-        everyMs,
-        since.now + everyMs,
-      ),
-    )
+    return new LoopWatch(scheduler, everyMs).look$.subscribe(({ stallMs }) => look(stallMs))
   })
 
-  return { paused$, check: () => look(scheduler.now()) }
+  return { paused$, check: () => look(0) }
 }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
-import { interval, Observable, type SchedulerLike } from 'rxjs'
+import { interval, Observable } from 'rxjs'
+import type { NetworkTiming } from './timeLimit.js'
 
 const ticksToDeath = 3
 
@@ -10,16 +11,18 @@ const ticksToDeath = 3
  */
 export const silence = (
   socket: Pick<Socket, 'bytesRead'>,
-  { idleTimeoutMs, scheduler }: { readonly idleTimeoutMs: number; readonly scheduler: SchedulerLike },
+  { idleTimeoutMs, scheduler, slackMs }: NetworkTiming & { readonly idleTimeoutMs: number },
   giveSign: () => void,
 ): Observable<void> =>
   new Observable<void>((subscriber) => {
     let heard = socket.bytesRead
     let silentTicks = 0
-    return interval(Math.ceil(idleTimeoutMs / ticksToDeath), scheduler).subscribe(() => {
+    const tickMs = Math.ceil(idleTimeoutMs / ticksToDeath)
+    return interval(tickMs, scheduler).subscribe(() => {
       silentTicks = socket.bytesRead === heard ? silentTicks + 1 : 0
       heard = socket.bytesRead
-      if (silentTicks === ticksToDeath) subscriber.next()
+      // A sign of life takes half as many turns as a greeting.
+      if (silentTicks >= ticksToDeath + Math.floor((slackMs?.() ?? 0) / 2 / tickMs)) subscriber.next()
       else giveSign()
     })
   })

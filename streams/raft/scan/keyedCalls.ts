@@ -1,6 +1,7 @@
 import type { SchedulerLike, Subscription } from 'rxjs'
 import { noBytes } from '../../../src/raft/annotated.js'
 import { logIndex } from '../../../src/raft/ids.js'
+import { timeoutsOf } from '../../../src/raft/lag.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { allowsIdempotencyKeys } from '../../../src/raft/state/version.js'
@@ -124,10 +125,9 @@ class KeyedCall {
 
   /** A server that starts must first learn the version from a leader, which raises it only with a heartbeat. */
   #awaitVersion(server: Server): void {
-    const { scheduler, tuning } = this.options
-    const now = scheduler.now()
+    const now = this.options.scheduler.now()
     if (leaderOf(server) === null) this.#leaderlessAt = now
-    if (now - this.#leaderlessAt >= 2 * tuning.electionTimeoutMs.max) this.#giveUp(notInForce)
+    if (now - this.#leaderlessAt >= 2 * timeoutsOf(server).max) this.#giveUp(notInForce)
     else this.#again(noLeader)
   }
 

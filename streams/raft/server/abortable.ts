@@ -18,6 +18,7 @@ export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | A
     signal: Signal,
     protected readonly kind: CallKind<Failure | Aborted>,
     begin: () => CallHandle<unknown, unknown, Failure>,
+    onAbort?: () => void,
   ) {
     const call = signal.aborted ? null : begin()
     const progress$: Observable<unknown> = call ?? NEVER
@@ -26,6 +27,7 @@ export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | A
     this.call = call
     abortedBefore(progress$, signal).subscribe({
       next: (cause) => {
+        if (call !== null) onAbort?.()
         this.abortion = { cause }
         this.failure = this.indeterminate()
         failure$.next(this.failure)

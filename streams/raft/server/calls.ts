@@ -6,6 +6,7 @@ import { byteArray, fn, oneOf, optional } from '../../../src/options/checks.js'
 import { membershipKind, MembershipStory } from '../sinks/membershipProgress.js'
 import { LeadershipTransfer, transferKind } from '../sinks/leadershipTransfer.js'
 import { Proposal, proposalKind } from '../sinks/proposal.js'
+import type { ProposalsSink } from '../sinks/proposals.js'
 import { Reading, readKind } from '../sinks/reading.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import { stopped } from '../sinks/stopped.js'
@@ -20,6 +21,7 @@ import type { Lifecycle } from './lifecycle.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
 import type { Raft } from './raftServer.js'
+import type { CommandQueue } from './wiring.js'
 
 interface CallParts<R> {
   readonly clients: ClientSinks<R>
@@ -33,17 +35,24 @@ interface CallParts<R> {
  * soon. A server that has stopped says so.
  */
 export const callsOf = <C, R>(
-  { codec, wiring: { scan }, observed: { work } }: ServerConfig<C, R>,
+  { codec, wiring: { scan, queueWatch }, observed: { work }, scheduler }: ServerConfig<C, R>,
   { clients, asks, closer, lifecycle }: CallParts<R>,
 ): Calls<R, C> => {
   const { proposals, reads, membership, plannedTransfer } = clients
+  queueWatch?.follow(queueOf(proposals))
+  /** Makes the function that reports this proposal as abandoned. */
+  const abandoning =
+    (begunAt = scheduler.now()) =>
+    (): void =>
+      queueWatch?.onAbandoned(scheduler.now() - begunAt)
   const hasStopped = (): boolean => lifecycle.isEnding || closer.refusesCalls()
   const call = <Failure>(
     signal: Signal | undefined,
     kind: CallKind<Failure | Aborted>,
     begin: () => CallHandle<unknown, unknown, Failure>,
   ): unknown => {
-    const handle = signal === undefined ? begin() : new Abortable(signal, kind, begin)
+    const handle =
+      signal === undefined ? begin() : new Abortable(signal, kind, begin, (kind as unknown) === proposalKind ? abandoning() : undefined)
     handle.server = lifecycle
     return handle
   }
@@ -99,6 +108,14 @@ export const callsOf = <C, R>(
     },
   } as Calls<R, C>
 }
+
+const queueOf = (proposals: Pick<ProposalsSink<never>, 'counts'>): CommandQueue => ({
+  limit: 'maxProposals',
+  counts: () => {
+    const { pending, applied, declined = 0, threw = 0, repeated = 0 } = proposals.counts()
+    return { pending, served: applied + declined + threw + repeated }
+  },
+})
 
 export type Calls<R, Input> = Pick<
   Raft<never, R, Input>,

@@ -1,5 +1,6 @@
 import { concat, defer, ignoreElements, takeUntil, timer } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
+import { timeoutsOf } from '../../../src/raft/lag.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { step } from '../../../src/raft/step.js'
 import { outsideRequests } from '../../base/asyncContext.js'
@@ -35,9 +36,8 @@ const targetOf = (server: Server, to: NodeId | null, at: number): NodeId | null 
 export const withPlannedTransfers =
   (drainingOf: DrainingOf): DrainingOf =>
   (context) => {
-    const { state$, tuning, scheduler } = context
+    const { state$, scheduler } = context
     const draining = drainingOf(context)
-    const timeoutMs = tuning.electionTimeoutMs.max
     let plan: Plan = { _tag: 'None' }
     const leadsIn = (term: number): boolean => state$.current?.currentTerm === term && leads(state$.current)
     const isPlanned = (): boolean => plan._tag !== 'None' && leadsIn(plan.term)
@@ -46,6 +46,7 @@ export const withPlannedTransfers =
 
     const aroundTransfers: Draining['aroundTransfers'] = (transfer) => {
       const begin = (term: number, target: NodeId, to: NodeId | null, progress: LeadershipTransfer): void => {
+        const timeoutMs = timeoutsOf(state$.value!).max
         plan = { _tag: 'Settling', term, to: target }
         draining.pauseFollowers(timeoutsOfPause * timeoutMs)
         const settled$ = settle(isBusy, scheduler).pipe(ignoreElements(), takeUntil(timer(timeoutMs, scheduler)))

@@ -1,6 +1,7 @@
 import {
   concat,
   concatMap,
+  defer,
   exhaustMap,
   ignoreElements,
   map,
@@ -16,6 +17,7 @@ import {
 } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Term } from '../../../src/raft/ids.js'
+import { timeoutsOf } from '../../../src/raft/lag.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { step } from '../../../src/raft/step.js'
@@ -59,15 +61,15 @@ export const withResigning =
     const aroundMembers: Draining['aroundMembers'] = (members, transfer) =>
       sinkOf(['ConfigurationAppended', 'MembershipRefused'], (effect$, state$) => {
         const server = (): Server => present(state$)!
-        const timeoutMs = tuning.electionTimeoutMs.max
         const settled$ = new Subject<void>()
-        const settling$ = settle(() => isBusy(server()), scheduler).pipe(ignoreElements(), takeUntil(timer(timeoutMs, scheduler)))
+        const limit$ = defer(() => timer(timeoutsOf(server()).max, scheduler))
+        const settling$ = settle(() => isBusy(server()), scheduler).pipe(ignoreElements(), takeUntil(limit$))
         const afterSettling = (event: RaftEvent): Observable<RaftEvent> => {
           if (!hasOtherVoter(server()) || !losesVoteBy(server(), event, scheduler.now())) return of(event)
           resignedTerm = server().currentTerm
           return concat(settling$, of(event)).pipe(tap(() => settled$.next()))
         }
-        const handOverIfRefused$ = timer(tuning.heartbeatMs, timeoutMs, scheduler).pipe(
+        const handOverIfRefused$ = timer(tuning.heartbeatMs, tuning.electionTimeoutMs.max, scheduler).pipe(
           map(server),
           takeWhile((now) => isResigning(now) && keepsVote(now)),
           exhaustMap(() => transfer(null)),

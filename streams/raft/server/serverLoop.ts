@@ -53,7 +53,13 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
   return step === checkedStep ? restarted : frozen(restarted)
 }
 
-const timersOf = <C, R>({ options, tuning, random, scheduler }: ServerConfig<C, R>, waiting: ElectionWaiting): ReadonlyArray<Sink> => [
-  electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient: waiting.waits }),
-  heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient: waiting.isInGrace }),
-]
+const timersOf = <C, R>(config: ServerConfig<C, R>, waiting: ElectionWaiting): ReadonlyArray<Sink> => {
+  const { options, tuning, wiring, random, scheduler } = config
+  const { electionTimeoutMs: timeoutMs, electionPriority: priority, heartbeatMs } = tuning
+  const { lags } = wiring
+  return [
+    electionTimer({ timeoutMs, priority, random, scheduler, isPatient: waiting.waits, lagMs: lags?.lagMs }),
+    heartbeat({ heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient: waiting.isInGrace, beforeBeat: lags?.look }),
+    ...(lags === undefined ? [] : [lags.sink]),
+  ]
+}

@@ -13,6 +13,7 @@ import type { Conditions } from './conditions.js'
 import type { ElectionWaiting } from './electionWaiting.js'
 import type { DataOwner } from './foreignData.js'
 import type { HungMachineWatch } from './hungMachine.js'
+import type { LagWatch } from './lagWatch.js'
 import type { LeaderWork } from './leaderWork.js'
 import type { KeyMetrics } from './metrics.js'
 import type { ServerStates } from './milestones.js'
@@ -25,6 +26,8 @@ export interface SharedWiring {
   /** The server emits its states here. A part that reads them can so be made before the server. */
   readonly state$?: ServerStates
   readonly conditions?: Conditions
+  /** Default: the timeouts do not stretch. */
+  readonly lags?: LagWatch
   /** Takes the warnings of the server. Default: the console. */
   readonly warn?: Warn
   /** Gives the rejection that users see in `rejected$`, or null to leave it out. */
@@ -48,6 +51,7 @@ export interface Wiring extends SharedWiring {
   readonly electionWaiting?: ElectionWaiting
   /** Says which data the server refuses. `createRaft` uses `plainOwner`. */
   readonly dataOwner?: DataOwner
+  readonly queueWatch?: QueueWatch
   readonly scan?: ScanWiring
   /** The protocols that this kind of server runs beside those of every server. */
   readonly protocols?: ReadonlyArray<Protocol>
@@ -55,6 +59,21 @@ export interface Wiring extends SharedWiring {
     /** True if the store raises `stateMachineVersion` itself, after the trials of a migration. */
     readonly holdsVersion: boolean
   }
+}
+
+/** The commands that wait at a server or a store. */
+export interface CommandQueue {
+  /** The option that bounds it. */
+  readonly limit: 'maxPending' | 'maxProposals'
+  /** `served` counts the commands that the cluster has answered since the start, also if their callers had left. */
+  readonly counts: () => { readonly served: number; readonly pending: number }
+}
+
+/** Finds out whether commands wait for longer than their callers. */
+export interface QueueWatch {
+  readonly follow: (queue: CommandQueue) => void
+  /** The signal of a command was aborted after this time. */
+  readonly onAbandoned: (waitedMs: number) => void
 }
 
 /** Makes a server. The simulators pass one that also watches or delays the state machine. */

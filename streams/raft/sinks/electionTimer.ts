@@ -1,6 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
 import type { EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
+import { stretchedDraw } from '../../../src/raft/lag.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { deadline } from './deadlineInternals.js'
 
@@ -15,6 +16,8 @@ export interface ElectionTimerOptions {
   readonly scheduler: SchedulerLike
   /** @internal While it is true, a timeout is followed by the next one, and by no event. */
   readonly isPatient?: (() => boolean) | undefined
+  /** @internal The lag by which the running timeout is stretched at this moment. */
+  readonly lagMs?: (() => number) | undefined
 }
 
 /**
@@ -24,7 +27,8 @@ export interface ElectionTimerOptions {
  *   effects  --a--b---------     a and b arm it, with a timeout of 5 ms
  *   events   ----------B----
  */
-export const electionTimer = ({ timeoutMs: { min, max }, priority = 100, random, scheduler, isPatient }: ElectionTimerOptions): Sink => {
+export const electionTimer = ({ timeoutMs, priority = 100, random, scheduler, isPatient, lagMs }: ElectionTimerOptions): Sink => {
+  const { min, max } = timeoutMs
   const longerMs = Math.ceil((max * (100 - priority)) / 100)
   const draw = (span: ElectionTimerOptions['timeoutMs']): number => span.min + Math.floor(random() * (span.max - span.min + 1))
   return sinkOf(
@@ -33,7 +37,7 @@ export const electionTimer = ({ timeoutMs: { min, max }, priority = 100, random,
       ({ soon }) => (soon === true ? draw(soonMs) : longerMs + draw({ min, max })),
       ({ generation }: EffectOf<'ArmElectionTimer'>): RaftEvent => ({ _tag: 'ElectionTimedOut', generation }),
       scheduler,
-      isPatient,
+      { isHeld: isPatient, stretched: lagMs && (({ soon }, drawnMs) => (soon === true ? 0 : stretchedDraw(drawnMs, timeoutMs, lagMs()))) },
     ),
   )
 }

@@ -16,6 +16,7 @@ export const heartbeat = ({
   scheduler,
   isTogether = false,
   isPatient,
+  beforeBeat,
 }: {
   readonly heartbeatMs: number
   readonly scheduler: SchedulerLike
@@ -23,6 +24,8 @@ export const heartbeat = ({
   readonly isTogether?: boolean
   /** @internal True while the followers wait longer. A heartbeat that is late then reports the pause. */
   readonly isPatient?: (() => boolean) | undefined
+  /** @internal A heartbeat makes the leader judge its followers, and this call comes first. */
+  readonly beforeBeat?: (() => void) | undefined
 }): Sink => {
   let armedAt: number | null = null
   /** The length of an announced block that has kept the heartbeat from its time; 0 if there was none. */
@@ -31,6 +34,7 @@ export const heartbeat = ({
     return lateMs > heartbeatMs && isPatient?.() === true ? lateMs : 0
   }
   const due = ({ generation }: EffectOf<'ArmHeartbeat'>): RaftEvent => {
+    beforeBeat?.()
     const forMs = blockedMs()
     armedAt = null
     return forMs > 0 ? { _tag: 'Paused', forMs, isAnnounced: true } : { _tag: 'HeartbeatDue', generation }

@@ -2,6 +2,7 @@ import { EMPTY, Observable, type SchedulerLike, type Subscriber, type Subscripti
 import type { EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { NodeId } from '../../../src/raft/ids.js'
+import { slackOfCall } from '../../../src/raft/lag.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
@@ -105,11 +106,12 @@ class Operators {
   }
 
   #look(request: RequestId, inFlight: InFlight, now: Server): void {
+    const { scheduler, newLeaderWithinMs } = this.options
     const { role, currentTerm } = now
     if (role._tag === 'Leader' && inFlight.patience === null) return
     const leader = leaderOf(now)
     if (leader !== null) this.#end(request, { _tag: leader === inFlight.to ? 'Transferred' : 'OtherLeader', leader, term: currentTerm })
-    else inFlight.patience ??= this.options.scheduler.schedule(() => this.#end(request, unknown), this.options.newLeaderWithinMs)
+    else inFlight.patience ??= scheduler.schedule(() => this.#end(request, unknown), newLeaderWithinMs + slackOfCall(now))
   }
 
   #end(request: RequestId, event: TransferEvent): void {

@@ -19,6 +19,8 @@ const roomIn = (heap: Heap | undefined, limit: number): number => heap?.maxState
 
 /** An outbox that also counts bytes. Without that, `maxPending` commands of `maxCommandBytes` would take gigabytes. */
 export class ServerOutbox extends Outbox<ReplicaState> {
+  /** The commands that the cluster has answered. */
+  served = 0
   #bytes = 0
   #footprint = 0
 
@@ -38,7 +40,11 @@ export class ServerOutbox extends Outbox<ReplicaState> {
 
   protected override perform(effect: OutboxEffect<PendingCommand>): void {
     if (effect._tag === 'Keep') this.#count(effect.command, 1)
-    if (effect._tag === 'End') for (const [command] of effect.outcomes) this.#count(command, -1)
+    if (effect._tag === 'End')
+      for (const [command, outcome] of effect.outcomes) {
+        this.#count(command, -1)
+        if ('index' in outcome) this.served++
+      }
     super.perform(effect)
   }
 

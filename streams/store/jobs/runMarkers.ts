@@ -1,21 +1,8 @@
-import {
-  concatMap,
-  defer,
-  delay,
-  finalize,
-  identity,
-  interval,
-  map,
-  NEVER,
-  type Observable,
-  of,
-  type SchedulerLike,
-  take,
-  takeUntil,
-} from 'rxjs'
+import { concatMap, defer, delay, finalize, identity, map, NEVER, type Observable, of, type SchedulerLike, take, takeUntil } from 'rxjs'
 import { maxGraceMs } from '../../../src/service/grace.js'
 import { blockingMs, commitNoticeMs, graceAfter } from '../../../src/store/log/attempts.js'
 import { preciseNow } from '../../base/time/defaultClock.js'
+import { lookEveryMs, loopWatchOf } from '../../base/time/loopWatch.js'
 import type { RunLog } from './log.js'
 import type { WatchRun } from '../codeMonitor.js'
 
@@ -29,9 +16,6 @@ interface Stall {
 }
 
 const noStall: Stall = { forMs: 0, afterMs: 0 }
-
-/** Between two looks at the event loop. */
-const probeMs = 50
 
 /** The `row` of the note that holds a job's marker. */
 const row = 'marker'
@@ -68,7 +52,9 @@ export class RunMarkers {
         delay(commitNoticeMs, this.scheduler),
         map((dueAt) => preciseNow(this.scheduler) - dueAt),
         // Another run may have blocked meanwhile. A new leader learns only then how long the runs of this job block.
-        concatMap((lateMs) => (lateMs >= running * blockMs + probeMs + blockingMs && ms < maxGraceMs ? announce(count, lateMs) : of(null))),
+        concatMap((lateMs) =>
+          lateMs >= running * blockMs + lookEveryMs + blockingMs && ms < maxGraceMs ? announce(count, lateMs) : of(null),
+        ),
       )
     }
     const mark = <T>(run$: Observable<T>, lostLeaders: number): Observable<T> => {
@@ -87,7 +73,6 @@ export class RunMarkers {
       )
   }
 
-  /** Work may block after any `await`, so only a timer can notice it. */
   #watch<T>(run$: Observable<T>): Observable<T> {
     const now = (): number => preciseNow(this.scheduler)
     return defer(() => {
@@ -96,11 +81,11 @@ export class RunMarkers {
       let stall = noStall
       const look = (): void => {
         const forMs = now() - lookedAt
-        if (forMs >= probeMs + blockingMs) this.#stall = stall = { forMs: Math.max(forMs, stall.forMs), afterMs: lookedAt - begunAt }
+        if (forMs >= lookEveryMs + blockingMs) this.#stall = stall = { forMs: Math.max(forMs, stall.forMs), afterMs: lookedAt - begunAt }
         lookedAt += forMs
       }
-      const probing = interval(probeMs, this.scheduler)
-        .pipe(take(maxGraceMs / probeMs))
+      const probing = loopWatchOf(this.scheduler)
+        .look$.pipe(take(maxGraceMs / lookEveryMs))
         .subscribe(look)
       return run$.pipe(
         this.monitorRun,

@@ -1,4 +1,5 @@
 import { filter, type Observable, scan, type SchedulerLike, startWith } from 'rxjs'
+import { timeoutsOf } from '../../../src/raft/lag.js'
 import { versionOf } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows } from '../../../src/raft/state/version.js'
@@ -17,7 +18,7 @@ export const handedOverTerms = (step$: Observable<Inspection>, scheduler: Schedu
   )
 
 /** Only the successor is told of a hand-over. The others see that a term ends while they still hear its leader. */
-const isLeaderHealthy = ({ role, counters: { heardLeaderAt, leaderEndedAt }, settings }: Server, now: number): boolean =>
+const isLeaderHealthy = ({ role, counters: { heardLeaderAt, leaderEndedAt }, ...server }: Server, now: number): boolean =>
   role._tag === 'Leader'
     ? role.transfer?.told === true
-    : leaderEndedAt === null && now - (heardLeaderAt ?? -Infinity) < settings.electionTimeoutMs.min
+    : leaderEndedAt === null && now - (heardLeaderAt ?? -Infinity) < timeoutsOf(server).min

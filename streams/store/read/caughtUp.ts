@@ -1,4 +1,5 @@
 import { BehaviorSubject, filter, ignoreElements, type Observable, scan, takeUntil, tap } from 'rxjs'
+import { timeoutsOf } from '../../../src/raft/lag.js'
 import { leads } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import type { Execute } from '../dispatch/executor.js'
@@ -64,7 +65,7 @@ const stepCatchUp = (phase: Phase, { at, event, before, after: server }: Inspect
   if (phase._tag === 'Applying' || event._tag !== 'Received' || !settings.checkQuorum) return phase
   const { message } = event
   if (message._tag !== 'AppendEntries' || message.term !== term) return phase
-  const hasPaused = at - (before.counters.heardLeaderAt ?? -Infinity) > settings.electionTimeoutMs.min
+  const hasPaused = at - (before.counters.heardLeaderAt ?? -Infinity) > timeoutsOf(server).min
   if (phase.term !== term || hasPaused) return { _tag: 'Listening', term, since: at }
-  return at - phase.since > 2 * settings.electionTimeoutMs.max ? { _tag: 'Applying', upTo: message.leaderCommit } : phase
+  return at - phase.since > 2 * timeoutsOf(server).max ? { _tag: 'Applying', upTo: message.leaderCommit } : phase
 }

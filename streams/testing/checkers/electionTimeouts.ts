@@ -81,7 +81,8 @@ export const standsInTime = (longestMs: (id: NodeId) => number): CheckOf => {
         const timer = timers.get(id)
         if (timer === undefined) checkLimits({ longestMs: longestMs(id) })
         // A server without a vote waits for a leader, however long (§6). A server with a hanging disk does so too.
-        const waits = !mustStand(after) || isDiskStalled(after, at)
+        // While it allows for a lag, its timeouts are longer.
+        const waits = !mustStand(after) || isDiskStalled(after, at) || (step.before.lagMs ?? after.lagMs) !== undefined
         if (timer === undefined || beginsTimer(step) || waits) timers.set(id, { began: at, last: at, late: 0 })
         else if (at - Math.max(timer.began, waitedUntil) > longestMs(id) && at > timer.last) {
           timer.last = at
@@ -115,7 +116,7 @@ const stands = ({ event, before, after }: Inspection): boolean =>
 const beginsTimer = (step: Inspection): boolean => {
   const { event, before, after, effects } = step
   // After a pause the timers begin again (thesis §6.4.1).
-  if (event._tag === 'Started' || event._tag === 'Paused') return true
+  if (event._tag === 'Started' || (event._tag === 'Paused' && event.lagMs === undefined)) return true
   if (stands(step) || hearsBytesOfLeader(step)) return true
   if (event._tag === 'ElectionTimedOut') return event.generation === before.counters.electionTimer
   if (before.role !== after.role) {

@@ -140,7 +140,7 @@ const TraceEvent = t.union([
     t.partial({ isResent: t.literal(true) }),
   ]),
   t.type({ _tag: t.literal('ReadRequested'), request: t.number }),
-  t.intersection([t.type({ _tag: t.literal('Paused'), forMs: t.number }), t.partial({ isAnnounced: t.literal(true) })]),
+  t.intersection([t.type({ _tag: t.literal('Paused'), forMs: t.number }), t.partial({ isAnnounced: t.literal(true), lagMs: t.number })]),
   t.type({ _tag: t.literal('MembershipRequested'), request: t.number, change: TraceChange }),
   t.type({ _tag: t.literal('TransferRequested'), request: t.number, to: orNull(name) }),
   t.type({ _tag: t.literal('Flush') }),

@@ -5,6 +5,7 @@ import { type Address, isSameAddress } from '../../../../src/raft/state/address.
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { eachEntry } from '../../../base/rx/eachEntry.js'
 import type { NetworkEvent, NetworkUser } from '../network.js'
+import { timeLimit } from '../timeLimit.js'
 import { Backoff } from './backoff.js'
 import type { PeerCounts } from './counts.js'
 import { unnamed } from './dataDirectories.js'
@@ -119,7 +120,7 @@ class Call {
 
   private within(timeoutMs: number, what: string): void {
     this.deadline.unsubscribe()
-    this.deadline = this.session.settings.scheduler.schedule(() => this.lost(`${this.hostPort} ${what} within ${timeoutMs} ms`), timeoutMs)
+    this.deadline = timeLimit(this.session.settings, timeoutMs, () => this.lost(`${this.hostPort} ${what} within ${timeoutMs} ms`))
   }
 
   /** The waiting messages stay for the next attempt. */

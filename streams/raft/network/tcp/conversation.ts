@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { Observable, type Subscriber, Subscription } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { NetworkEvent } from '../network.js'
+import { timeLimit } from '../timeLimit.js'
 import type { Connections } from './connections.js'
 import { frameOf, FrameReader, frameType } from './frame.js'
 import {
@@ -57,11 +58,11 @@ class Conversation {
     private readonly sockets: Sockets,
     private readonly subscriber: Subscriber<NetworkEvent>,
   ) {
-    const { handshakeTimeoutMs, scheduler } = session.settings
+    const { handshakeTimeoutMs: limitMs } = session.settings
     this.reader = new FrameReader(session.settings.answerProbe === undefined ? maxGreetingBytes : maxProbeBytes)
     this.socket = accepted
     this.address = `${accepted.remoteAddress ?? 'unknown'}:${accepted.remotePort ?? '?'}`
-    this.deadline = scheduler.schedule(() => this.refuse('timeout', `said no hello within ${handshakeTimeoutMs} ms`), handshakeTimeoutMs)
+    this.deadline = timeLimit(session.settings, limitMs, () => this.refuse('timeout', `said no hello within ${limitMs} ms`))
     session.adopt(accepted)
     accepted.on('close', () => subscriber.complete())
     this.subscription.add(

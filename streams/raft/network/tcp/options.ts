@@ -11,6 +11,7 @@ import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
 import { checkPeerName } from '../port/options.js'
 import { checkSecret, type Secret } from '../../../base/tls/secret.js'
+import type { NetworkTiming } from '../timeLimit.js'
 import type { HandshakeRejection } from './refusal.js'
 
 /** The settings that must be the same on every server of a cluster, by name. */
@@ -106,7 +107,7 @@ export interface TcpNetworkOptions {
 export type AdmitAdmin = (socket: Socket, mayBe: (peer: NodeId) => boolean) => HandshakeRejection | null
 
 /** The hooks by which a replica uses the port. */
-export interface TcpHooks {
+export interface TcpHooks extends Pick<NetworkTiming, 'slackMs'> {
   /** Replaces `peers` while the network runs. */
   readonly peers$?: Observable<TcpNetworkOptions['peers']>
   /** Answers the question of a probe. `mayBe` is false for a name that the caller has not proved. Null: no answer. */

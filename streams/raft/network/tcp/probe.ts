@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
-import { Observable, type SchedulerLike } from 'rxjs'
+import { Observable } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
+import { type NetworkTiming, timeLimit } from '../timeLimit.js'
 import { frameOf, FrameReader, frameType } from './frame.js'
 import type { Sockets } from './sockets.js'
 
@@ -23,7 +24,7 @@ export const probe = (
   sockets: Sockets,
   address: Address,
   question: (socket: Socket) => Uint8Array,
-  scheduler: SchedulerLike,
+  timing: NetworkTiming,
 ): Observable<ProbeAnswer> =>
   new Observable((subscriber) => {
     const socket = sockets.connect(address)
@@ -31,7 +32,7 @@ export const probe = (
     const fail = (why: string): void => subscriber.error(new Error(why))
     let isConnected = false
     const differs = 'it has another secret or certificate, or it is not a replica'
-    subscriber.add(scheduler.schedule(() => fail(`no answer within ${probeTimeoutMs} ms`), probeTimeoutMs))
+    subscriber.add(timeLimit(timing, probeTimeoutMs, () => fail(`no answer within ${probeTimeoutMs} ms`)))
     socket.on('connect', () => (isConnected = true))
     socket.on('error', (error: NodeJS.ErrnoException) => fail(isConnected ? differs : (error.code ?? error.message)))
     socket.on('close', () => fail(differs))

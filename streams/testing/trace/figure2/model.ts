@@ -36,6 +36,8 @@ export interface ModelServer {
   leaderEndedAt: number | null
   heardAt: ReadonlyMap<string, number>
   readonly settings: ThesisSettings
+  /** Busy event loops lengthen the shortest timeout by three times this, and the longest by six times. */
+  lagMs?: number
   disk: Disk
   /** Snapshots on their way to the disk, by their number there. */
   storing: ReadonlyMap<number, Storing>

@@ -66,6 +66,7 @@ export const happen = (model: Model, server: ModelServer, line: TraceLine): Done
     case 'Ended':
       return leaderEnded(server, line, event)
     case 'Paused':
+      if (event.lagMs !== undefined) server.lagMs = event.lagMs
       if (event.isAnnounced === true) server.heardAt = new Map([...server.heardAt.keys()].map((id) => [id, line.at]))
       return done()
     case 'TransferRequested':

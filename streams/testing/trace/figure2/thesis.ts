@@ -18,7 +18,7 @@ const quorumHeardAt = ({ id, log, heardAt }: ModelServer, at: number): number =>
 export const hearsLeader = (server: ModelServer, at: number): boolean => {
   if (server.role !== 'Leader' && server.leaderEndedAt !== null && !server.settings.leases) return false
   const since = server.role === 'Leader' ? quorumHeardAt(server, at) : server.heardLeaderAt
-  return since !== null && at - since < server.settings.min
+  return since !== null && at - since < server.settings.min + 3 * (server.lagMs ?? 0)
 }
 
 /** Not in the paper: its leader's process ended less than the longest election timeout ago. */
@@ -60,7 +60,7 @@ export const isStalled = ({ disk, settings }: ModelServer, at: number): boolean 
 export const heartbeatDue = (server: ModelServer, { at, after, send }: TraceLine): void => {
   if (server.role !== 'Leader') return
   const alone = voterLists(server.log).every((voters) => voters.every((voter) => voter === server.id))
-  const cutOff = server.settings.checkQuorum && at - quorumHeardAt(server, at) > server.settings.max
+  const cutOff = server.settings.checkQuorum && at - quorumHeardAt(server, at) > server.settings.max + 6 * (server.lagMs ?? 0)
   const lost = cutOff || (isStalled(server, at) && !alone)
   const beats = send.some(({ message }) => message._tag === 'AppendEntries')
   must(!lost || !beats, 'it sends heartbeats, and no quorum answers them, or its disk hangs')

@@ -1,0 +1,166 @@
+import { absurd } from '../../absurd.js'
+import type { Transition } from '../../transition.js'
+import type { NodeId } from '../ids.js'
+import { timeoutsOf } from '../lag.js'
+import { quorumValue } from '../quorum.js'
+import {
+  type Busyness,
+  faded,
+  type Fading,
+  higher,
+  lagOf,
+  lagStepMs,
+  leftOf,
+  maxLagMs,
+  noStalls,
+  notBusy,
+  type Stalls,
+  stepBusyness,
+  withStall,
+} from '../stalls.js'
+import { members, versionOf, voterSets } from '../state/configuration.js'
+import { type LeaderDraft, leaderOf, leads } from '../state/server.js'
+import { allows } from '../state/version.js'
+import { calmSuccessors, noRelief, type Relief, stepRelief } from './busyLeader.js'
+import type { BesideOf } from './messages.js'
+import { type Moment, type PureProtocol, type Tell, tell } from './protocol.js'
+
+/*
+ * A replica whose event loop stalls tells the other members, and a calm one sends nothing. Each replica then allows for
+ * the lag that an election would not escape (../lag.ts). So a busy cluster keeps its leader, and a leader that blocks
+ * alone is still replaced. A false or a lost notice can only make an election later or earlier.
+ */
+
+export interface Lags {
+  /** The replicas that lag or have lately stalled. This one is among them. */
+  readonly replicas: ReadonlyMap<NodeId, Stalls>
+  /** The lag of work that follows the lead. */
+  readonly ofLead: Fading
+  /** The last leader that this server has known while a replica lagged. */
+  readonly lastLeader: NodeId | null
+  readonly busyness: Busyness
+  readonly relief: Relief
+  readonly toldAt: number
+}
+
+export const calm: Lags = { replicas: new Map(), ofLead: faded, lastLeader: null, busyness: notBusy, relief: noRelief, toldAt: -Infinity }
+
+export type LagEvent =
+  | BesideOf<'Lag'>
+  /** The event loop has turned, after a stall of any length and the free time before it. */
+  | { readonly _tag: 'Turned'; readonly stallMs: number; readonly freeMs: number }
+  /** A verdict is due within a turn that is this late already. */
+  | { readonly _tag: 'Stalling'; readonly stallMs: number }
+  | { readonly _tag: 'Ended'; readonly peer: NodeId }
+
+/** The server must allow for another lag. */
+export interface Allow {
+  readonly _tag: 'Allow'
+  readonly lagMs: number
+}
+
+export const lagProtocol: PureProtocol<Lags, LagEvent, Allow> = {
+  owns: ['Lag'],
+  initial: calm,
+  step: (before, event, moment) => {
+    if (before === calm && event._tag === 'Turned' && event.stallMs < lagStepMs) return [calm, []]
+    const [lags, notices] = tellOthers(review(take(before, event, moment), moment), moment)
+    const lagMs = lagStepMs * Math.floor(lagToAllow(lags, moment) / lagStepMs)
+    return [lags, lagMs === (moment.server.lagMs ?? 0) ? notices : [...notices, { _tag: 'Allow', lagMs }]]
+  },
+}
+
+const stallsOf = ({ replicas }: Lags, id: NodeId): Stalls => replicas.get(id) ?? noStalls
+
+const withStalls = (lags: Lags, id: NodeId, stalls: Stalls): Lags => ({ ...lags, replicas: new Map(lags.replicas).set(id, stalls) })
+
+const take = (lags: Lags, event: LagEvent, { server, now }: Moment): Lags => {
+  const withOwn = (stallMs: number): Lags => withStalls(lags, server.id, withStall(stallsOf(lags, server.id), stallMs, leads(server), now))
+  switch (event._tag) {
+    case 'Stalling':
+      return withOwn(event.stallMs)
+    case 'Turned':
+      return { ...withOwn(event.stallMs), busyness: stepBusyness(lags.busyness, event.stallMs, event.freeMs) }
+    case 'Lag': {
+      const last = { ms: credible(event.ms), at: now - Math.max(0, event.agoMs), hasLed: event.hasLed }
+      const told = withStalls(lags, event.from, { last, recurring: { ms: credible(event.recurringMs), at: now } })
+      return { ...told, relief: { ...lags.relief, handOvers: Math.max(lags.relief.handOvers, event.handOvers) } }
+    }
+    case 'Ended':
+      return withStalls(lags, event.peer, noStalls)
+    default:
+      return absurd(event)
+  }
+}
+
+const credible = (ms: number): number => Math.min(Math.max(0, ms), maxLagMs)
+
+/** Forgets what has faded, and draws the conclusions from the rest. */
+const review = (lags: Lags, moment: Moment): Lags => {
+  const { server, now } = moment
+  const replicas = new Map([...lags.replicas].filter(([, { last, recurring }]) => leftOf(last, now) + leftOf(recurring, now) > 0))
+  const ofLead = lagOfLead(lags.ofLead, [...replicas.values()], now)
+  if (replicas.size === 0 && leftOf(ofLead, now) === 0 && lags.busyness === notBusy) return calm
+  const isAlone = lags.busyness.stallMs !== null && calmSuccessors(replicas, moment).length > 0
+  return { ...lags, replicas, ofLead, lastLeader: leaderOf(server) ?? lags.lastLeader, relief: stepRelief(lags.relief, isAlone, now) }
+}
+
+/**
+ * If one leader stalls and the next one does too, the work follows the lead, and a further election would only start
+ * it again. From then on, the stalls of any leader keep this lag up. A stall counts here for twice its length.
+ */
+const lagOfLead = (before: Fading, replicas: ReadonlyArray<Stalls>, now: number): Fading => {
+  const [latest, former] = replicas
+    .flatMap(({ last }) => (last.hasLed && now - last.at <= 2 * last.ms ? last : []))
+    .toSorted((a, b) => b.at - a.at)
+  if (latest === undefined) return before
+  const knownMs = Math.max(former?.ms ?? 0, leftOf(before, now) > 0 ? before.ms : 0)
+  return higher(before, { ms: Math.min(latest.ms, knownMs), at: latest.at })
+}
+
+/** A stalled replica may have lost its connections, so it repeats its notice. */
+const tellEveryMs = 200
+
+const tellOthers = (lags: Lags, { server, now }: Moment): Transition<Lags, Tell> => {
+  const { configuration } = server.log
+  const own = stallsOf(lags, server.id)
+  if (lagOf(own, now) < lagStepMs || now < lags.toldAt + tellEveryMs || !allows(versionOf(configuration), 'notices')) return [lags, []]
+  const { ms, at, hasLed } = own.last
+  const recurringMs = Math.round(leftOf(own.recurring, now))
+  const notice = { _tag: 'Lag', ms, agoMs: Math.min(now - at, 60_000), hasLed, recurringMs, handOvers: lags.relief.handOvers } as const
+  return [{ ...lags, toldAt: now }, members(configuration).flatMap((id) => (id === server.id ? [] : tell(id, notice)))]
+}
+
+/** Time in which a server has stood still itself is no evidence against others, so its own lag always counts. */
+const lagToAllow = (lags: Lags, moment: Moment): number => {
+  const { server, now } = moment
+  const lag = (id: NodeId): number => lagOf(stallsOf(lags, id), now)
+  if (leads(server)) return Math.max(lag(server.id), lagOfFollowers(server, lag))
+  // A server without a leader may need the answer of any voter, except of the leader that it has given up.
+  const needed = leaderOf(server) === null ? voterSets(server.log.configuration).flat() : []
+  return Math.max(lag(server.id), sharedLag(lags, moment), ...needed.filter((id) => id !== lags.lastLeader).map(lag))
+}
+
+/** The lag that another leader would meet too. Only stalls that recur raise it. */
+const sharedLag = (lags: Lags, { server, now }: Moment): number =>
+  Math.max(
+    leftOf(lags.ofLead, now),
+    ofCalmestMajority(server, (id) => leftOf(stallsOf(lags, id).recurring, now)),
+  )
+
+/** A follower that has fallen silent while another one answered makes no majority calm. */
+const lagOfFollowers = (leader: LeaderDraft, lag: (id: NodeId) => number): number => {
+  const { id: own, role, settings, log } = leader
+  const voters = role.followers.filter(({ id }) => voterSets(log.configuration).flat().includes(id))
+  const lastAnswerAt = Math.max(...voters.map(({ heardAt }) => heardAt))
+  const answering = voters.filter(({ id, heardAt }) => lastAnswerAt - heardAt <= timeoutsOf({ settings, lagMs: lag(own) + lag(id) }).max)
+  const lagMs = ofCalmestMajority(leader, (id) => (id === own || answering.some((voter) => voter.id === id) ? lag(id) : Infinity))
+  return lagMs === Infinity ? 0 : lagMs
+}
+
+const ofCalmestMajority = ({ log }: Moment['server'], lag: (id: NodeId) => number): number =>
+  Math.abs(quorumValue(voterSets(log.configuration), (id) => -lag(id)))
+
+/** A connection may lead to any member, so it allows for the highest lag. */
+export const highestLag = ({ replicas }: Lags, now: number): number =>
+  Math.max(0, ...[...replicas.values()].map((stalls) => lagOf(stalls, now)))

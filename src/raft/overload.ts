@@ -1,0 +1,61 @@
+import type { Condition } from './conditions.js'
+import type { NodeId } from './ids.js'
+
+/*
+ * Commands wait in a queue that is bounded by a count, and served oldest first. If more arrive than the cluster can
+ * apply, each one is applied just after its caller has given up. All replicas work, and no caller succeeds. A shorter
+ * queue refuses the excess at once, so this file notices that state, and computes the length.
+ */
+
+export const sampleEveryMs = 1_000
+
+/** What has become of the commands of one replica since the last sample. */
+export interface Sample {
+  /** The commands that the cluster has answered, also if their callers had left. */
+  readonly served: number
+  /** The commands whose callers have given up, and the sum of the times that those callers had waited. */
+  readonly abandoned: number
+  readonly waitedMs: number
+  /** The commands that wait now. */
+  readonly pending: number
+}
+
+export interface Overload {
+  /** The last samples, oldest first. */
+  readonly samples: ReadonlyArray<Sample>
+  /** Null unless the replica is overloaded. */
+  readonly finding: { readonly patienceMs: number; readonly advised: number } | null
+}
+
+export const noOverload: Overload = { samples: [], finding: null }
+
+const windowSamples = 10
+/** In this many samples of the window, callers must have given up. With fewer, an overload neither begins nor lasts. */
+const losing = { begins: 8, lasts: 3 }
+
+export const stepOverload = (before: Overload, sample: Sample): Overload => {
+  const samples = [...before.samples, sample].slice(-windowSamples)
+  const losingSamples = samples.filter(({ abandoned, served }) => 10 * abandoned > served).length
+  if (before.finding !== null) return { samples, finding: losingSamples >= losing.lasts ? before.finding : null }
+  return { samples, finding: losingSamples >= losing.begins ? findingIn(samples) : null }
+}
+
+/** Null if the queue is not the cause: it is short already, or the cluster has served nothing for a while. */
+const findingIn = (samples: ReadonlyArray<Sample>): Overload['finding'] => {
+  const sum = (field: keyof Sample, some = samples): number => some.reduce((total, sample) => total + sample[field], 0)
+  const half = samples.length >> 1
+  const patienceMs = Math.round(sum('waitedMs') / sum('abandoned'))
+  // This many commands are served in half of the time that a caller waits.
+  const advised = Math.max(1, Math.floor((sum('served') * patienceMs) / (2 * samples.length * sampleEveryMs)))
+  const isServing = sum('served', samples.slice(1, half)) > 0 && sum('served', samples.slice(half)) > 0
+  return isServing && samples.slice(half).every(({ pending }) => pending > advised) ? { patienceMs, advised } : null
+}
+
+export const overloadCondition = (
+  id: NodeId,
+  limit: 'maxPending' | 'maxProposals',
+  { patienceMs, advised }: NonNullable<Overload['finding']>,
+): Condition => ({
+  _tag: 'Overload',
+  message: `Commands wait at ${id} until their callers give up, after about ${patienceMs} ms. Set \`${limit}: ${advised}\`, so that ${id} refuses the excess at once and serves the rest in time. To serve more, make the reducers faster.`,
+})

@@ -1,0 +1,80 @@
+import type { Condition } from './conditions.js'
+import type { NodeId } from './ids.js'
+
+/* A *stall* is a time in which an event loop did not turn. This file says what the stalls of one replica amount to. */
+
+/** A length that fades from the time `at` on. */
+export interface Fading {
+  readonly ms: number
+  readonly at: number
+}
+
+export const faded: Fading = { ms: 0, at: -Infinity }
+
+/** A shorter stall is no lag. Lags are rounded down to this step, so that the state of a server changes seldom. */
+export const lagStepMs = 50
+/** A longer stall counts as this, so a process that was suspended does not slow failovers for hours. */
+export const maxLagMs = 5_000
+/** A length is gone after this many times itself. */
+const fadingTimes = 8
+
+export const leftOf = ({ ms, at }: Fading, now: number): number => Math.max(0, ms - (now - at) / fadingTimes)
+
+/** The one of which more is left when `later` begins to fade. */
+export const higher = (earlier: Fading, later: Fading): Fading => (later.ms > leftOf(earlier, later.at) ? later : earlier)
+
+export interface Stalls {
+  /** The last stall, which has ended at `at`. `hasLed`: it has blocked a leader. */
+  readonly last: Fading & { readonly hasLed: boolean }
+  /** The length that two stalls in a row have reached. */
+  readonly recurring: Fading
+}
+
+export const noStalls: Stalls = { last: { ...faded, hasLed: false }, recurring: faded }
+
+/** A stall may be told several times while it grows, and then does not count as recurring. */
+export const withStall = (stalls: Stalls, forMs: number, hasLed: boolean, now: number): Stalls => {
+  if (forMs < lagStepMs) return stalls
+  const { last, recurring } = stalls
+  const begunAt = now - forMs
+  const ms = Math.min(forMs, maxLagMs)
+  const formerMs = last.at <= begunAt ? leftOf(last, begunAt) : 0
+  return {
+    // The work that has piled up in a long stall causes a shorter one, which must not hide it.
+    last: 2 * ms < formerMs ? last : { ms, at: now, hasLed },
+    recurring: higher(recurring, { ms: Math.min(ms, formerMs), at: now }),
+  }
+}
+
+/** After a single stall, a replica needs at most this time to read what has arrived, and to connect again. */
+const aftermathMs = 2_000
+
+/** The lag of a replica. A single stall counts only for its aftermath, so one pause slows no later failover. */
+export const lagOf = ({ last, recurring }: Stalls, now: number): number =>
+  Math.max(leftOf(recurring, now), now - last.at <= Math.min(aftermathMs, 4 * last.ms) ? last.ms : 0)
+
+/** The stalls of a replica fill a bucket, which a tenth of its free time drains. It is busy from full until empty. */
+export interface Busyness {
+  readonly stalledMs: number
+  /** The stall that has filled the bucket. Null unless the replica is busy. */
+  readonly stallMs: number | null
+}
+
+export const notBusy: Busyness = { stalledMs: 0, stallMs: null }
+
+/** One stall does not fill the bucket, however long it is. */
+const bucket = { minStallMs: 2 * lagStepMs, maxStallMs: 600, fullMs: 1_000, drainsIn: 10 }
+
+/** After a stall, which may have no length, and the free time before it. */
+export const stepBusyness = (before: Busyness, stallMs: number, freeMs: number): Busyness => {
+  const moreMs = stallMs < bucket.minStallMs ? -freeMs / bucket.drainsIn : Math.min(stallMs, bucket.maxStallMs)
+  const stalledMs = Math.min(before.stalledMs + moreMs, bucket.fullMs)
+  return stalledMs <= 0 ? notBusy : { stalledMs, stallMs: before.stallMs ?? (stalledMs === bucket.fullMs ? stallMs : null) }
+}
+
+/** A busy leader hands over only if the condition names `successors`, because the other replicas run the same code. */
+export const busyEventLoop = (id: NodeId, stallMs: number, successors: ReadonlyArray<NodeId>): Condition => ({
+  _tag: 'BusyEventLoop',
+  message: `The event loop of ${id} stands still again and again, for about ${stallMs} ms, which slows commands, reads and failovers. Find the code that blocks it with \`node --cpu-prof\`, and move that to a worker thread. If none does, give the process fewer requests or more processor time.`,
+  successors,
+})
