@@ -33,15 +33,16 @@ export interface Stalls {
 export const noStalls: Stalls = { last: { ...faded, hasLed: false }, recurring: faded }
 
 /** A stall may be told several times while it grows, and then does not count as recurring. */
-export const withStall = (stalls: Stalls, forMs: number, hasLed: boolean, now: number): Stalls => {
+export const withStall = (stalls: Stalls, forMs: number, leads: boolean, now: number): Stalls => {
   if (forMs < lagStepMs) return stalls
   const { last, recurring } = stalls
   const begunAt = now - forMs
   const ms = Math.min(forMs, maxLagMs)
-  const formerMs = last.at <= begunAt ? leftOf(last, begunAt) : 0
+  const isKnown = last.at > begunAt
+  const formerMs = isKnown ? 0 : leftOf(last, begunAt)
   return {
     // The work that has piled up in a long stall causes a shorter one, which must not hide it.
-    last: 2 * ms < formerMs ? last : { ms, at: now, hasLed },
+    last: 2 * ms < formerMs ? last : { ms, at: now, hasLed: isKnown ? last.hasLed : leads },
     recurring: higher(recurring, { ms: Math.min(ms, formerMs), at: now }),
   }
 }

@@ -1,4 +1,7 @@
-import type { Simulated, SimulateOptions, StepOption } from './simulate/options.js'
+import type { RaftEvent } from '../../src/raft/event.js'
+import type { Server } from '../../src/raft/state/server.js'
+import type { Step } from '../../src/raft/step.js'
+import type { Simulated, SimulateOptions } from './simulate/options.js'
 import { registers } from './simulate/registers.js'
 import { type ScanWorkload, softwareOf } from './simulate/scanWorkload.js'
 import type { Shrunk } from './simulate/shrink.js'
@@ -8,10 +11,11 @@ import type { Workload } from './simulate/workload.js'
 const simulator = simulating(({ workload }) => softwareOf((workload?.() ?? registers()) as Workload<unknown, unknown>))
 
 /** The options of a simulation with either kind of workload. */
-type AnySimulateOptions<C, R, S, E = never> = Omit<SimulateOptions, 'workload'> &
-  StepOption & {
-    readonly workload?: () => Workload<C, R> | ScanWorkload<C, S, R, E>
-  }
+type AnySimulateOptions<C, R, S, E = never> = Omit<SimulateOptions, 'workload'> & {
+  /** The step of every server: `immerStep`, or a wrong step whose mistake must be found. Default `checkedStep`. */
+  readonly step?: (server: Server, event: RaftEvent, at: number) => Step
+  readonly workload?: () => Workload<C, R> | ScanWorkload<C, S, R, E>
+}
 
 /**
  * Runs a whole cluster in one virtual time: the real core and the real streams, with a network, disks, clients and

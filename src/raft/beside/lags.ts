@@ -105,13 +105,16 @@ const review = (lags: Lags, moment: Moment): Lags => {
   return { ...lags, replicas, ofLead, lastLeader: leaderOf(server) ?? lags.lastLeader, relief: stepRelief(lags.relief, isAlone, now) }
 }
 
+/** Stalls of two leaders that end further apart cost less by an election each than by a wait. */
+const successiveMs = 6_000
+
 /**
  * If one leader stalls and the next one does too, the work follows the lead, and a further election would only start
- * it again. From then on, the stalls of any leader keep this lag up. A stall counts here for twice its length.
+ * it again. From then on, the stalls of any leader keep this lag up.
  */
 const lagOfLead = (before: Fading, replicas: ReadonlyArray<Stalls>, now: number): Fading => {
   const [latest, former] = replicas
-    .flatMap(({ last }) => (last.hasLed && now - last.at <= 2 * last.ms ? last : []))
+    .flatMap(({ last }) => (last.hasLed && leftOf(last, now) > 0 && now - last.at <= successiveMs ? last : []))
     .toSorted((a, b) => b.at - a.at)
   if (latest === undefined) return before
   const knownMs = Math.max(former?.ms ?? 0, leftOf(before, now) > 0 ? before.ms : 0)

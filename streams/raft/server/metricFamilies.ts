@@ -137,7 +137,7 @@ const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
   ]
 }
 
-const keyFamilies = ({ count, bytes, maxBytes }: KeyMetrics): ReadonlyArray<MetricFamily> => [
+export const keyFamilies = ({ count, bytes, maxBytes }: KeyMetrics): ReadonlyArray<MetricFamily> => [
   gauge('idempotency_keys', 'Idempotency keys that the scan remembers.', count),
   gauge('idempotency_keys_fill_ratio', 'Their part of idempotencyKeys.maxBytes. At 1, new keys are refused.', bytes / maxBytes),
 ]

@@ -1,4 +1,3 @@
-import type { checkedStep } from '../../../src/raft/invariants.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import type { Tuning } from '../../raft/server/options.js'
 import type { FaultName } from './faults/index.js'
@@ -66,12 +65,6 @@ export interface SimulateOptions<C = unknown, R = unknown> {
   readonly tell?: (line: string) => void
   /** Called with every step, and the time of the simulation. The step itself has the time of its server's clock. */
   readonly inspect?: (step: Inspection, atMs: number) => void
-}
-
-/** The option `step` of a simulation. */
-export interface StepOption {
-  /** The step of every server: `immerStep`, or a wrong step whose mistake must be found. Default `checkedStep`. */
-  readonly step?: typeof checkedStep
 }
 
 /**

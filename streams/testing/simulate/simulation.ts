@@ -1,5 +1,6 @@
 import { fn } from '../../../src/options/checks.js'
 import { withValidHooks } from '../../base/warn.js'
+import type { RaftOptions } from '../../raft/server/options.js'
 import { seeded } from '../random.js'
 import { checkOptions } from './checkOptions.js'
 import { oneOf, seedsFrom } from './random.js'
@@ -7,7 +8,7 @@ import { memoryDisk } from './faultyDisk.js'
 import { replacingFaults } from './faults/index.js'
 import { searchHistory } from './history.js'
 import { Nemesis } from './nemesis.js'
-import type { Simulated, SimulatedLinearizability, SimulateOptions, StepOption } from './options.js'
+import type { Simulated, SimulatedLinearizability, SimulateOptions } from './options.js'
 import { type PlannedRound, planRound, swarm, type Weights } from './plan.js'
 import { fullScan, recover, settleDown } from './recovery.js'
 import { SimulatedCluster } from './simulatedCluster.js'
@@ -32,7 +33,7 @@ export class Simulation {
 
   constructor(
     private readonly seed: number,
-    private readonly options: Omit<SimulateOptions, 'workload'> & StepOption,
+    private readonly options: Omit<SimulateOptions, 'workload'> & Pick<RaftOptions, 'step'>,
     makeSoftware: () => Software,
   ) {
     checkOptions(seed, options)

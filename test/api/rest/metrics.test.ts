@@ -7,6 +7,7 @@ import { archiveFamilies } from '../../../streams/open/archive/health.js'
 import { createMonitor } from '../../../streams/open/monitor/monitor.js'
 import { probesOf, sizeFamilies } from '../../../streams/open/probes.js'
 import { noLines } from '../../../src/store/rows/lines.js'
+import { keyFamilies } from '../../../streams/raft/server/metricFamilies.js'
 import { clockFamily } from '../../../streams/store/lead/wrongClock.js'
 import { dueFamilies } from '../../../streams/store/jobs/due/metrics.js'
 import { pageFamilies } from '../../../streams/store/serve/metrics.js'
@@ -23,6 +24,7 @@ beforeAll(async () => {
   const backups = countedBackups(() => Readable.from([])).family()
   const families = [
     backups,
+    ...keyFamilies({ count: 0, bytes: 0, maxBytes: 1 }),
     ...createMonitor({ warn: noop, inform: noop }).families(),
     clockFamily({ _tag: 'Unknown' }),
     ...archiveFamilies({ position: null, lagMs: 0, problem: null }),

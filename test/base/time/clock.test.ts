@@ -246,3 +246,29 @@ describe('an action', () => {
     expect(seen).toEqual(['at 0', 'after 30', 'due 40'])
   })
 })
+
+describe('the share of a long turn', () => {
+  /** The actions of 1 ms that run in the turn after this wait. Each one comes from the promise of the one before. */
+  const actionsAfter = (waitMs: number, takesShare = true): number => {
+    const { clock, pass, turn, promised } = eventLoop({ takesShare })
+    let count = 0
+    const next = (): unknown =>
+      clock.schedule(() => {
+        count++
+        pass(1)
+        promised(next)
+      })
+    next()
+    pass(waitMs)
+    turn()
+    return count
+  }
+
+  it('is half of the wait, up to 250 ms, and goes on after promises', () => {
+    expect([8, 10, 200, 5_000].map((ms) => actionsAfter(ms))).toEqual([1, 5, 100, 250])
+  })
+
+  it('is not taken by other hosts than Node', () => {
+    expect(actionsAfter(200, false)).toBe(1)
+  })
+})

@@ -6,6 +6,7 @@ import type { Replica } from '../../../streams/open/replica.js'
 import type { Platform } from '../../../streams/open/runtime.js'
 import type { Raft } from '../../../streams/raft/server/raftServer.js'
 import type { StopReason } from '../../../streams/raft/server/stopReason.js'
+import type { WhileLeading } from '../../../streams/raft/server/whileLeading.js'
 
 /* The application is a shop that sells numbered tickets. It exists as a store and as a scan. */
 
@@ -19,6 +20,8 @@ export interface Order {
   readonly padding: string
   /** True if the state keeps the padding, which makes the snapshots large. */
   readonly keepsPadding?: boolean
+  /** Its reducer blocks the event loop for this time. */
+  readonly blocksMs?: number
 }
 
 export interface Bill {
@@ -37,11 +40,11 @@ export interface Release {
 
 /** An open replica of the shop. */
 export interface Shop {
-  readonly replica: Replica & { readonly stopped$: Observable<StopReason>; close(): unknown }
+  readonly replica: Replica & WhileLeading & { readonly stopped$: Observable<StopReason>; close(): unknown }
   readonly raft: Administered['raft'] & Pick<Raft, 'role$' | 'readIndex'>
   readonly answers: (replica: Administered) => Answers
   /** Resolves when the command is acknowledged. */
-  readonly sell: (order: Order) => Promise<Bill>
+  readonly sell: (order: Order, signal?: AbortSignal) => Promise<Bill>
   readonly soldTickets: () => ReadonlyArray<number>
   /** Only a store compares the states of its replicas. */
   readonly memory?: { readonly overwritePrice: (price: number) => void; readonly isDisputed: () => boolean }
@@ -52,4 +55,5 @@ export type OpenShop = (parts: {
   readonly options: ReplicaOptions & { readonly scheduler: SchedulerLike }
   readonly release: Release
   readonly isApplying$: Observable<boolean>
+  readonly block: (ms: number) => void
 }) => Promise<Shop>

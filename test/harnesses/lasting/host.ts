@@ -9,6 +9,7 @@ import type { FileSystem } from '../../../streams/raft/storage/disk/fileSystem.j
 import { SimulatedDirectory, systemError } from '../../../streams/raft/storage/simulated/simulatedDirectory.js'
 import { simulatedPath } from '../../../streams/raft/storage/simulated/simulatedFiles.js'
 import { messageByteLength } from '../../../streams/raft/wire/message.js'
+import { EventLoop } from '../../../streams/testing/app/cluster/eventLoop.js'
 import { SimulatedPort } from '../../../streams/testing/app/cluster/port.js'
 import { founders } from '../../../streams/testing/app/cluster/replica.js'
 import { Process, ProcessGate, randomFor, type Run } from '../../../streams/testing/app/runtime/process.js'
@@ -45,6 +46,7 @@ export class Host {
   lastStop: StopReason | null = null
   private readonly broken$ = new Subject<NetworkEvent>()
   private readonly directory = new SimulatedDirectory()
+  private readonly loop: EventLoop
   private process: Process | null = null
   private starts = 0
 
@@ -54,6 +56,16 @@ export class Host {
   ) {
     const gate = new ProcessGate(around.run.time.application, (work) => this.process?.enter(work))
     this.disk = new SimulatedDisk(gate, randomFor(around.run.seed, `disk of ${id}`), { writeMs: usualSyncMs })
+    this.loop = new EventLoop(id, around, () => (this.process === null ? [] : [gate, this.process.gate]))
+  }
+
+  block(ms: number): void {
+    this.loop.block(ms)
+  }
+
+  /** Null makes the turns short again. */
+  setTurnMs(ms: number | null): void {
+    this.loop.setTurnMs(ms)
   }
 
   /** Null makes the disk fast again. */
@@ -103,7 +115,7 @@ export class Host {
       level === 'info' ? run.story.tell(id, message) : run.story.warn(id, message)
     const { snapshots } = release
     const options = { id, peers: founders, data: simulatedPath, secret, recorderBytes: 0, log, random, scheduler, snapshots }
-    this.shop = await openShop({ platform, options, release, isApplying$ })
+    this.shop = await openShop({ platform, options, release, isApplying$, block: (ms) => this.block(ms) })
     this.shop.raft.role$.subscribe((role) => role === 'Leader' && onElected())
     this.shop.replica.stopped$.subscribe((reason) => {
       this.lastStop = reason

@@ -2,6 +2,7 @@ import { randomFor } from '../../../streams/testing/app/runtime/process.js'
 import { Time } from '../../../streams/testing/app/runtime/time.js'
 import { inVirtualTime } from '../../../streams/testing/app/runtime/virtual.js'
 import { Story } from '../../../streams/testing/app/story.js'
+import { busyCourses } from './busyCourses.js'
 import { closeEach, type Findings, holdFaults, stayHealthy, testPromise } from './courses.js'
 import { judgeSafety, type Violation } from './rules.js'
 import { positions, type Scene, sceneNamed } from './scenes.js'
@@ -41,7 +42,7 @@ export const runScene = async (name: string, { seed = 1, onStory }: SceneOptions
 }
 
 const courseOf = ({ slowness, faults, linkFaults }: Scene): ((stage: Stage) => Promise<Findings>) => {
-  if (slowness !== undefined) return slowCourses[slowness]
+  if (slowness !== undefined) return { ...slowCourses, ...busyCourses }[slowness]
   return faults.length + linkFaults.length === 0 ? stayHealthy : holdFaults
 }
 

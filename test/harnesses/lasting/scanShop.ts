@@ -6,6 +6,7 @@ import type { Replica } from '../../../streams/open/replica.js'
 import { scanMachine } from '../../../streams/raft/scan/scanMachine.js'
 import { createScanServer } from '../../../streams/raft/scan/scanServer.js'
 import type { ScanRaft } from '../../../streams/raft/server/scanRaft.js'
+import type { WhileLeading } from '../../../streams/raft/server/whileLeading.js'
 import { type Codec, json } from '../../../streams/raft/wire/codec.js'
 import { heldUp } from '../../../streams/testing/app/cluster/replica.js'
 import { type OpenShop, type Order, rightPrice } from './application.js'
@@ -50,17 +51,17 @@ const serverHeldUpBy =
       ),
     )
 
-export const openScanShop: OpenShop = async ({ platform, options, release, isApplying$ }) => {
+export const openScanShop: OpenShop = async ({ platform, options, release, isApplying$, block }) => {
   const codec: Codec<Tickets> = codecs[release.codec ?? 'usual']
-  const machine = scanMachine(sold, [], { codec })
+  const machine = scanMachine((tickets: Tickets, order: Order) => (block(order.blocksMs ?? 0), sold(tickets, order)), [], { codec })
   const withMachine = { ...options, stateMachine: { ...machine, createServer: serverHeldUpBy(isApplying$) } }
-  const server = (await openRaftOn(platform, withMachine)) as unknown as ScanRaft<Order, Tickets> & Replica
+  const server = (await openRaftOn(platform, withMachine)) as unknown as ScanRaft<Order, Tickets> & Replica & WhileLeading
   return {
     replica: server,
     raft: server,
     answers: raftAnswers,
-    sell: async (order) => {
-      await server.propose(order).result()
+    sell: async (order, signal) => {
+      await server.propose(order, { signal }).result()
       return { price: rightPrice, isFromOutvoted: false }
     },
     soldTickets: () => present(server.value$)?.filter((ticket) => typeof ticket === 'number') ?? [],

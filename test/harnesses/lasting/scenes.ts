@@ -41,13 +41,37 @@ const slownesses = [
 ] as const
 export type Slowness = (typeof slownesses)[number]
 
+/** The ways in which an application blocks the event loops. */
+const busynesses = [
+  'turnsOf150ms@all',
+  'turnsOf300ms@all',
+  'turnsOf600ms@all',
+  'turnsOf1s@all',
+  'turnsOf600ms@leader',
+  'turnsOf600ms@lower',
+  'turnsOf600ms@followers',
+  'turnsOf600ms@leader-lower',
+  'manyCommands',
+  'blockingJob',
+  'slowReducer',
+  'singlePause',
+  'blockedLeader',
+  'leaderStaysBusy',
+  'leaderStaysSlow',
+  'lostFollowers',
+  'lastFollowerBusy',
+  'lostWhileBusy',
+  'overload',
+] as const
+export type Busyness = (typeof busynesses)[number]
+
 export interface Scene {
   /** For example `store fullDisk@leader cut@lower-higher`, or `scan dead@all withoutReports`. */
   readonly name: string
   readonly kind: Kind
   readonly faults: ReadonlyArray<ReplicaFault>
   readonly linkFaults: ReadonlyArray<LinkFault>
-  readonly slowness?: Slowness
+  readonly slowness?: Slowness | Busyness
   /** False if the network drops the reports of conditions, as if all followers ran 0.6.0. */
   readonly hasReports: boolean
   /** The pause between two commands at each replica. Null for a cluster at rest. */
@@ -85,7 +109,7 @@ const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
   return [
     { ...sceneOf(kind, [], 'healthy underLoad'), commandEveryMs: 100 },
     { ...sceneOf(kind, [], 'healthy atRest'), commandEveryMs: null },
-    ...slownesses.map((slowness) => ({ ...sceneOf(kind, [], slowness), slowness })),
+    ...[...slownesses, ...busynesses].map((slowness) => ({ ...sceneOf(kind, [], slowness), slowness })),
     ...unwell,
     ...unwell.filter((scene) => scene.faults.some(({ name }) => name !== 'dead')).map(withoutReports),
   ]

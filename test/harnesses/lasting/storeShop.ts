@@ -23,7 +23,7 @@ interface Desk {
   padding: string
 }
 
-const Order = t.intersection([t.type({ ticket: t.number, padding: t.string }), t.partial({ keepsPadding: t.boolean })])
+const Order = t.intersection([t.type({ ticket: t.number, padding: t.string }), t.partial({ keepsPadding: t.boolean, blocksMs: t.number })])
 
 /** With the default, each scene would wait a minute for a verdict. */
 const hashCheckMs = 5_000
@@ -31,9 +31,10 @@ const hashCheckMs = 5_000
 const isDisputed = (check: HashCheck | null, id: string): boolean =>
   check !== null && check.replicas.every((one) => one.hasReported && (one.id !== id || one.standing !== 'Sound'))
 
-const deskOf = (name: string, mustStop: () => boolean) => {
+const deskOf = (name: string, mustStop: () => boolean, block: (ms: number) => void) => {
   const initial: Desk = { price: Uint8Array.of(rightPrice), tickets: [], padding: '' }
-  const sold = reducer(Order, (desk: Desk, { ticket, padding, keepsPadding }) => {
+  const sold = reducer(Order, (desk: Desk, { ticket, padding, keepsPadding, blocksMs = 0 }) => {
+    block(blocksMs)
     if (keepsPadding === true) desk.padding = padding
     desk.tickets.push(ticket)
     return answer({ price: desk.price[0]!, isFromOutvoted: mustStop() })
@@ -42,12 +43,12 @@ const deskOf = (name: string, mustStop: () => boolean) => {
 }
 
 /** A replica sells at the slice `main`. One that lacks this slice sells at `side`, which all replicas have. */
-export const openStoreShop: OpenShop = async ({ platform, options, release, isApplying$ }) => {
+export const openStoreShop: OpenShop = async ({ platform, options, release, isApplying$, block }) => {
   const { lacksSlice = false, stopIfOutvoted = false } = release
   /** An outvoted store shows no new state, so the test reads that of its state machine. */
   let machine: ReturnType<typeof createStoreMachine>
   const mustStop = (): boolean => stopIfOutvoted && isOutvoted(machine.store$.value.hashCheck, present(store.raft.state$)!)
-  const [main, side] = [deskOf('main', mustStop), deskOf('side', mustStop)]
+  const [main, side] = [deskOf('main', mustStop, block), deskOf('side', mustStop, block)]
   const makeRaft: MakeRaft<Uint8Array, StoreResult> = (given, wiring) =>
     createWiredRaft(
       { ...given, ...(typeof given.stateMachine === 'function' && { stateMachine: heldUp(given.stateMachine, isApplying$) }) },
@@ -64,7 +65,7 @@ export const openStoreShop: OpenShop = async ({ platform, options, release, isAp
     replica: store,
     raft: store.raft,
     answers: (replica) => storeAnswers(replica, store, internalsOfStore(store)),
-    sell: async (order) => (await store.dispatch((lacksSlice ? side : main).sold(order)).outcome()).answer,
+    sell: async (order, signal) => (await store.dispatch((lacksSlice ? side : main).sold(order), { signal }).outcome()).answer,
     soldTickets: () => desks().flatMap(({ tickets }) => tickets),
     memory: {
       overwritePrice: (price) => desks().forEach((desk) => desk.price.fill(price)),

@@ -4,15 +4,21 @@ import { createClock } from '../../../streams/base/time/clock.js'
  * An event loop that the test turns by hand. It has the order of Node: timers first, then input, then `soon`. Time
  * stands still unless the test moves it.
  */
-export const eventLoop = () => {
+export const eventLoop = ({ takesShare = false } = {}) => {
   let nowMs = 0
   let timers: { readonly dueMs: number; readonly task: () => void }[] = []
   let input: (() => void)[] = []
   let tasks: (() => void)[] = []
-  const run = (due: ReadonlyArray<() => void>): void => due.forEach((task) => task())
+  const promises: (() => void)[] = []
+  const run = (due: ReadonlyArray<() => void>): void =>
+    due.forEach((task) => {
+      for (task(); promises.length > 0;) promises.shift()!()
+    })
+  const promised = (task: () => void): void => void promises.push(task)
   const loop = {
     started: 0,
     clock: createClock({
+      ...{ takesShare: () => takesShare, afterPromises: promised },
       now: () => nowMs,
       startTimer: (task, delayMs) => {
         loop.started++
@@ -31,6 +37,8 @@ export const eventLoop = () => {
       nowMs += ms
     },
     now: () => nowMs,
+    /** Stands for the callback of a promise. */
+    promised,
     /** Input arrives, and is read in the next phase. */
     arrive: (task: () => void) => {
       input.push(task)

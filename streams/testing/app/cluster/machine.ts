@@ -1,4 +1,4 @@
-import { BehaviorSubject, type Subject, type SchedulerLike, Subscription } from 'rxjs'
+import { BehaviorSubject, type Subject, type SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
@@ -19,6 +19,7 @@ import { falseReadiness } from '../checks/readiness.js'
 import type { StoreChecks } from '../checks/checks.js'
 import { Process, ProcessGate, randomFor, type Run } from '../runtime/process.js'
 import type { Bucket } from './bucket.js'
+import { EventLoop } from './eventLoop.js'
 import { SimulatedPort } from './port.js'
 import { openSimulated, type SimulatedReplica } from './replica.js'
 import { emptyVolume } from './volume.js'
@@ -63,6 +64,7 @@ export class AppMachine implements TargetMachine {
   readonly calmWriteMs = { min: 1, max: 4 }
   readonly gate: Gate
   readonly disk: SimulatedDisk
+  readonly loop: EventLoop
   readonly clock = { moved: 0, setRate: (rate: number): void => this.setRate(rate) }
   /** While it is false, the state machine gets no entry. */
   readonly isApplying$ = new BehaviorSubject(true)
@@ -80,7 +82,6 @@ export class AppMachine implements TargetMachine {
   options: Partial<ReplicaOptions> = {}
   private readonly random: () => number
   private started: Started | null = null
-  private standstill = Subscription.EMPTY
 
   /** `id` names the host, and `name` its replica. */
   constructor(
@@ -92,6 +93,7 @@ export class AppMachine implements TargetMachine {
     this.random = randomFor(around.run.seed, `machine ${id}`)
     this.gate = new ProcessGate(around.run.time.protocol, (work) => this.started?.process.enter(work))
     this.disk = new SimulatedDisk(this.gate, this.random, { writeMs: this.calmWriteMs })
+    this.loop = new EventLoop(id, around, () => [this.gate, ...(this.started?.gates ?? [])])
   }
 
   get isUp(): boolean {
@@ -160,22 +162,16 @@ export class AppMachine implements TargetMachine {
   }
 
   stop(forMs: number): void {
-    const { network, operator } = this.around
-    const gates = [this.gate, ...this.started!.gates]
-    for (const gate of gates) gate.stopUntil(gate.now() + forMs + 1)
-    network.hold(this.id)
-    this.standstill = operator.after(forMs, () => this.goOn())
-    this.standstill.add(() => gates.forEach((gate) => gate.stopUntil(0)))
+    this.loop.block(forMs)
   }
 
   suspend(forMs: number): void {
-    this.stop(forMs)
-    for (const clock of this.started!.clocks) this.standstill.add(clock.wasSuspendedAt.bind(clock, clock.now()))
+    const block = this.loop.block(forMs)
+    for (const clock of this.started!.clocks) block.add(clock.wasSuspendedAt.bind(clock, clock.now()))
   }
 
   goOn(): void {
-    this.standstill.unsubscribe()
-    this.around.network.release(this.id)
+    this.loop.goOn()
   }
 
   heldMessages(): number {

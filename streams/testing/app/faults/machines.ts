@@ -3,7 +3,7 @@ import { diskFaults } from '../../simulate/faults/disks.js'
 import type { Fault, Target } from '../../simulate/faults/fault.js'
 import { networkFaults } from '../../simulate/faults/network.js'
 import { oneRunning, processFaults } from '../../simulate/faults/processes.js'
-import { oneOf, whole } from '../../simulate/random.js'
+import { oneOf, some, whole } from '../../simulate/random.js'
 import { pagesCatchUp } from '../users/browser.js'
 import { lasting, type Scene, type StoreFault } from './fault.js'
 
@@ -25,6 +25,29 @@ const wrongClock: Fault<Scene>['begin'] = ({ cluster, options }, random) => {
     what: `the clock of ${machine.id} is ${ms} ms ${isAhead ? 'ahead' : 'behind'}`,
     hadEffect: () => true,
     end: () => (machine.clockErrorMs = 0),
+  }
+}
+
+/** The application blocks the event loops of one, two or all replicas in each turn. */
+const longTurns: Fault<Scene>['begin'] = ({ cluster }, random) => {
+  const machines = some(random, cluster.servers, whole(random, { min: 1, max: cluster.servers.length }))
+  const turnMs = oneOf(random, [150, 300, 600, 1_000])
+  for (const { loop } of machines) loop.setTurnMs(turnMs)
+  return {
+    what: `each turn of the event loop takes about ${turnMs} ms at ${machines.map(({ id }) => id).join(' ')}`,
+    hadEffect: () => machines.some(({ isUp }) => isUp),
+    end: () => machines.forEach(({ loop }) => loop.setTurnMs(null)),
+  }
+}
+
+/** A `stall` that is planned for up to this time is a single one. A longer one is a time of long turns. */
+const singleStallMs = 4_000
+
+const stalls = (single: StoreFault): StoreFault => {
+  const recurring = lasting({ weight: single.weight, forMs: { min: 400, max: 3 * singleStallMs }, begin: longTurns })
+  return {
+    ...recurring,
+    act: (scene, random, forMs) => (forMs > singleStallMs ? recurring.act(scene, random, forMs) : single.act(scene, random, 400)),
   }
 }
 
@@ -67,7 +90,8 @@ const { powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk } = disk
 
 export const machineFaults = {
   ...ofSimulate({ ...networkFaults, ...clockFaults }),
-  ...ofSimulate({ crash, crashInStep, crashMajority, blackout, restart, pause, suspend, stall }),
+  ...ofSimulate({ crash, crashInStep, crashMajority, blackout, restart, pause, suspend }),
+  stall: stalls(ofSimulate({ stall }).stall),
   ...ofSimulate({ powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk }),
   wrongClock: lasting({ weight: 4, forMs: { min: 1_000, max: 10_000 }, begin: wrongClock }),
   longIsolation: { weight: 4, forMs: { min: 5_000, max: 10_000 }, turn: 'alone', act: longIsolation },

@@ -1,0 +1,229 @@
+import { defer, noop, repeat, tap, timer } from 'rxjs'
+import { type Findings, recover } from './courses.js'
+import type { Host } from './host.js'
+import { unless, type Violation } from './rules.js'
+import { type Busyness, type Position, positions } from './scenes.js'
+import type { Stage } from './stage.js'
+
+/* The application blocks the event loops of the replicas. No process dies, and no message is lost. */
+
+type Course = (stage: Stage) => Promise<Findings>
+type Violations = ReadonlyArray<Violation>
+
+/** What a load balancer and the customers have seen in a period. */
+interface Period {
+  readonly elections: number
+  readonly failures: ReadonlyArray<string>
+  readonly unready: ReadonlyArray<string>
+  /** The times of the commands that were sent in it, from the shortest on. */
+  readonly writesMs: ReadonlyArray<number>
+}
+
+const probeEveryMs = 100
+
+const observe = async ({ cluster, customers }: Stage, forMs: number, drainMs = 0): Promise<Period> => {
+  const [since, known] = [cluster.now, customers.failures.length]
+  const unready: string[] = []
+  const probe = (host: Host): unknown =>
+    host.use(({ replica }, process) => process.after(0, () => replica.health().isReady || unready.push(replica.health().reason!)))
+  const probing = setInterval(() => cluster.hosts.forEach(probe), probeEveryMs)
+  await cluster.operator.sleep(forMs + drainMs)
+  clearInterval(probing)
+  const sales = customers.sales.filter(({ sentAt }) => sentAt >= since && sentAt < since + forMs)
+  const writesMs = sales.map(({ sentAt, acknowledgedAt }) => acknowledgedAt - sentAt).toSorted((a, b) => a - b)
+  const period = { elections: cluster.electionsSince(since), failures: customers.failures.slice(known), unready, writesMs }
+  cluster.tell(
+    `has seen ${period.elections} elections, ${period.failures.length} failures, ${unready.length} times 503, and ${writesMs.length} writes of ${median(period)} ms`,
+  )
+  return period
+}
+
+const median = ({ writesMs }: Period): number => writesMs[writesMs.length >> 1] ?? Infinity
+
+const judgeQuiet = ({ elections, failures, unready }: Period): Violations => [
+  ...unless(elections === 0, 'lead rests', `There were ${elections} elections.`),
+  ...unless(failures.length === 0, 'commits', `${failures.length} commands fail. ${failures[0]}`),
+  ...unless(unready.length === 0, 'stays ready', `${unready.length} probes fail. ${unready[0]}`),
+]
+
+const tagsAt = (host: Host): ReadonlyArray<string> => host.use(({ replica }) => replica.health().conditions!.map(({ _tag }) => _tag)) ?? []
+
+/** Exactly the busy replicas name their event loop, and none blames anything else. */
+const judgeNames = ({ hosts }: Stage, busy: ReadonlyArray<Position>): Violations =>
+  positions.flatMap((position) => {
+    const tags = tagsAt(hosts[position]).join()
+    return unless(tags === (busy.includes(position) ? 'BusyEventLoop' : ''), 'names the cause', `The ${position} says: ${tags}.`)
+  })
+
+const calmDown = (stage: Stage): Promise<Violations> => {
+  for (const host of stage.cluster.hosts) host.setTurnMs(null)
+  return recover(stage)
+}
+
+/** If all become busy at once, the onset disturbs nothing. Otherwise it may cost one election. */
+const longTurns =
+  (turnMs: number, at: ReadonlyArray<Position>): Course =>
+  async (stage) => {
+    for (const position of at) stage.hosts[position].setTurnMs(turnMs)
+    const onset = await observe(stage, 12 * turnMs)
+    const period = await observe(stage, 10_000, 14 * turnMs)
+    const violations = [
+      ...(at.length === 3
+        ? judgeQuiet(onset)
+        : unless(onset.elections <= 1, 'lead rests', `The onset costs ${onset.elections} elections.`)),
+      ...judgeQuiet(period),
+      ...unless(median(period) <= 12 * turnMs, 'commits', `The median write takes ${median(period)} ms.`),
+      ...(turnMs >= 300 ? judgeNames(stage, at) : []),
+    ]
+    return { violations: [...violations, ...(await calmDown(stage))] }
+  }
+
+const manyCommands: Course = async (stage) => {
+  const { cluster, customers } = stage
+  for (const host of cluster.hosts) host.setTurnMs(200)
+  const sending = setInterval(() => cluster.hosts.forEach((host) => customers.orderAt(host, { padding: '' })), 25)
+  const period = await observe(stage, 5_000, 3_000)
+  clearInterval(sending)
+  return { violations: [...judgeQuiet(period), ...unless(period.writesMs.length >= 600, 'commits', 'Commands are left.')] }
+}
+
+/** The work follows the lead, so the hand-overs of a busy leader must become rare too. */
+const blockingJob: Course = async ({ cluster }) => {
+  const starts: number[] = []
+  const since = cluster.now
+  for (const host of cluster.hosts)
+    host.use(({ replica }, { scheduler }) => {
+      const blocks$ = timer(0, scheduler).pipe(
+        tap(() => host.block(2_000)),
+        repeat({ delay: () => timer(6_000, scheduler) }),
+      )
+      replica.whileLeading(defer(() => (starts.push(cluster.now - since), blocks$))).subscribe()
+    })
+  await cluster.operator.sleep(300_000)
+  const why = `The job starts after ${starts.join(', ')} ms.`
+  cluster.tell(why)
+  const [early, late] = [starts.filter((ms) => ms < 30_000), starts.filter((ms) => ms >= 30_000)]
+  return { violations: [...unless(early.length <= 4, 'lead rests', why), ...unless(late.length <= 3, 'backs off', why)] }
+}
+
+const slowReducer: Course = async (stage) => {
+  const { cluster, customers, hosts } = stage
+  setInterval(() => customers.orderAt(hosts.lower, { padding: '', blocksMs: 400 }), 1_000)
+  await cluster.operator.sleep(5_000)
+  return { violations: judgeQuiet(await observe(stage, 20_000)) }
+}
+
+/** Cuts the leader off, and returns the time until another replica leads. */
+const failoverMs = async ({ cluster }: Stage): Promise<number> => {
+  const [since, former] = [cluster.now, cluster.leader()!]
+  cluster.network.isolate(former.id)
+  await cluster.operator.until(() => ![null, former].includes(cluster.leader()), 60_000, 5)
+  cluster.tell(`has waited ${cluster.now - since} ms for another leader`)
+  return cluster.now - since
+}
+
+/** A calm failover takes a heartbeat and an election timeout. */
+const calmFailoverMs = 700
+
+const singlePause: Course = async (stage) => {
+  for (const host of stage.cluster.hosts) host.block(6_000)
+  await stage.cluster.operator.sleep(6_000 + 3_000)
+  const ms = await failoverMs(stage)
+  return { violations: unless(ms <= 2 * calmFailoverMs, 'fails over', `A failover takes ${ms} ms.`) }
+}
+
+const blockedLeader: Course = async ({ cluster, hosts }) => {
+  hosts.leader.setTurnMs(1_000)
+  const isReplaced = await cluster.operator.until(() => ![null, hosts.leader].includes(cluster.leader()), 2 * calmFailoverMs, 5)
+  return { violations: unless(isReplaced, 'fails over', 'A leader that blocks alone is not replaced.') }
+}
+
+/** Turns of 120 ms cause no election. With longer ones, the followers may elect another leader first. */
+const leaderStaysBusy =
+  (turnMs: number): Course =>
+  async (stage) => {
+    const { cluster, hosts } = stage
+    for (const host of cluster.hosts) host.setTurnMs(600)
+    await cluster.operator.sleep(10_000)
+    const busy = cluster.leader()!
+    for (const host of cluster.hosts) host.setTurnMs(host === busy ? turnMs : null)
+    await cluster.operator.sleep(40_000)
+    const violations = [
+      ...unless(cluster.leader() !== busy, 'hands over', `${hosts.leader.id} alone is busy, and keeps the lead.`),
+      ...judgeQuiet(await observe(stage, 10_000)),
+    ]
+    return { violations: [...violations, ...(await calmDown(stage))] }
+  }
+
+/** One follower has paused twice, so its lag fades for half a minute. */
+const lostFollowers: Course = async ({ cluster, hosts }) => {
+  for (let pauses = 0; pauses < 2; pauses++) {
+    hosts.lower.block(4_000)
+    await cluster.operator.sleep(4_500)
+  }
+  cluster.network.isolate(hosts.leader.id)
+  const hasSteppedDown = (): boolean => hosts.leader.use(({ replica }) => replica.health().role) !== 'Leader'
+  return { violations: unless(await cluster.operator.until(hasSteppedDown, 800, 5), 'fails over', 'The leader does not step down.') }
+}
+
+/** The leader needs its busy follower, because the calm one is gone. */
+const lastFollowerBusy: Course = async (stage) => {
+  const { cluster, hosts } = stage
+  hosts.higher.kill()
+  hosts.lower.setTurnMs(600)
+  await cluster.operator.sleep(45_000)
+  return { violations: judgeQuiet(await observe(stage, 10_000)) }
+}
+
+const lostWhileBusy: Course = async (stage) => {
+  const { cluster, customers, hosts } = stage
+  for (const host of cluster.hosts) host.setTurnMs(300)
+  await cluster.operator.sleep(5_000)
+  const ms = await failoverMs(stage)
+  cluster.network.heal()
+  hosts.leader.start({})
+  const since = cluster.now
+  const hasReturned = await cluster.operator.until(() => customers.isServed(since, hosts.leader), 30_000)
+  const violations = [
+    ...unless(ms <= 30 * 300, 'fails over', `A failover takes ${ms} ms.`),
+    ...unless(hasReturned, 'recovers', 'A replica that restarts in long turns serves no command.'),
+  ]
+  return { violations: [...violations, ...(await calmDown(stage))] }
+}
+
+/** The callers at one follower give up after 100 ms, and a command takes longer there. */
+const overload: Course = async (stage) => {
+  const { cluster, hosts, scene } = stage
+  const order = (): unknown =>
+    hosts.lower.use((shop) => shop.sell({ ticket: -cluster.now, padding: '' }, AbortSignal.timeout(100)).catch(noop))
+  for (const host of cluster.hosts) host.setSyncMs(80)
+  const sending = setInterval(order, 20)
+  await cluster.operator.sleep(11_000)
+  const said = hosts.lower.use(({ replica }) => replica.health().conditions!.find(({ _tag }) => _tag === 'Overload')?.message) ?? ''
+  clearInterval(sending)
+  for (const host of cluster.hosts) host.setSyncMs(null)
+  const isAdvised = new RegExp(`${scene.kind === 'store' ? 'maxPending' : 'maxProposals'}: [12]\\b`).test(said)
+  return { violations: [...unless(isAdvised, 'names the cause', `The follower says: ${said}`), ...(await recover(stage))] }
+}
+
+export const busyCourses: Readonly<Record<Busyness, Course>> = {
+  'turnsOf150ms@all': longTurns(150, positions),
+  'turnsOf300ms@all': longTurns(300, positions),
+  'turnsOf600ms@all': longTurns(600, positions),
+  'turnsOf1s@all': longTurns(1_000, positions),
+  'turnsOf600ms@leader': longTurns(600, ['leader']),
+  'turnsOf600ms@lower': longTurns(600, ['lower']),
+  'turnsOf600ms@followers': longTurns(600, ['lower', 'higher']),
+  'turnsOf600ms@leader-lower': longTurns(600, ['leader', 'lower']),
+  manyCommands,
+  blockingJob,
+  slowReducer,
+  singlePause,
+  blockedLeader,
+  leaderStaysBusy: leaderStaysBusy(600),
+  leaderStaysSlow: leaderStaysBusy(140),
+  lostFollowers,
+  lastFollowerBusy,
+  lostWhileBusy,
+  overload,
+}

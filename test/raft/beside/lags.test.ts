@@ -1,0 +1,196 @@
+import { describe, expect, it } from '@jest/globals'
+import { calm, highestLag, type LagEvent, lagProtocol } from '../../../src/raft/beside/lags.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { logFrom } from '../../../src/raft/state/chunkedLog.js'
+import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { Follower, type Leader } from '../../../src/raft/state/role.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { follower, leader, n1, n2, n3, progress } from '../servers.js'
+import { from, type Happening, play, withoutNotices } from './cases.js'
+
+type Happenings = ReadonlyArray<Happening<LagEvent>>
+
+const following: Server = { ...follower({ T: 1 }), role: new Follower(n2) }
+const leaderless = follower({ T: 1 })
+const turned = (stallMs: number): LagEvent => ({ _tag: 'Turned', stallMs, freeMs: 50 })
+const told = (id: NodeId, fields: object): LagEvent =>
+  from(id, { _tag: 'Lag', ms: 600, agoMs: 0, hasLed: false, recurringMs: 0, handOvers: 0, ...fields })
+const busy = (id: NodeId, fields = {}): LagEvent => told(id, { recurringMs: 600, ...fields })
+const at = (server: Server, ...events: ReadonlyArray<readonly [LagEvent, number]>): Happenings =>
+  events.map(([event, now]) => [event, server, now])
+
+/** The lag that the server allows for after the last event. */
+const allowed = (happenings: Happenings): number =>
+  play(lagProtocol, happenings)[1].flatMap((effect) => (effect._tag === 'Allow' ? effect.lagMs : []))[0] ?? 0
+
+describe('a replica', () => {
+  it('sends nothing while it is calm, and is calm again when its stalls have faded', () => {
+    expect(play(lagProtocol, at(following, [turned(49), 100]))).toEqual([calm, []])
+    expect(play(lagProtocol, at(following, [turned(80), 100], [turned(80), 230], [turned(0), 1_000]))).toEqual([calm, []])
+  })
+
+  it('tells its stall to each member, and repeats that after 200 ms', () => {
+    const notices = (now: number, server = following) =>
+      play(lagProtocol, at(server, [turned(600), 1_000], [turned(0), now]))[1].filter(({ _tag }) => _tag === 'Tell')
+    const content = { _tag: 'Lag', ms: 600, agoMs: 200, hasLed: false, recurringMs: 0, handOvers: 0 }
+    expect(notices(1_200)).toEqual([n2, n3].map((to) => ({ _tag: 'Tell', to, content })))
+    expect([notices(1_199), notices(1_200, withoutNotices(following))]).toEqual([[], []])
+  })
+
+  it.each([
+    ['a single stall, at once', [[turned(6_000), 6_000]], 5_000],
+    [
+      'no single stall after its aftermath',
+      [
+        [turned(6_000), 6_000],
+        [turned(0), 8_001],
+      ],
+      0,
+    ],
+    [
+      'no single stall that it has seen growing',
+      [
+        [{ _tag: 'Stalling', stallMs: 3_000 }, 3_000],
+        [turned(6_000), 6_000],
+        [turned(0), 8_001],
+      ],
+      0,
+    ],
+    [
+      'only the short stall that follows a long one',
+      [
+        [turned(6_000), 6_000],
+        [turned(400), 6_450],
+        [turned(0), 8_050],
+      ],
+      200,
+    ],
+    [
+      'stalls that recur, while they fade',
+      [
+        [turned(2_000), 2_000],
+        [turned(2_000), 4_050],
+        [turned(0), 8_000],
+      ],
+      1_500,
+    ],
+  ] as const)('allows for %s', (_, events, lagMs) => {
+    expect(allowed(at(following, ...events))).toBe(lagMs)
+  })
+
+  it('is busy after stalls of a second in all, of which one counts as 600 ms at most', () => {
+    const stallMs = (...stalls: number[]) =>
+      play(lagProtocol, at(following, ...stalls.map((ms) => [turned(ms), 0] as const)))[0].busyness.stallMs
+    const free = (looks: number) => Array<number>(looks).fill(0)
+    expect([stallMs(9_000), stallMs(300, 300, 300), stallMs(300, 300, 300, 310)]).toEqual([null, null, 310])
+    expect([stallMs(600, 600, ...free(199)), stallMs(600, 600, ...free(200))]).toEqual([600, null])
+  })
+
+  it('gives a connection the highest lag, up to a limit, and forgets a process that has ended', () => {
+    const highest = (...events: LagEvent[]) => highestLag(play(lagProtocol, at(following, ...events.map((one) => [one, 0] as const)))[0], 0)
+    expect([highest(busy(n3)), highest(busy(n3, { recurringMs: 1e99 })), highest(busy(n3), { _tag: 'Ended', peer: n3 })]).toEqual([
+      600, 5_000, 0,
+    ])
+  })
+})
+
+describe('a calm follower allows for', () => {
+  const led = { hasLed: true }
+  it.each([
+    ['no leader that blocks alone', [[busy(n2, led), 0]], 0],
+    ['no follower that blocks alone', [[busy(n3), 0]], 0],
+    [
+      'no single pause of both others',
+      [
+        [told(n2, led), 0],
+        [told(n3, {}), 0],
+      ],
+      0,
+    ],
+    [
+      'the recurring stalls of a majority',
+      [
+        [busy(n2, { recurringMs: 900 }), 0],
+        [busy(n3), 0],
+      ],
+      600,
+    ],
+    [
+      'stalls that follow the lead',
+      [
+        [told(n3, led), 0],
+        [told(n2, led), 1_000],
+      ],
+      600,
+    ],
+    [
+      'any leader that keeps them up',
+      [
+        [told(n3, led), 0],
+        [told(n2, led), 1_000],
+        [told(n2, led), 5_000],
+        [told(n2, led), 9_000],
+      ],
+      600,
+    ],
+    [
+      'no stalls of leaders that are far apart',
+      [
+        [told(n3, { ...led, ms: 3_000 }), 0],
+        [told(n2, { ...led, ms: 3_000 }), 10_000],
+      ],
+      0,
+    ],
+  ] as const)('%s', (_, events, lagMs) => {
+    expect(allowed(at(following, ...events))).toBe(lagMs)
+  })
+
+  it('any voter when it has no leader, except the one that it has given up', () => {
+    const afterLoss = (id: NodeId) => allowed([...at(following, [busy(id), 0]), ...at(leaderless, [turned(0), 0])])
+    expect([afterLoss(n3), afterLoss(n2)]).toEqual([600, 0])
+  })
+})
+
+describe('a leader', () => {
+  const leading = leader()
+  const hearing = (id: NodeId, heardAt: number): Server => ({
+    ...leading,
+    role: (leading.role as Leader).withProgress(progress(leading, id).with({ heardAt })),
+  })
+
+  it('allows for the calmest majority that has lately answered', () => {
+    expect(allowed(at(leading, [busy(n2), 0]))).toBe(0)
+    expect(allowed(at(leading, [busy(n2), 0], [busy(n3, { ms: 300, recurringMs: 300 }), 0]))).toBe(300)
+    expect(allowed(at(hearing(n2, 2_000), [busy(n2), 2_000]))).toBe(600)
+  })
+
+  it('tells that a stall has blocked a leader, although it has stepped down in that turn', () => {
+    const [{ replicas }] = play(lagProtocol, [
+      ...at(leading, [{ _tag: 'Stalling', stallMs: 400 }, 400]),
+      ...at(following, [turned(401), 401]),
+    ])
+    expect(replicas.get(n1)?.last.hasLed).toBe(true)
+  })
+
+  const ofVersion = (version: number): Server => ({
+    ...leading,
+    log: logFrom({ ...leading.log.base, configuration: { ...votersOnly([n1, n2, n3]), version } }, []),
+  })
+  /** The second in which a leader with turns of half a second should hand over. */
+  const dueAfter = (server: Server, ...eachTurn: LagEvent[]): number | null => {
+    let lags = calm
+    for (let now = 0; now < 200_000; now += 500) {
+      for (const event of [...eachTurn, turned(450)]) [lags] = lagProtocol.step(lags, event, { server, now })
+      if (lags.relief.phase._tag === 'Due') return now / 1_000
+    }
+    return null
+  }
+
+  it('that alone is busy hands over after 30 seconds, and later after each hand-over of another', () => {
+    expect([0, 1, 2].map((handOvers) => dueAfter(ofVersion(8), told(n2, { ms: 0, handOvers })))).toEqual([31, 61, 121])
+  })
+
+  it('stays if another voter is busy too, or may be of a release that does not tell', () => {
+    expect([dueAfter(ofVersion(8), busy(n2)), dueAfter(ofVersion(7))]).toEqual([null, null])
+  })
+})
