@@ -3,8 +3,8 @@ import type { Server } from './state/server.js'
 
 /*
  * Not in the paper, where a server that is late is lost. A replica shares its event loop with an application, which
- * may block it. Then each message and each timer waits for a turn of that loop. So a replica allows for a *lag*, and its
- * verdicts on others stretch by it. beside/lags.ts says which lag that is.
+ * may block it. Then each message and each timer waits for a turn of that loop. So a replica allows for a *lag*, and
+ * its verdicts on others stretch by it. beside/lags.ts says which lag that is.
  *
  * A lag only lengthens a wait, so no vote, commit, read or lease rests on it. Retries keep the timeouts of the
  * settings, because a message is lost as often as in a calm cluster.

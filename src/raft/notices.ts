@@ -35,7 +35,7 @@ const taggedNotices = {
   Loss: { loss: or(number, null) },
   /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
   Pause: { ms: number },
-  /** The last stall of the sender's event loop has ended `agoMs` ago. stalls.ts and beside/lags.ts explain the fields. */
+  /** The last stall of the sender's event loop has ended `agoMs` ago. stalls.ts explains the other fields. */
   Lag: { ms: number, agoMs: number, hasLed: boolean, recurringMs: number, handOvers: number },
 }
 

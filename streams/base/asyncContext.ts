@@ -15,7 +15,10 @@ export const isSimulated = /* @__PURE__ */ Symbol.for('rxraft.isSimulated')
 /** The parts of Node that are needed here. A bundler sees no import of them. */
 interface Host {
   readonly [isSimulated]?: boolean
-  readonly process?: { readonly getBuiltinModule?: (name: string) => AsyncHooks | undefined }
+  readonly process?: {
+    readonly getBuiltinModule?: (name: string) => AsyncHooks | undefined
+    readonly nextTick?: (task: () => void) => void
+  }
 }
 
 interface AsyncHooks {
@@ -31,6 +34,13 @@ const asyncHooks = /* @__PURE__ */ (() => host.process?.getBuiltinModule?.('node
 
 const contextOf = (resource: AsyncResource | undefined): AsyncContext =>
   resource === undefined ? (work) => work() : (work) => resource.runInAsyncScope(work)
+
+/**
+ * Runs a task in this turn of the event loop, when no callback of a promise is left. Only Node can do that: it runs a
+ * tick that such a callback asks for after all the others.
+ */
+export const afterPromises = /* @__PURE__ */ (() =>
+  asyncHooks && ((task: () => void): void => void Promise.resolve().then(() => host.process!.nextTick!(task))))()
 
 /** The context of the code that calls this function. */
 export const presentContext = (): AsyncContext => contextOf(asyncHooks && new asyncHooks.AsyncResource('rxraft'))

@@ -5,6 +5,7 @@ import { hearsLeader } from '../rules/checkQuorum.js'
 import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
 import { leaderOf, type Server } from '../state/server.js'
 import type { Prospect } from './status.js'
+import { staysReadyMs } from './timing.js'
 
 /*
  * A replica is ready when it serves a read promptly, and does not wait for its vote. It tries the read, because its own
@@ -27,8 +28,14 @@ export type Pace =
 export const slow: Pace = { _tag: 'Slow' }
 
 /** True until the next read has waited too long. Refused attempts count as waiting. */
-export const isPrompt = (pace: Pace, server: Server, now: number): boolean =>
-  pace._tag === 'Prompt' && now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) <= 2 * promptMs(server)
+export const isPrompt = (pace: Pace, server: Server, now: number): boolean => waitedMs(pace, now) <= 2 * promptMs(server)
+
+const waitedMs = (pace: Pace, now: number): number =>
+  pace._tag === 'Prompt' ? now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) : Infinity
+
+/** True while the leader still counts on a learner. The leader may not know its lag, so that time has a fixed limit. */
+export const isCountedOn = (pace: Pace, server: Server, now: number): boolean =>
+  isPrompt(pace, server, now) && waitedMs(pace, now) <= staysReadyMs - 2 * readEveryMs
 
 /** The pace after a read was served. */
 export const served = (pace: Pace, server: Server, askedAt: number, now: number): Pace =>
@@ -76,10 +83,11 @@ export const committedMembers = ({ log, commitIndex }: Server): Simple => {
  * The wait as it is now. A promotion that is only estimated may never come, because another learner never catches up,
  * or because the leader has other options. So that wait ends by itself.
  */
-export const nextVote = (before: Vote, { server, pace, estimateIn, promoteAfterMs }: Outlook, now: number): Vote => {
+export const nextVote = (last: Vote, { server, pace, estimateIn, promoteAfterMs }: Outlook, now: number): Vote => {
+  const before = last._tag !== 'NotExpected' || outlastsPause(last, pace, server, now) ? last : notDue
   const configuration = committedMembers(server)
   if (isVoter(configuration, server)) return notDue
-  if (whyNotServing(server, pace, now) !== null) return outlastsPause(before, pace, server, now) ? before : notDue
+  if (whyNotServing(server, pace, now) !== null) return before._tag === 'NotExpected' ? before : notDue
   const term = server.currentTerm
   const since = before._tag === 'Awaited' && before.term === term ? before.since : now
   const awaited: Vote = { _tag: 'Awaited', term, since }
@@ -102,4 +110,4 @@ const mustWait = (before: Vote, prospect: Prospect): boolean =>
 
 /** The leader's word outlasts an election. In a longer pause it may have told another learner not to wait. */
 const outlastsPause = (vote: Vote, pace: Pace, server: Server, now: number): boolean =>
-  vote._tag === 'NotExpected' && (vote.by === 'Estimate' || isPrompt(pace, server, now))
+  vote._tag === 'NotExpected' && (vote.by === 'Estimate' || isCountedOn(pace, server, now))

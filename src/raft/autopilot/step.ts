@@ -8,7 +8,7 @@ import { awaitVote, doDuties, wakeBy } from './duties.js'
 import { type AutopilotEvent, type Decision, inOrder, report, type Rule, warn } from './events.js'
 import { expelledText, recordsRemovals, removedBetween, unrecorded, unrecordedText } from './expulsion.js'
 import type { Repair } from './healing.js'
-import { isPrompt, notDue, readEveryMs, served, toldVote } from './readiness.js'
+import { isCountedOn, notDue, readEveryMs, served, toldVote } from './readiness.js'
 import { type AutopilotState, hasData, heals, type Phase, type Sample } from './state.js'
 import { isOfCopy, type Status } from './status.js'
 import { gatherMs, retryMs } from './timing.js'
@@ -168,7 +168,7 @@ const endRead =
     const pace = isServed ? served(state.pace, state.server, read.askedAt, now) : state.pace
     const until = isServed ? read.askedAt + readEveryMs : now + retryMs
     // A pause ends the leader's word on the vote, also if no step has seen it. This read must not hide it.
-    const [noted] = isPrompt(state.pace, state.server, now) ? [state] : awaitVote(state)
+    const [noted] = isCountedOn(state.pace, state.server, now) ? [state] : awaitVote(state)
     return wakeBy({ ...noted, pace, read: { _tag: 'Idle', until } }, until)
   }
 

@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
 import { check, fn, optional } from '../../../src/options/checks.js'
-import { outsideRequests } from '../asyncContext.js'
+import { afterPromises, outsideRequests } from '../asyncContext.js'
 import { HeapScheduler } from './heapScheduler.js'
 
 /**
@@ -30,7 +30,7 @@ interface FakeableHost extends ClockHost {
   /** True if the clock may take a share of a long turn, which needs `afterPromises`. */
   takesShare?(): boolean
   /** Runs `task` in this turn of the event loop, after the callbacks of promises. */
-  afterPromises?(task: () => void): void
+  readonly afterPromises?: ((task: () => void) => void) | undefined
 }
 
 /**
@@ -242,11 +242,8 @@ const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTa
   }
 }
 
-/** Node runs a tick that the callback of a promise asks for only when no such callback is left. */
-const afterPromises = (task: () => void): void => void Promise.resolve().then(() => process.nextTick(task))
-
 /** A page must stay responsive, and a test with fake timers moves the time by jumps. So neither takes a share. */
-const takesShare = (): boolean => typeof process === 'object' && typeof setImmediate === 'function' && !hasFakeTimers()
+const takesShare = (): boolean => afterPromises !== undefined && !hasFakeTimers()
 
 /** The clock of this machine, with timers of another kind. */
 export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike =>

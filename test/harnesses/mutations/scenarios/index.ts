@@ -58,7 +58,7 @@ import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
 import { unknownVoter } from './unknownVoter.js'
 import { pageBans, pageConnections, pageCrowds, pageDatabases, pageSteps } from './pages.js'
-import { lastingFaults, slowSyncs } from './lastingFaults.js'
+import { busyLoops, lastingFaults, slowSyncs } from './lastingFaults.js'
 import { walks } from './walks.js'
 import { killedLeaders } from './killedLeaders.js'
 import { damagedImage, fedFollower, storeImage } from './images.js'
@@ -131,6 +131,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   autopilotRules,
   lastingFaults,
   slowSyncs,
+  busyLoops,
   shardUsers,
   shardRouter,
   spoiledMap,

@@ -9,6 +9,11 @@ const findingsOf = async (name: string, seed: number) =>
 /** Three replicas whose disks need three seconds for a sync. */
 export const slowSyncs: Scenario = { name: 'slow syncs', checks: rules, run: (seed) => findingsOf('scan syncsOf3s', seed) }
 
+const busyScenes = ['scan singlePause', 'scan lostFollowers', 'scan leaderStaysSlow']
+
+/** Three replicas whose application blocks their event loops. */
+export const busyLoops: Scenario = { name: 'busy loops', checks: rules, run: (seed) => findingsOf(busyScenes[seed % 3]!, seed) }
+
 /** Three replicas with faults that never end. */
 export const lastingFaults: Scenario = {
   name: 'lasting faults',
