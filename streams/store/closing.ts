@@ -58,9 +58,10 @@ export const storeClosing = (
   const beginClose = (): Observable<StopReason> => {
     outsideRequests(() => {
       onClose?.()
-      work.finish()
       const drainedAt = scheduler.now() + drainMs
-      const settle$ = defer(() => settleCommands(drainedAt + electionTimeoutMs.max))
+      const settledAt = drainedAt + electionTimeoutMs.max
+      work.finish(settledAt)
+      const settle$ = defer(() => settleCommands(settledAt))
       runs.drain(() => concat(finishWork(drainedAt), settle$, closeServer$)).subscribe()
     })
     return raft.stopped$

@@ -45,11 +45,12 @@ export const served = (pace: Pace, server: Server, askedAt: number, now: number)
 export const whyNotServing = (server: Server, pace: Pace, now: number): Condition | null => {
   const { id, incarnation, log, commitIndex, currentTerm } = server
   // A late heartbeat alone is no reason. The election timer or the next read will tell.
-  const isLed =
-    leaderOf(server) !== null && (hearsLeader(server, now) || (isPrompt(pace, server, now) && server.counters.leaderEndedAt === null))
-  if (!isLed) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
+  const isHeard = hearsLeader(server, now) || (isPrompt(pace, server, now) && server.counters.leaderEndedAt === null)
+  // While the replicas lag, an election is no reason either, until a read has waited for longer than that lag explains.
+  const isExcused = server.lagMs !== undefined && waitedMs(pace, now) <= 2 * slackOfCall(server)
+  if (!(isExcused || (isHeard && leaderOf(server) !== null))) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
   if (incarnationOf(log.configuration, id) !== incarnation) return { _tag: 'Joining', message: `${id} is not a member yet.` }
-  if (log.termAt(commitIndex) === currentTerm && isPrompt(pace, server, now)) return null
+  if (isExcused || (log.termAt(commitIndex) === currentTerm && isPrompt(pace, server, now))) return null
   return { _tag: 'Lagging', message: `${id} is catching up: it cannot serve a read within a second.` }
 }
 

@@ -34,7 +34,7 @@ export const stepRelief = ({ handOvers, phase }: Relief, isAlone: boolean, now: 
 }
 
 /** A voter is calm beside a leader whose stalls are this many times as long. */
-const calmerTimes = 4
+export const calmerTimes = 4
 
 /** The other voters that answer, if this server leads and is the only voter that lags. Otherwise none. */
 export const calmSuccessors = (replicas: ReadonlyMap<NodeId, Stalls>, { server, now }: Moment): ReadonlyArray<NodeId> => {

@@ -21,7 +21,7 @@ import {
 import { members, versionOf, voterSets } from '../state/configuration.js'
 import { type LeaderDraft, leaderOf, leads } from '../state/server.js'
 import { allows } from '../state/version.js'
-import { calmSuccessors, noRelief, type Relief, stepRelief } from './busyLeader.js'
+import { calmerTimes, calmSuccessors, noRelief, type Relief, stepRelief } from './busyLeader.js'
 import type { BesideOf } from './messages.js'
 import { type Moment, type PureProtocol, type Tell, tell } from './protocol.js'
 
@@ -144,12 +144,15 @@ const lagToAllow = (lags: Lags, moment: Moment): number => {
   return Math.max(lag(server.id), sharedLag(lags, moment), ...needed.filter((id) => id !== lags.lastLeader).map(lag))
 }
 
-/** The lag that another leader would meet too. Only stalls that recur raise it. */
-const sharedLag = (lags: Lags, { server, now }: Moment): number =>
-  Math.max(
-    leftOf(lags.ofLead, now),
-    ofCalmestMajority(server, (id) => leftOf(stallsOf(lags, id).recurring, now)),
-  )
+/**
+ * The lag that another leader would meet too. Only stalls that recur raise it. In a spike the load moves between the
+ * replicas, so the leader's own lag counts unless the others are much calmer.
+ */
+const sharedLag = (lags: Lags, { server, now }: Moment): number => {
+  const recurring = (id: NodeId | null): number => (id === null ? 0 : leftOf(stallsOf(lags, id).recurring, now))
+  const ofMajority = ofCalmestMajority(server, recurring)
+  return Math.max(leftOf(lags.ofLead, now), ofMajority, Math.min(recurring(leaderOf(server)), calmerTimes * ofMajority))
+}
 
 /** A follower that has fallen silent while another one answered makes no majority calm. */
 const lagOfFollowers = (leader: LeaderDraft, lag: (id: NodeId) => number): number => {

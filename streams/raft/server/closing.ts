@@ -13,6 +13,7 @@ import {
   timer,
 } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
+import { timeoutsOf } from '../../../src/raft/lag.js'
 import { leads } from '../../../src/raft/state/server.js'
 import { isMachineClock, runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
@@ -79,7 +80,7 @@ export const settleAroundWork = (
 
 /**
  * The order in which a server closes. Finishing gets five seconds, and settling one election timeout. The next two
- * stages share another election timeout.
+ * stages share another election timeout. A lag stretches those timeouts, but only into time that finishing has left.
  *
  *   finish     -^--|               the work in `whileLeading` that listens to `closing$` completes
  *   settle     ----^--|            the proposals and reads in flight end, and then all work
@@ -94,7 +95,13 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, l
   let phase: Phase = 'serving'
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)
   const isBusy = (): boolean => draining?.drainFollowers() === true || proposals.counts().pending + reads.counts().pending > 0
-  const timeout$ = timer(tuning.electionTimeoutMs.max, scheduler)
+  const calmMs = tuning.electionTimeoutMs.max
+  /** The end of a stage, of which this many are left. */
+  const timeout = (stages: number): Observable<unknown> =>
+    defer(() => {
+      const shareMs = (work.deadline + 2 * calmMs - scheduler.now()) / stages
+      return timer(Math.max(calmMs, Math.min(state$.value === null ? 0 : timeoutsOf(state$.value).max, shareMs)), scheduler)
+    })
   const enter = (next: Phase, begin: () => Observable<unknown>): Observable<unknown> =>
     defer(() => {
       phase = next
@@ -102,10 +109,10 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, l
     })
   const finish$ = enter('finishing', () => {
     wiring.conditions?.follow(closingCondition(id))
-    work.finish()
+    work.finish(scheduler.now() + finishMs)
     return settle(work.isAwaited, scheduler).pipe(takeUntil(timer(finishMs, scheduler)))
   })
-  const settle$ = enter('settling', () => settleAroundWork(work, isBusy, timeout$, scheduler))
+  const settle$ = enter('settling', () => settleAroundWork(work, isBusy, timeout(2), scheduler))
   const handOver$ = enter('handingOver', () => (isLeader() ? transfers.transfer(null) : EMPTY))
   const linger$ = enter('lingering', () => wiring.linger?.(state$, tuning.heartbeatMs, scheduler) ?? EMPTY)
   // A store refuses new commands itself. If it is elected while it lingers, it must propose forwarded commands.
@@ -115,7 +122,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, l
     refusesCalls: () => (phase === 'settling' && !work.isTearingDown) || (phase === 'lingering' && !leadsStore()),
     close: () => {
       if (phase !== 'serving') return
-      concat(finish$, settle$, concat(handOver$, linger$).pipe(takeUntil(timeout$))).subscribe({ complete: () => lifecycle.close() })
+      concat(finish$, settle$, concat(handOver$, linger$).pipe(takeUntil(timeout(1)))).subscribe({ complete: () => lifecycle.close() })
     },
   }
 }

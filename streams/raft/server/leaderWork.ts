@@ -26,6 +26,7 @@ export const maxHeldCalls = 65_536
 /** The work that users run in `whileLeading` at one server. `closing.ts` moves it through its stages. */
 export class LeaderWork {
   readonly #stage$ = new BehaviorSubject<Stage>({ _tag: 'Serving' })
+  #deadline = -Infinity
   readonly #closing$ = this.#when(({ _tag }) => _tag !== 'Serving')
   readonly #end$ = this.#when(({ _tag }) => _tag === 'TearingDown' || _tag === 'Ended')
   readonly #runs = new Set<{ hasListened: boolean }>()
@@ -67,9 +68,16 @@ export class LeaderWork {
     if (this.#lead._tag === 'Leading') this.#lead = { ...this.#lead, _tag: 'Over' }
   }
 
+  /** The time until which the first stages of `close()` may last. The first call of `finish` sets it. */
+  get deadline(): number {
+    return this.#deadline
+  }
+
   /** Emits `closing$`. */
-  finish(): void {
-    if (this.#stage$.value._tag === 'Serving') this.#stage$.next({ _tag: 'Finishing' })
+  finish(deadline: number): void {
+    if (this.#stage$.value._tag !== 'Serving') return
+    this.#deadline = deadline
+    this.#stage$.next({ _tag: 'Finishing' })
   }
 
   holdCalls(): void {

@@ -21,17 +21,22 @@ interface Period {
 
 const probeEveryMs = 100
 
-const observe = async ({ cluster, customers }: Stage, forMs: number, drainMs = 0): Promise<Period> => {
+const observe = async ({ cluster, customers }: Stage, forMs: number, drainMs = 0, except?: Host): Promise<Period> => {
   const [since, known] = [cluster.now, customers.failures.length]
   const unready: string[] = []
   const probe = (host: Host): unknown =>
     host.use(({ replica }, process) => process.after(0, () => replica.health().isReady || unready.push(replica.health().reason!)))
-  const probing = setInterval(() => cluster.hosts.forEach(probe), probeEveryMs)
+  const probing = setInterval(() => cluster.hosts.filter((host) => host !== except).forEach(probe), probeEveryMs)
   await cluster.operator.sleep(forMs + drainMs)
   clearInterval(probing)
   const sales = customers.sales.filter(({ sentAt }) => sentAt >= since && sentAt < since + forMs)
   const writesMs = sales.map(({ sentAt, acknowledgedAt }) => acknowledgedAt - sentAt).toSorted((a, b) => a - b)
-  const period = { elections: cluster.electionsSince(since), failures: customers.failures.slice(known), unready, writesMs }
+  const period = {
+    elections: cluster.electionsSince(since),
+    failures: customers.failures.slice(known).filter((why) => !why.startsWith(`At ${except?.id}:`)),
+    unready,
+    writesMs,
+  }
   cluster.tell(
     `has seen ${period.elections} elections, ${period.failures.length} failures, ${unready.length} times 503, and ${writesMs.length} writes of ${median(period)} ms`,
   )
@@ -191,6 +196,27 @@ const lostWhileBusy: Course = async (stage) => {
   return { violations: [...violations, ...(await calmDown(stage))] }
 }
 
+/** A load balancer takes each replica out, and the operator restarts it. */
+const deployment: Course = async (stage) => {
+  const { cluster, customers } = stage
+  for (const host of cluster.hosts) host.setTurnMs(300)
+  await cluster.operator.sleep(5_000)
+  const violations: Violation[] = []
+  for (const host of cluster.hosts) {
+    const since = cluster.now
+    const watched = observe(stage, 12_000, 0, host)
+    host.use(({ replica }) => replica.close())
+    violations.push(
+      ...unless(await cluster.operator.until(() => host.shop === null, 6_800 + 2_000), 'closes', `${host.id} does not close.`),
+    )
+    host.start({})
+    const period = await watched
+    violations.push(...judgeQuiet({ ...period, elections: Math.max(0, period.elections - 1) }))
+    await cluster.waitUntil(`${host.id} serves again`, () => customers.isServed(since + 9_000, host))
+  }
+  return { violations: [...violations, ...(await calmDown(stage))] }
+}
+
 /** The callers at one follower give up after 100 ms, and a command takes longer there. */
 const overload: Course = async (stage) => {
   const { cluster, hosts, scene } = stage
@@ -225,5 +251,6 @@ export const busyCourses: Readonly<Record<Busyness, Course>> = {
   lostFollowers,
   lastFollowerBusy,
   lostWhileBusy,
+  deployment,
   overload,
 }

@@ -61,6 +61,7 @@ const busynesses = [
   'lostFollowers',
   'lastFollowerBusy',
   'lostWhileBusy',
+  'deployment',
   'overload',
 ] as const
 export type Busyness = (typeof busynesses)[number]

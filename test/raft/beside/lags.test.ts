@@ -110,10 +110,18 @@ describe('a calm follower allows for', () => {
     [
       'the recurring stalls of a majority',
       [
-        [busy(n2, { recurringMs: 900 }), 0],
-        [busy(n3), 0],
+        [busy(n2), 0],
+        [busy(n3, { recurringMs: 900 }), 0],
       ],
       600,
+    ],
+    [
+      'a busier leader, up to four times that',
+      [
+        [busy(n2, { recurringMs: 900 }), 0],
+        [busy(n3, { recurringMs: 200 }), 0],
+      ],
+      800,
     ],
     [
       'stalls that follow the lead',
