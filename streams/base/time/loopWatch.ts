@@ -49,8 +49,9 @@ export class LoopWatch {
     // Fake timers that a test installs later move the time, and not this timer.
     this.#measures = () => !runsOnFakeTimers(this.scheduler)
     const timer = outsideRequests(() => setInterval(look, this.everyMs))
+    const handle = timer as { readonly unref?: () => void } // A number in a browser.
+    handle.unref?.()
     const clear = clearInterval
-    if (typeof timer === 'object') timer.unref()
     return () => clear(timer)
   }
 
