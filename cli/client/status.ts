@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import type { Socket } from 'node:net'
 import { firstValueFrom, map, race, timer } from 'rxjs'
 import { type Connector, originOf } from '../../streams/base/http/connector.js'
 import { exchange } from '../../streams/base/http/exchange.js'
@@ -7,6 +8,7 @@ import { Problem } from '../../streams/kv/json/problem.js'
 import { ReplicaStatus } from '../../streams/kv/json/replicas.js'
 import { Shards } from '../../streams/kv/json/shards.js'
 import { count } from '../view/format.js'
+import { hungSentence } from './hung.js'
 import { decoded } from './memberLines.js'
 import { printable } from '../../streams/base/text/printable.js'
 
@@ -59,8 +61,12 @@ const maxStatusBytes = 16 << 20
 
 /** Asks one server, and never another one instead. */
 export const ask = async (connector: Connector, endpoint: string, timeoutMs: number): Promise<Asked> => {
-  const late$ = timer(timeoutMs).pipe(map(() => `no answer within ${timeoutMs} ms`))
-  const asked = await firstValueFrom(race(exchange(connector, originOf(endpoint), question, maxStatusBytes), late$))
+  let socket: Socket | undefined
+  const request: Connector['request'] = (to, options) => connector.request(to, options).once('socket', (own) => (socket = own))
+  const late$ = timer(timeoutMs).pipe(
+    map(() => (socket?.connecting === false ? hungSentence(timeoutMs) : `no answer within ${timeoutMs} ms`)),
+  )
+  const asked = await firstValueFrom(race(exchange({ request }, originOf(endpoint), question, maxStatusBytes), late$))
   const without = (message: string, tag = 'Unavailable'): Asked => ({ endpoint, answer: either.left({ tag, message }) })
   if (typeof asked === 'string') return without(asked)
   if (asked._tag !== 'Responded') return without(asked.message)

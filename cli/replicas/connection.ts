@@ -6,6 +6,7 @@ import { Welcome } from '../../streams/open/admin/protocol.js'
 import { frameOf, frameType } from '../../streams/raft/network/tcp/frame.js'
 import { readClose } from '../../streams/raft/network/tcp/refusal.js'
 import { plainSockets } from '../../streams/raft/network/tcp/sockets.js'
+import { hungSentence } from '../client/hung.js'
 import type { ReplicaAddress } from '../config/peer.js'
 import { type Failure, refused } from '../outcome.js'
 import type { Cluster } from './cluster.js'
@@ -68,7 +69,8 @@ export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promis
   socket.once('connect', () => (isConnected = true))
   const welcome = await greet(cluster, replica, connection).catch((error: unknown) => {
     const { code, message } = error as NodeJS.ErrnoException
-    return isConnected && error !== late ? hungUp(cluster) : refused('Unavailable', `It is not reached (${code ?? message}).`)
+    if (!isConnected) return refused('Unavailable', `It is not reached (${code ?? message}).`)
+    return error === late ? refused('Unavailable', hungSentence(patienceMs)) : hungUp(cluster)
   })
   clearTimeout(deadline)
   if ('id' in welcome) return either.right({ ...connection, welcome })

@@ -25,7 +25,7 @@ export interface ExchangeRequest {
 }
 
 /** Sends a request. Never fails. Unsubscribing breaks the connection, unless the answer has begun. */
-export const begin = (connector: Connector, to: Origin, asked: ExchangeRequest): Observable<Begun> =>
+export const begin = (connector: Pick<Connector, 'request'>, to: Origin, asked: ExchangeRequest): Observable<Begun> =>
   new Observable((subscriber) => {
     const { method, path, body } = asked
     const { host, port, isSecure } = to
@@ -55,7 +55,12 @@ export const begin = (connector: Connector, to: Origin, asked: ExchangeRequest):
  * Sends a request and reads the complete answer. An answer of more than `maxAnswerBytes` is `Lost`. Never fails;
  * unsubscribing breaks the connection.
  */
-export const exchange = (connector: Connector, to: Origin, asked: ExchangeRequest, maxAnswerBytes: number): Observable<Exchange> =>
+export const exchange = (
+  connector: Pick<Connector, 'request'>,
+  to: Origin,
+  asked: ExchangeRequest,
+  maxAnswerBytes: number,
+): Observable<Exchange> =>
   begin(connector, to, asked).pipe(switchMap((begun) => (begun._tag === 'Begun' ? whole(begun, to, maxAnswerBytes) : of(begun))))
 
 const whole = ({ status, body }: Extract<Begun, { _tag: 'Begun' }>, { host, port }: Origin, maxAnswerBytes: number): Observable<Exchange> =>

@@ -91,7 +91,7 @@ class Call {
     const isProbe = backoff.takeProbe()
     if (isProbe) this.deadline = scheduler.schedule(() => this.callAgain(), probeMs)
     else this.within(connectTimeoutMs, 'did not answer')
-    this.socket.on('connect', () => this.within(handshakeTimeoutMs, 'did not welcome us'))
+    this.socket.on('connect', () => this.within(handshakeTimeoutMs, 'seems hung: it accepted the connection, but did not welcome us'))
     this.socket.on(sockets.ready, () => this.greet())
     this.socket.on('data', (chunk) => {
       this.counts.bytesIn += chunk.length

@@ -32,7 +32,8 @@ export const probe = (
     const fail = (why: string): void => subscriber.error(new Error(why))
     let isConnected = false
     const differs = 'it has another secret or certificate, or it is not a replica'
-    subscriber.add(timeLimit(timing, probeTimeoutMs, () => fail(`no answer within ${probeTimeoutMs} ms`)))
+    const late = `no answer within ${probeTimeoutMs} ms`
+    subscriber.add(timeLimit(timing, probeTimeoutMs, () => fail(isConnected ? `it seems hung: a connection, but ${late}` : late)))
     socket.on('connect', () => (isConnected = true))
     socket.on('error', (error: NodeJS.ErrnoException) => fail(isConnected ? differs : (error.code ?? error.message)))
     socket.on('close', () => fail(differs))

@@ -139,7 +139,7 @@ describe('a deadline', () => {
     await connection.closed
     expect((await n1.metrics()).peers[0]).toMatchObject({
       sending: false,
-      trouble: `${host}:${n2.address.port} did not welcome us within 100 ms`,
+      trouble: `${host}:${n2.address.port} seems hung: it accepted the connection, but did not welcome us within 100 ms`,
     })
   })
 
