@@ -94,7 +94,9 @@ export const reasonAmong = (conditions: ReadonlyArray<Condition>): string | null
  */
 export const withStalledDisk = (conditions: ReadonlyArray<Condition>, server: Server, now: number): ReadonlyArray<Condition> => {
   if (!isDiskStalled(server, now) || !meaningOf(conditions).stores) return conditions
-  const remedy = conditions.find(({ _tag }) => _tag === 'BusyThreadPool')?.message ?? 'Check that disk, or replace the replica.'
+  const remedy = conditions.some(({ _tag }) => _tag === 'BusyThreadPool')
+    ? "Check that disk first, because calls that wait for a hung volume also fill Node's thread pool. If the disk is well, limit the other work in that pool."
+    : 'Check that disk, or replace the replica.'
   const message = `The disk of ${server.id} has not finished a write in ${server.settings.diskStallMs / 1_000} s. ${remedy}`
   return [...conditions, { _tag: 'DiskStalled', message }]
 }

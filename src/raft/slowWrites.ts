@@ -75,5 +75,5 @@ export const slowWritesCondition = (id: NodeId, cause: SlowCause): Condition => 
   message:
     cause === 'SlowDisk'
       ? `The disk of ${id} takes more than ${slowMs} ms for a write, which slows commands and elections. Check the load and the I/O limits of that volume.`
-      : `The writes of ${id} wait for Node's thread pool, which other work such as scrypt or zlib keeps busy. Limit such calls. If cores are idle, you can instead start the process with a larger UV_THREADPOOL_SIZE.`,
+      : `The writes of ${id} wait for Node's thread pool, which other work such as scrypt or zlib keeps busy. Limit such calls. If cores are idle, you can instead start the process with a larger UV_THREADPOOL_SIZE. Calls that wait for a slow or hung volume fill the pool too, so check the disk if you find no such work.`,
 })

@@ -1,6 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
-import { writeSeq } from '../../src/raft/ids.js'
-import { noSlowWrites, stepSlowWrites } from '../../src/raft/slowWrites.js'
+import { withStalledDisk } from '../../src/raft/conditions.js'
+import { nodeId, writeSeq } from '../../src/raft/ids.js'
+import { noSlowWrites, slowWritesCondition, stepSlowWrites } from '../../src/raft/slowWrites.js'
+import type { Server } from '../../src/raft/state/server.js'
+import { follower } from './servers.js'
 
 /**
  * Each letter is a sample. `f` is a fast write, `-` waits for a write, `p` does so with a busy pool, and `.` is idle.
@@ -30,3 +33,15 @@ describe('slow writes', () => {
     expect(causesOf(samples)).toEqual(causes)
   })
 })
+
+it.each([[[]], [[slowWritesCondition(nodeId('n1'), 'BusyThreadPool')]]])(
+  'a stalled disk beside %j comes with advice about that disk',
+  (others) => {
+    const server = follower()
+    const stalled = { ...server, writeProgress: { pending: [{ askedAt: 0 }] } } as unknown as Server
+    expect(withStalledDisk(others, stalled, 60_000).at(-1)).toEqual({
+      _tag: 'DiskStalled',
+      message: expect.stringContaining('Check that disk'),
+    })
+  },
+)
