@@ -5,7 +5,8 @@ import type { LogIndex, NodeId } from './ids.js'
  * elsewhere.
  *
  *  - `NotLeader`: this server does not lead. `leader` names the leader, as far as this server knows;
- *  - `Overloaded`: a bound is reached, and `limit` names it. Ask again when some of the work in progress is done;
+ *  - `Overloaded`: a bound is reached, and `limit` names it. Ask again when some of the work in progress is done,
+ *    unless the command itself exceeds `maxCommandBytes`;
  *  - `Transferring`: this leader hands over to `to` (thesis §3.10). Ask again soon.
  */
 export type Refusal =
@@ -87,3 +88,13 @@ export class InvariantViolation extends Error {
 }
 
 export const noLeaderSentence = 'Not the leader, and no leader is known: try again soon.'
+
+/** False if waiting cannot help, because the request itself exceeds the limit. */
+export const isTemporary = (limit: string): boolean => limit !== 'maxCommandBytes'
+
+/** The sentence for `Overloaded`, with the remedy that fits its limit. */
+export const overloadedSentence = (limit: string, nothing = 'Nothing was done'): string => {
+  const refusal = `Overloaded: ${limit} is reached. ${nothing}`
+  if (!isTemporary(limit)) return `${refusal}. This command is too long, so split it, or raise that option at all servers.`
+  return `${refusal}; try again when ${limit === 'maxLogBytes' ? 'a snapshot has shortened the log' : 'some of what is in flight is done'}.`
+}

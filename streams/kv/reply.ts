@@ -1,6 +1,7 @@
 import { absurd } from '../../src/absurd.js'
 import type { LimitName } from '../../src/raft/error.js'
 import { isAnswer, type KvAnswer, type KvRefusal, type KvResult, refusalMessage, sizeOfResult } from '../../src/kv/result.js'
+import { overloadedSentence } from '../../src/raft/error.js'
 
 /** The bounds that a read or a reply with values can meet, by the names of their options. */
 export type ReplyLimit = 'maxReads' | 'maxBatchReplyBytes' | 'maxAnswerBytes'
@@ -70,7 +71,7 @@ export const replyMessage = (reply: KvRefusal | KvFailure): string => {
     case 'NotLeader':
       return reply.leader === null ? 'No leader is known here: try again soon.' : `Not the leader: ask ${reply.leader}.`
     case 'Overloaded':
-      return `Overloaded: ${reply.limit} is reached. Nothing was done; try again when some of what is in flight is done.`
+      return overloadedSentence(reply.limit)
     case 'Indeterminate':
       return 'The outcome is unknown: it may have been done. Read what is there, or retry under the same session serial or idempotency key.'
     default:

@@ -4,6 +4,7 @@ import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import { anonymous, isQuery, type KvCommand, type KvRequest } from '../../../src/kv/command.js'
 import { isAnswer, type KvAnswer, type KvRefusal, type KvResult, refusalMessage } from '../../../src/kv/result.js'
 import { versionOf } from '../../../src/kv/versions.js'
+import { isTemporary } from '../../../src/raft/error.js'
 import { type Access, type Right, rightsFor } from '../../kv/auth/access.js'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { GatewayOutcome } from '../../kv/gateway/outcome.js'
@@ -111,7 +112,7 @@ const answerIn = (outcome: GatewayOutcome): KvAnswer => {
     case 'NoLeader':
       throw failure('NoLeader')
     case 'Overloaded':
-      throw failure('TooManyRequests')
+      throw failure(isTemporary(outcome.limit) ? 'TooManyRequests' : 'RequestTooLarge')
     case 'NoAnswer':
     case 'Indeterminate':
       throw failure('Timeout')

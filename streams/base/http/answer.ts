@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { isTemporary, overloadedSentence } from '../../../src/raft/error.js'
 import { inChunksOf, chunkBytes } from './chunks.js'
 
 /** An answer over HTTP. */
@@ -64,7 +65,7 @@ export const problem = (
 export const soon = { 'retry-after': '1' }
 
 export const overloaded = (limit: string): HttpAnswer =>
-  problem(429, 'Overloaded', `Overloaded: ${limit} is reached. Nothing was done; try again when some of what is in flight is done.`, soon)
+  problem(429, 'Overloaded', overloadedSentence(limit), isTemporary(limit) ? soon : {})
 
 /** For a read whose answer would exceed the memory for answers. */
 export const overAnswerBudget = (): HttpAnswer =>

@@ -1,5 +1,6 @@
 import type { Part } from '../../../src/kv/part.js'
 import { isAnswer, refusalMessage } from '../../../src/kv/result.js'
+import { isTemporary } from '../../../src/raft/error.js'
 import { isFailure, type KvReply, replyMessage } from '../reply.js'
 import type { Delivery } from '../transport.js'
 import type { Outcome } from './outcome.js'
@@ -75,6 +76,7 @@ const judgeReplies = (replies: ReadonlyArray<KvReply>): Judged => ({
 })
 
 const verdictOf = (reply: KvReply): Verdict => {
+  if (reply._tag === 'Overloaded' && !isTemporary(reply.limit)) return tooLarge(replyMessage(reply))
   if (isFailure(reply))
     return reply._tag === 'Indeterminate' ? { _tag: 'InDoubt', why: 'the server stopped leading before it knew' } : again
   if (isAnswer(reply)) return { _tag: 'Ended', outcome: { _tag: 'Done', answer: reply } }
@@ -94,6 +96,7 @@ const conditionOf = (reply: KvReply): ServerCondition => {
     case 'Indeterminate':
       return { _tag: 'DoesNotLead', leader: null, why: replyMessage(reply) }
     case 'Overloaded':
+      return isTemporary(reply.limit) ? { _tag: 'Busy', why: replyMessage(reply) } : leads
     case 'TooManyUnanswered':
       return { _tag: 'Busy', why: replyMessage(reply) }
     default:

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { Observable, Observer, Subscriber, Subscription } from 'rxjs'
-import { noLeaderSentence, type Refusal } from '../../../src/raft/error.js'
+import { noLeaderSentence, overloadedSentence, type Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
@@ -56,7 +56,7 @@ const sentence = (reason: ProposalErrorReason): string => {
     case 'NotLeader':
       return reason.leader === null ? noLeaderSentence : `Not the leader: propose to ${reason.leader}.`
     case 'Overloaded':
-      return `Overloaded: ${reason.limit} is reached. Nothing was appended; try again when some of what is in flight is done.`
+      return overloadedSentence(reason.limit, 'Nothing was appended')
     case 'Transferring':
       return `The leader hands over to ${reason.to}: nothing was appended. Try again soon.`
     case 'Stopped':

@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import { takeUntil } from 'rxjs'
 import { stateIsFull } from '../../../src/store/format/size.js'
+import { overloadedSentence } from '../../../src/raft/error.js'
 import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
@@ -101,7 +102,9 @@ const describeFailure = (reason: DispatchFailure): string => {
       return `The reducer threw, and the state is as it was: ${reason.message}`
     case 'Overloaded':
       if (reason.limit === 'maxStateBytes') return `Overloaded, and the state is as it was. ${reason.message ?? stateIsFull}`
-      return `Overloaded: ${reason.message ?? `${reason.limit} is reached.`} Nothing was proposed.`
+      return reason.message === undefined
+        ? overloadedSentence(reason.limit, 'Nothing was proposed')
+        : `Overloaded: ${reason.message} Nothing was proposed.`
     case 'NotInForce':
       if (reason.message !== undefined) return `The state is as it was. ${reason.message}`
       return `This command came with version ${reason.since} of the store, which is not active yet. Nothing was proposed.`

@@ -152,7 +152,8 @@ describe('429: a bound is reached, and nothing was done', () => {
     const cluster = await started({}, { maxCommandBytes: 100 })
     const leader = await cluster.leader()
     const answered = await cluster.ask(leader, { ...put, body: 'x'.repeat(200) })
-    expect([answered.status, errorOf(answered).message]).toEqual([429, expect.stringContaining('maxCommandBytes')])
+    expect([answered.status, errorOf(answered).message]).toEqual([429, expect.stringMatching(/maxCommandBytes.*split it/)])
+    expect(answered.headers['retry-after']).toBeUndefined()
   })
 
   it('of bodies in memory', async () => {

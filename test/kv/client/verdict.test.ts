@@ -27,6 +27,7 @@ describe('a client judges what came of a batch', () => {
     [{ _tag: 'OtherHistory' }, { _tag: 'HistoryEnded' }, { _tag: 'Leads' }],
     [full, again, { _tag: 'Busy', why: replyMessage(full) }],
     [{ _tag: 'Overloaded', limit: 'maxReads' }, again, { _tag: 'Busy' }],
+    [{ _tag: 'Overloaded', limit: 'maxCommandBytes' }, { _tag: 'Ended', outcome: { _tag: 'Refused' } }, { _tag: 'Leads' }],
     [notLeader, again, { _tag: 'DoesNotLead', leader: 'n2', why: replyMessage(notLeader) }],
     [indeterminate, { _tag: 'InDoubt' }, { _tag: 'DoesNotLead', leader: null, why: replyMessage(indeterminate) }],
   ] as const)('by its replies: %j', (reply, verdict, condition) => {

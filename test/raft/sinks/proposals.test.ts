@@ -250,6 +250,14 @@ describe('limits', () => {
     expect(storyOf(propose())).toEqual(['Overloaded maxProposals', '|'])
   })
 
+  it.each([
+    ['maxProposals', /try again when some of what is in flight is done\.$/],
+    ['maxLogBytes', /try again when a snapshot has shortened the log\.$/],
+    ['maxCommandBytes', /^(?!.*try again).*split it/],
+  ] as const)('the error of %s has a remedy that can work', (limit, remedy) => {
+    expect(new ProposalError({ _tag: 'Overloaded', limit }).message).toMatch(remedy)
+  })
+
   it('a command has up to `maxCommandBytes`', () => {
     const { propose } = atLeader({ maxCommandBytes: 5 })
     expect(storyOf(propose(5))).toEqual([])
