@@ -4,7 +4,13 @@ export interface Failure {
   readonly text: string
   /** The first frame of its stack. */
   readonly place?: string | undefined
+  /** True if a codec has refused the command or a state, so the reducer has not thrown. 0.7.0 ignores it. */
+  readonly isOfCodec?: true
 }
+
+/** The beginning of a sentence about a failed command. */
+export const culpritOf = ({ isOfCodec }: Pick<Failure, 'isOfCodec'>): string =>
+  isOfCodec === true ? 'A codec refused the command or the state' : 'The reducer threw'
 
 /** The state and the result after a command. */
 export interface Reduced<S, R = unknown> {

@@ -46,10 +46,12 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     // The reducer's own refusal stands, because it may depend on those fields.
     if (!(converted.thrown instanceof InvalidState)) return converted
   }
+  let hasReachedReducer = false
   try {
     if (!('state' in fit)) throw new Error(fit.why)
     const previous = fit.state
     const decoded = code.decodeCommand(command)
+    hasReachedReducer = true
     const { state, result, isAnswer } = code.reduce(previous, decoded, (returned) => keepLaterFields(code, tip, previous, returned))
     const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
     const computed = { value: result }
@@ -62,7 +64,7 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
       code.warnOnce(oversizedChange(annotation.length), 'oversized')
     return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { ...logged, keys }, computed }
   } catch (thrown) {
-    const verdict = { ...verdictOf(code, thrown), keys }
+    const verdict = { ...verdictOf(code, thrown, hasReachedReducer), keys }
     return { entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })), replica: unchanged(tip), verdict, thrown }
   }
 }

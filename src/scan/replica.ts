@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { freeze } from 'immer'
 import { encodeUtf8 } from '../platform.js'
-import { type Code, Declination } from './code.js'
+import { type Code, Declination, InvalidState } from './code.js'
 import type { Verdict } from './annotation.js'
 import { isBytes } from '../store/values/plain.js'
 import { compareSeed, type Fields, withEncodedFields, withFields } from './fields.js'
@@ -81,8 +81,11 @@ export const withNewFields = <S>(code: Code<S>, data: Uint8Array, { added }: Fie
   }
 }
 
-/** The outcome of a command whose `reduce` has thrown. */
-export const verdictOf = ({ describe }: Pick<Code, 'describe'>, thrown: unknown): Verdict =>
-  thrown instanceof Declination ? { declined: { reason: thrown.reason } } : { threw: describe(thrown) }
+/** The outcome of a command for which the user's code has thrown. Before the reducer, only codecs run. */
+export const verdictOf = ({ describe }: Pick<Code, 'describe'>, thrown: unknown, hasReachedReducer = true): Verdict => {
+  if (thrown instanceof Declination) return { declined: { reason: thrown.reason } }
+  const isOfCodec = !hasReachedReducer || thrown instanceof InvalidState
+  return { threw: { ...describe(thrown), ...(isOfCodec && { isOfCodec }) } }
+}
 
 export const areEqual = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, i) => byte === b[i])

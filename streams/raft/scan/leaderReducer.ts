@@ -4,7 +4,7 @@ import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
 import { acceptsEdits, type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.js'
-import { InvalidState } from '../../../src/scan/code.js'
+import { type Code, InvalidState } from '../../../src/scan/code.js'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
 import { hasKey } from '../../../src/scan/keys/request.js'
@@ -129,7 +129,7 @@ export class LeaderReducer {
           : decide(code, replica, fit, { command: contentIn(command), re, acceptsEdit, keys: admission?.keys })
       const { entry } = decided
       time = now()
-      if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs), 'slow')
+      if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs, code), 'slow')
       // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
       if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
       keys = tableAfter(keys, decided.verdict)
@@ -155,6 +155,10 @@ export class LeaderReducer {
   }
 }
 
-const slowCommand = (tookMs: number, heartbeatMs: number): string =>
+const slowCommand = (tookMs: number, heartbeatMs: number, { isJson }: Code): string =>
   `A command has blocked the leader for ${Math.round(tookMs)} ms, which is longer than a heartbeat (${heartbeatMs} ms). ` +
-  'A command copies each object and array that it changes, so nest a large state, or use the tables of the store. Repeats are not logged.'
+  'If the reducer does long work, do that work before you propose, or split it into several commands. ' +
+  (isJson
+    ? 'A command also copies each object and array that it changes, so spread a large one over several small ones (docs/scan.md). '
+    : 'The codec also encodes and decodes the whole state for each command, so keep a large state in the tables of a store. ') +
+  'Repeats are not logged.'

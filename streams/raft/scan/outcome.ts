@@ -19,7 +19,7 @@ export type Outcome<R = unknown> =
 export type CommandOutcome<R = unknown> =
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly result: R }
   | { readonly _tag: 'Declined'; readonly index: LogIndex; readonly reason: unknown }
-  | { readonly _tag: 'Threw'; readonly index: LogIndex; readonly text: string; readonly error: () => unknown }
+  | ({ readonly _tag: 'Threw'; readonly index: LogIndex; readonly error: () => unknown } & Failure)
   /** The command is applied, but the code of this server has thrown `cause` in place of a result. */
   | { readonly _tag: 'NoResult'; readonly index: LogIndex; readonly cause: unknown }
 
@@ -41,7 +41,7 @@ export const outcomeOf = <S>(
 const rememberedOutcome = (index: LogIndex, { answer, declined, threw }: Verdict): CommandOutcome | AppliedEarlier => {
   if (answer !== undefined) return { _tag: 'Applied', index, result: answer.value }
   if (declined !== undefined) return { _tag: 'Declined', index, reason: declined.reason }
-  if (threw !== undefined) return { _tag: 'Threw', index, text: threw.text, error: lazy(() => plainErrorOf(threw)) }
+  if (threw !== undefined) return { _tag: 'Threw', index, ...threw, error: lazy(() => plainErrorOf(threw)) }
   return { _tag: 'AppliedEarlier', index }
 }
 
@@ -56,7 +56,7 @@ const commandOutcome = <S>(
   const answer = followed.computed ?? followed.verdict.answer
   if (answer !== undefined) return { _tag: 'Applied', index, result: answer.value }
   if (declined !== undefined) return { _tag: 'Declined', index, reason: declined.reason }
-  if (threw !== undefined) return { _tag: 'Threw', index, text: threw.text, error: errorOf(code, entry, before, threw, followed.thrown) }
+  if (threw !== undefined) return { _tag: 'Threw', index, ...threw, error: errorOf(code, entry, before, threw, followed.thrown) }
   try {
     const state = stateOf(followed.replica)
     if (code.result === undefined) return { _tag: 'Applied', index, result: state }

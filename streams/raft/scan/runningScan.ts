@@ -3,7 +3,7 @@ import { BehaviorSubject, defer, EMPTY, map, type Observable, of, ReplaySubject,
 import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
-import type { Code, Failure } from '../../../src/scan/code.js'
+import { type Code, culpritOf, type Failure } from '../../../src/scan/code.js'
 import { follow, type Followed } from '../../../src/scan/follow.js'
 import { noKeys, type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import { areEqual, dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
@@ -172,11 +172,14 @@ export class RunningScan<S = unknown> {
   }
 
   /** A reducer may throw to refuse commands all day, so only the first error from each place is logged. */
-  private logError({ text, place }: Failure): void {
+  private logError(failure: Failure): void {
+    const { text, place } = failure
     if (this.loggedPlaces.size >= maxLoggedErrors || this.loggedPlaces.has(place)) return
     this.loggedPlaces.add(place)
     const error = place === undefined ? text : `${text.replace(/\.$/, '')}, ${place}`
-    this.code.warnOnce(`The reducer threw, so the command at index ${this.index} has changed nothing: ${error}. Repeats are not logged.`)
+    this.code.warnOnce(
+      `${culpritOf(failure)}, so the command at index ${this.index} has changed nothing: ${error}. Repeats are not logged.`,
+    )
   }
 }
 

@@ -1,4 +1,5 @@
 import { map } from 'rxjs'
+import { culpritOf, type Failure } from '../../../src/scan/code.js'
 import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
 import { NotAPromise } from '../../base/callHandle.js'
 import { describeThrown } from '../../base/text/thrown.js'
@@ -21,14 +22,19 @@ export class ReducerError<End extends Threw | Declined<unknown> = Threw> extends
   constructor(
     /** The last event of the proposal. */
     readonly reason: End,
+    /** @internal */
+    message = sentence(reason),
   ) {
-    super(sentence(reason), { cause: reason._tag === 'Threw' ? reason.error : reason.reason })
+    super(message, { cause: reason._tag === 'Threw' ? reason.error : reason.reason })
   }
 }
 
+const threwSentence = ({ error }: Threw, failure: Pick<Failure, 'isOfCodec'>): string =>
+  `${culpritOf(failure)}, so the command has changed nothing. ${describeThrown(error)}`
+
 const sentence = (end: Threw | Declined<unknown>): string =>
   end._tag === 'Threw'
-    ? `The reducer threw, so the command has changed nothing. ${describeThrown(end.error)}`
+    ? threwSentence(end, {})
     : `The reducer declined, so the command has changed nothing: ${describeThrown(JSON.stringify(end.reason))}`
 
 type Progress<R> = ProposalEvent<R> | Aborted
@@ -71,6 +77,11 @@ const adviseRepeat = (error: unknown): never => {
 
 const threwOf = ({ index, error }: Extract<Outcome, { readonly _tag: 'Threw' }>): Threw => ({ _tag: 'Threw', index, error: error() })
 
+const errorOf = (outcome: Extract<Outcome, { readonly _tag: 'Threw' }>): ReducerError => {
+  const end = threwOf(outcome)
+  return new ReducerError(end, threwSentence(end, outcome))
+}
+
 /** The call has dealt with the other refusals of a key by itself. */
 const refusalOf = ({ why }: Extract<Outcome, { readonly _tag: 'KeyRefused' }>): KeyRefused => ({ _tag: why as KeyRefused['_tag'] })
 
@@ -84,7 +95,7 @@ const eventOf = <R>(outcome: Outcome<R> | AppliedEarlier): ScanEvent<R> => {
 const verdictOf = <R>(outcome: Outcome<R> | AppliedEarlier): Settled<R> => {
   if (outcome._tag === 'Repeat') return verdictOf(outcome.first)
   if (outcome._tag === 'KeyRefused') throw new IdempotencyError(refusalOf(outcome))
-  if (outcome._tag === 'Threw') throw new ReducerError(threwOf(outcome))
+  if (outcome._tag === 'Threw') throw errorOf(outcome)
   if (outcome._tag !== 'NoResult') return outcome
   const { index, cause } = outcome
   const message = `The command was applied, so do not repeat it. But the code of this server cannot compute its result: ${describeThrown(cause)}`

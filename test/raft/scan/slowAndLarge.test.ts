@@ -56,7 +56,9 @@ describe('a command that blocks the leader', () => {
     const { currentTerm } = now(servers[0]!.state$)!
     expect([0, 1, 2].flatMap((at) => send(at, [1_000], 2_000))).toMatchObject(counted(3, 2))
     expect(now(servers[0]!.state$)!.currentTerm).toBe(currentTerm)
-    expect(warnings).toEqual(Array(2).fill(expect.stringContaining('for 1000 ms, which is longer than a heartbeat')))
+    expect(warnings).toEqual(
+      Array(2).fill(expect.stringMatching(/for 1000 ms, which is longer than a heartbeat.*If the reducer does long work/)),
+    )
   })
 
   it.each([0, 1])('leaves a trace that Figure 2 allows, from server %d', (at) => {
