@@ -15,6 +15,7 @@ export const namesHere: Readonly<Record<string, string>> = {
   'snapshot save': '`rxraft backup FILE`',
   'snapshot restore': '`rxraft restore FILE`',
   'snapshot status': '`rxraft verify FILE`',
+  'lease list': 'still `etcdctl lease list`, which works with rxraft',
   'lease timetolive': '`rxraft lease show ID`',
   'lease keep-alive': '`rxraft lease renew ID --keep`',
   'alarm list': '`rxraft status`',

@@ -1,7 +1,7 @@
 import { AuthStatus } from '../../streams/kv/json/userAnswers.js'
+import { unknownAction } from '../client/actions.js'
 import { changeAuth, readAuth } from '../client/users.js'
 import type { Command } from '../command.js'
-import { usage } from '../outcome.js'
 
 /** `rxraft auth`: whether the users in the store count. */
 export const auth: Command = async (call) => {
@@ -14,6 +14,6 @@ export const auth: Command = async (call) => {
     case 'status':
       return readAuth(call, '/v1/auth', AuthStatus, ({ enabled }) => `users are ${enabled ? 'enabled' : 'disabled'}\n`)
     default:
-      return usage('Usage', `there is no auth ${action}: say one of enable, disable, status`)
+      return unknownAction('auth', action, ['enable', 'disable', 'status'])
   }
 }

@@ -4,6 +4,7 @@ import { type LeaseId, leaseId } from '../../src/kv/index.js'
 import type { Client } from '../../streams/kv.js'
 import { randomId } from '../../streams/service/randomId.js'
 import { textOfKey } from '../../streams/kv/text.js'
+import { unknownAction } from '../client/actions.js'
 import { execute } from '../client/execute.js'
 import { deletedLine, leaseIn, wholeIn } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
@@ -23,11 +24,12 @@ export const lease: Command = async (call) => {
   } = call
   if (options['keep'] === true && name !== 'renew') return usage('Usage', '--keep goes with renew')
   if (name === 'grant') {
-    const ttlMs = wholeIn(text, 'The time to live', { min: 1 })
+    const ttlMs = wholeIn(text, 'The time to live in milliseconds', { min: 1 })
     return either.isLeft(ttlMs) ? ttlMs.left : withClient(settings, (client) => grant(client, ttlMs.right))
   }
   const action = Object.hasOwn(actions, name) ? actions[name] : undefined
-  if (action === undefined) return usage('Usage', `there is no lease ${name}: say one of grant, ${Object.keys(actions).join(', ')}`)
+  if (action === undefined) return unknownAction('lease', name, ['grant', ...Object.keys(actions)])
+  if (text === '') return usage('Usage', `lease ${name} takes the id of a lease, as \`rxraft lease grant\` prints it`)
   const id = leaseIn(text, 'The lease')
   return either.isLeft(id) ? id.left : withClient(settings, (client) => action(client, id.right, call))
 }

@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { unknownAction } from '../client/actions.js'
 import { changeMembers, listMembers } from '../client/members.js'
 import type { Command, CommandCall } from '../command.js'
 import { asMember, peerNotation, readPeer } from '../config/peer.js'
@@ -23,7 +24,7 @@ export const memberCommand =
   (kind: Kind): Command =>
   async (call) => {
     const [action = '', ...servers] = call.args
-    if (!isAction(action)) return usage('Usage', `there is no member ${action}: say one of ${actions.join(', ')}`)
+    if (!isAction(action)) return unknownAction('member', action, actions)
     if (action !== 'add' && action !== 'readmit' && call.options['learner'] === true)
       return usage('Usage', '--learner goes with add and readmit')
     if (action === 'list' && call.options['force'] === true) return usage('Usage', '--force goes with changes')

@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import { Roles } from '../../streams/kv/json/userAnswers.js'
+import { unknownAction } from '../client/actions.js'
 import { changeAuth, permissionText, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'
@@ -54,8 +55,7 @@ export const role: Command = async (call) => {
   if (name === 'list' && of === undefined)
     return readAuth(call, '/v1/roles', Roles, ({ roles }) => roles.map((one) => `${printable(one.name)}\n`).join(''))
   const action = Object.hasOwn(actions, name) ? actions[name] : undefined
-  if (action === undefined && name !== 'list')
-    return usage('Usage', `there is no role ${name}: say one of list, ${Object.keys(actions).join(', ')}`)
+  if (action === undefined && name !== 'list') return unknownAction('role', name, ['list', ...Object.keys(actions)])
   if (action === undefined || of === undefined || (rest.length > 0 && !Object.hasOwn(permissions, name)))
     return usage('Usage', `role ${name} takes ${name === 'list' ? 'no name' : 'one role'}`)
   return action(call, of, rest)

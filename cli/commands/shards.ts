@@ -8,6 +8,7 @@ import { groupRoleOf } from '../../src/shards/groupRole.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { Problem } from '../../streams/kv/json/problem.js'
 import { Shards } from '../../streams/kv/json/shards.js'
+import { unknownAction } from '../client/actions.js'
 import { asking, failed } from '../client/asking.js'
 import { Waits } from '../client/waits.js'
 import { decoded } from '../client/memberLines.js'
@@ -32,8 +33,7 @@ type Action = (typeof actions)[number]
 export const shards: Command = (call) => {
   const [action, name, ...rest] = call.args
   if (action === undefined) return look(call).then(unlessUnsharded)
-  if (!isAction(action))
-    return Promise.resolve(usage('Usage', `there is no shards ${action}: say one of ${actions.join(', ')}, or nothing`))
+  if (!isAction(action)) return Promise.resolve(unknownAction('shards', action, actions))
   const asked = name === undefined || rest.length > 0 ? either.left(needs[action]) : actionOf(action, name, call)
   return either.isLeft(asked) ? Promise.resolve(usage('Usage', asked.left)) : act(call, action, asked.right).then(unlessUnsharded)
 }

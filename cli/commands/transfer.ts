@@ -1,5 +1,6 @@
+import { either } from 'fp-ts'
 import { connecting } from '../client/connecting.js'
-import { askTransfer } from '../client/transfer.js'
+import { askTransfer, successorIn } from '../client/transfer.js'
 import { endpointsOf } from '../client/withClient.js'
 import type { Command } from '../command.js'
 import { refused } from '../outcome.js'
@@ -8,13 +9,15 @@ import { refused } from '../outcome.js'
 const defaultTimeoutMs = 10_000
 
 /** `rxraft transfer [--to ID]`. It asks the first server that it can reach, which forwards to the leader. */
-export const transfer: Command = async ({ settings, options }) => {
+export const transfer: Command = async (call) => {
+  const { settings } = call
   const { timeoutMs = defaultTimeoutMs } = settings
   const endpoints = endpointsOf(settings)
-  const to = typeof options['to'] === 'string' ? options['to'] : null
+  const to = successorIn(call)
+  if (either.isLeft(to)) return to.left
   return connecting(settings, async (connector) => {
     for (const endpoint of endpoints) {
-      const outcome = await askTransfer(connector, endpoint, to, timeoutMs)
+      const outcome = await askTransfer(connector, endpoint, to.right, timeoutMs)
       if (outcome !== null) return outcome
     }
     return refused(

@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { unknownAction } from '../client/actions.js'
 import { newPassword } from '../client/password.js'
 import { Users } from '../../streams/kv/json/userAnswers.js'
 import { changeAuth, readAuth } from '../client/users.js'
@@ -53,7 +54,7 @@ const actions: Readonly<Record<string, Action>> = {
 export const user: Command = async (call) => {
   const [name = '', ...names] = call.args
   const action = Object.hasOwn(actions, name) ? actions[name] : undefined
-  if (action === undefined) return usage('Usage', `there is no user ${name}: say one of ${Object.keys(actions).join(', ')}`)
+  if (action === undefined) return unknownAction('user', name, Object.keys(actions))
   if (call.options['withoutPassword'] === true && name !== 'add') return usage('Usage', '--without-password goes with add')
   if (names.length !== action.takes.length)
     return usage(

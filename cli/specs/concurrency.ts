@@ -42,7 +42,7 @@ export const concurrency: ReadonlyArray<CommandSpec> = [
     load: async () => (await import('../commands/elect.js')).elect,
   },
   {
-    usage: 'lease <action> <ttl-or-id>',
+    usage: 'lease <action> [ttl-or-id]',
     summary: 'grant, renew, show or revoke a lease. Its keys are deleted when it expires',
     notes: [
       'grant: creates a lease with this time to live in milliseconds, and prints its id. `rxraft put --lease ID` attaches a key.',

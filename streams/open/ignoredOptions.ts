@@ -79,10 +79,13 @@ const ignoredIn = (options: Options, isRead: IsRead, inSnapshots: IsRead): Reado
   ...unreadIn({ ...options.snapshots }, inSnapshots).map((name) => `snapshots.${name}`),
 ]
 
+const pagesFor = (ignored: ReadonlyArray<string>): string =>
+  ignored.every((name) => name.startsWith('snapshots.')) ? 'docs/options.md' : 'docs/replicas-reference.md and docs/options.md'
+
 export const warnOfIgnoredStoreOptions = (options: Options, warn: Warn): void => {
   const ignored = ignoredIn(options, { ...ofTuning, ...ofServer, ...ofStore }, { everyEntries: true, everyBytes: true })
   if (ignored.length > 0)
-    warn(`openStore ignores ${ignored.join(', ')}. Look for the right names in docs/replicas-reference.md, or leave these out.`)
+    warn(`openStore ignores ${ignored.join(', ')}. Look for the right names in ${pagesFor(ignored)}, or leave these out.`)
 }
 
 export const warnOfIgnoredRaftOptions = (options: Options, warn: Warn): void => {

@@ -1,4 +1,4 @@
-import { isIP } from 'node:net'
+import { isIP, isIPv6 } from 'node:net'
 import { either } from 'fp-ts'
 import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import { Host, Port } from '../../src/raft/state/address.js'
@@ -39,11 +39,14 @@ export const writtenAddress = (text: string): either.Either<string, WrittenAddre
   return isFit ? either.right({ host, peerPort, httpPort }) : either.left('a port is a number from 1 to 65535')
 }
 
+/** True for an IPv6 address without brackets, with or without its ports. */
+const isBareIPv6 = (text: string): boolean => [text.trim(), text.trim().replace(/:[\d/]+$/, '')].some((host) => isIPv6(host))
+
 const flawOf = (text: string): string => {
   if (text.includes('://')) return 'write it without a scheme such as http://'
   if (/["']/.test(text)) return 'write it without quotes'
   if (/[=,;]/.test(text)) return 'write one server in each entry, or commas between them'
-  if (!text.includes('[') && /:.*:/.test(text)) return 'an IPv6 address needs brackets, as in [::1]:7501'
+  if (isBareIPv6(text)) return 'an IPv6 address needs brackets, as in [::1]:7501'
   return 'write a host and a port, as in 10.0.0.1:7501'
 }
 
@@ -51,11 +54,17 @@ const flawOf = (text: string): string => {
 export const writtenPeer = (text: string): either.Either<string, WrittenPeer> => {
   const at = text.indexOf('=')
   const address = writtenAddress(text.slice(at + 1))
-  if (either.isLeft(address)) return address
+  if (either.isLeft(address))
+    return hasColonForEquals(text) ? either.left(`write = after the name, as in ${text.trim().replace(':', '=')}`) : address
   const { host } = address.right
   if (at === -1 && (isIP(host) !== 0 || host === 'localhost')) return either.left(`${host} needs a name, as in n1=${text.trim()}`)
   const id = at === -1 ? host.split('.')[0]!.toLowerCase() : text.slice(0, at).trim()
   return isNodeId(id) ? either.right({ id, ...address.right }) : either.left(unfitName(id))
+}
+
+const hasColonForEquals = (text: string): boolean => {
+  const [, name, address = ''] = /^([^:]*):(.*)/.exec(text.trim()) ?? []
+  return isNodeId(name) && !/^[\d/]*$/.test(address) && !isBareIPv6(text) && either.isRight(writtenAddress(address))
 }
 
 export const unfitName = (name: string): string => `the name ${JSON.stringify(name)} must match [a-z0-9][a-z0-9._-]{0,63}`

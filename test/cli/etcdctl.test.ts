@@ -31,7 +31,8 @@ describe('a command of etcdctl', () => {
       "unknown option '--prefix'; see `rxraft watch --help`\nIn rxraft, `etcdctl watch --prefix` is `rxraft watch PREFIX`.",
     ],
     ['get a --rev=5', /is `rxraft get KEY --revision REVISION`\.$/],
-    ['lease timetolive 694d77aa9e38260f', /^there is no lease timetolive: .*\nIn rxraft, .* is `rxraft lease show ID`\.$/],
+    ['lease timetolive 694d77aa9e38260f', /no action "timetolive": .*\nIn rxraft, .* is `rxraft lease show ID`\.$/],
+    ['lease list', /no action "list": .*\nIn rxraft, .* is still `etcdctl lease list`, which works with rxraft\.$/],
     ['defrag --cluster', /In rxraft, `etcdctl defrag` is not needed: files shrink by themselves\.$/],
   ])('%s is answered with our name for it', async (line, sentence) => {
     expect(await said(...line.split(' '))).toMatch(sentence)

@@ -158,7 +158,10 @@ describe('openStore over TCP and real disks', () => {
   })
 
   it.each([
-    [{ everyEntrys: 1, take: () => null }, [expect.stringContaining('openStore ignores snapshots.everyEntrys, snapshots.take.')]],
+    [
+      { everyEntrys: 1, take: () => null },
+      [expect.stringContaining('openStore ignores snapshots.everyEntrys, snapshots.take. Look for the right names in docs/options.md,')],
+    ],
     [{ everyEntries: 9, everyBytes: 9_000 }, []],
   ])('openStore warns of the options that it ignores in the snapshots %j', async (snapshots: object, warnings) => {
     const lines: string[] = []

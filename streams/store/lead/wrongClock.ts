@@ -2,6 +2,7 @@ import { filter, map, merge, type Observable, of, type SchedulerLike, startWith,
 import { type Condition, ranks } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { ClockVerdict } from '../../../src/store/lead/clockVerdict.js'
+import { duration } from '../../base/text/duration.js'
 import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ClockCheck } from './clockCheck.js'
@@ -38,7 +39,7 @@ export const rankByClock = (clock: ClockCheck, id: NodeId): number => {
 }
 
 const warningOf = ({ aheadMs, majority }: Wrong): string =>
-  `The clock of this replica is ${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} ${majority.join(', ')}. ` +
+  `The clock of this replica is ${duration(1_000 * Math.round(Math.abs(aheadMs) / 1_000))} ${aheadMs > 0 ? 'ahead of' : 'behind'} ${majority.join(', ')}. ` +
   'It does not lead or claim ticks until they agree: check NTP on these machines.'
 
 export const clockFamily = (verdict: ClockVerdict): MetricFamily =>

@@ -54,7 +54,7 @@ describe('a replica whose clock is two days ahead', () => {
   it('hands over its first term, warns once, and has a metric', () => {
     const { expectUnharmed, warnings, verdictAt } = running({ n1: 2 * dayMs })
     expectUnharmed()
-    expect(warnings).toEqual([expect.stringMatching(/172800 s ahead of n[23], n[23]/)])
+    expect(warnings).toEqual([expect.stringMatching(/2 d 00 h ahead of n[23], n[23]/)])
     expect(prometheusText([clockFamily(verdictAt('n1'))])).toMatch(/^rxraft_clock_error_seconds 172(799|800)/m)
     expect(verdictAt('n2')._tag).toBe('Confirmed')
   })

@@ -1,0 +1,9 @@
+import { isMeant } from '../../src/options/misspelt.js'
+import { type Outcome, usage } from '../outcome.js'
+
+/** Refuses the word after a command such as `member`. */
+export const unknownAction = (command: string, typed: string, actions: ReadonlyArray<string>): Outcome => {
+  const meant = actions.find((action) => isMeant(action, typed))
+  const advice = meant === undefined ? `say one of ${actions.join(', ')}` : `did you mean ${meant}?`
+  return usage('Usage', `\`rxraft ${command}\` has no action ${JSON.stringify(typed)}: ${advice}`)
+}
