@@ -52,13 +52,16 @@ groups:
         annotations:
           summary: The state of {{ $labels.job }} has {{ $value | humanizePercentage }} of maxStateBytes. At the limit it cannot grow.
       # It takes a share, so that one odd command among many wakes no one. Declined commands are not failures.
+      # The first half is for a store, and the second for a scan, whose one reducer has no type.
       - alert: ReducerThrows
         expr: |
           sum by (job, type) (rate(rxraft_store_commands_total{outcome="threw"}[15m]))
           / sum by (job, type) (rate(rxraft_store_commands_total[15m])) > 0.01
+          or sum by (job) (rate(rxraft_proposals_total{outcome="threw"}[15m]))
+          / sum by (job) (rate(rxraft_proposals_total{outcome=~"applied|declined|threw"}[15m])) > 0.01
         for: 1m
         annotations:
-          summary: The reducer {{ $labels.type }} of {{ $labels.job }} throws for {{ $value | humanizePercentage }} of its commands.
+          summary: The reducer {{ with $labels.type }}{{ . }} {{ end }}of {{ $labels.job }} throws for {{ $value | humanizePercentage }} of its commands.
       - alert: ClockWrong
         expr: rxraft_clock_error_seconds != 0
         for: 1m

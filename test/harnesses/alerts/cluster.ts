@@ -13,6 +13,8 @@ export interface Setup {
   readonly env?: NodeJS.ProcessEnv
   /** Replicas of `openStore` instead of `rxraft serve`. */
   readonly isApp?: true
+  /** With `isApp`: replicas of a scan, which propose the body of each `put`. */
+  readonly isScan?: true
 }
 
 /** Real processes on loopback. */
@@ -38,10 +40,10 @@ export class Cluster {
   }
 
   start(id: string, more: NodeJS.ProcessEnv = {}): void {
-    const { isApp, flags = [] } = this.setup
+    const { isApp, isScan, flags = [] } = this.setup
     const options = { cwd: this.cwd, env: { ...this.setup.env, ...more } }
     const serve = ['serve', '--id', id, '--data', id, '--peers', this.peers(), '--etcd-port', `${this.port(id, 'etcd')}`, ...flags]
-    const replica = ['replica', id, this.peers().replace(/\/\d+/g, ''), join(this.cwd, id), `${this.port(id, 'http')}`]
+    const replica = [isScan ? 'scan' : 'replica', id, this.peers().replace(/\/\d+/g, ''), join(this.cwd, id), `${this.port(id, 'http')}`]
     this.running.set(id, isApp ? start(replica, { ...options, program: fileURLToPath(import.meta.url) }) : start(serve, options))
   }
 

@@ -4,11 +4,13 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { text as textIn } from 'node:stream/consumers'
 import { format, resolveConfig } from 'prettier'
 import { concatMap, from, lastValueFrom, mergeMap, take, timer, toArray } from 'rxjs'
 import { z } from 'zod'
 import { inDirectory } from '../../../bench/processes.js'
-import { openStore } from '../../../streams/node.js'
+import { scanMachine } from '../../../streams/index.js'
+import { openRaft, openStore } from '../../../streams/node.js'
 import { slice } from '../../../streams/store.js'
 import { freePortBase } from '../../e2e/processes.js'
 import { Cluster } from './cluster.js'
@@ -16,6 +18,8 @@ import { type Outage, outages } from './outages.js'
 import { type Recorded, ruleTest, scrapeEverySeconds } from './ruleTest.js'
 
 const atOnce = 3
+/** A busy machine must cause no election. */
+const electionTimeoutMs = { min: 2_000, max: 4_000 }
 
 const recording = (outage: Outage, lane: number): Promise<Recorded> =>
   inDirectory(async (directory) => {
@@ -58,12 +62,19 @@ if (names[0] === 'replica') {
       decoded: reducer(z.string(), (_, text) => decodeURI(text)),
     }),
   })
-  const electionTimeoutMs = { min: 2_000, max: 4_000 } // a busy machine must cause no election
   const { SINK_ERROR } = process.env
   const fail = (): Promise<never> => Promise.reject(new Error(SINK_ERROR))
   const archive = SINK_ERROR === undefined ? undefined : { sink: { put: fail, get: fail, list: fail, delete: fail } }
   const store = await openStore({ id, peers, data, archive, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })
   createServer((request, response) => void store.handle(request, response)).listen(Number(port), '127.0.0.1')
+} else if (names[0] === 'scan') {
+  const [, id, peers, data = '', port] = names
+  const stateMachine = scanMachine((_: string, note: string) => decodeURI(note), '')
+  const server = await openRaft({ id, peers, data, electionTimeoutMs, stateMachine })
+  createServer((request, response) => {
+    const propose = (note: string): unknown => server.propose(note).subscribe({ complete: () => response.end() })
+    server.handle(request, response, () => void textIn(request).then(propose))
+  }).listen(Number(port), '127.0.0.1')
 } else {
   const failed = (name: string) => (error: unknown) => {
     console.error(`${name}: ${String(error)}`)

@@ -189,6 +189,12 @@ export const outages: Readonly<Record<string, Outage>> = {
     cause: (cluster) => cluster.atReplicas('dispatch', 'note/decoded', '"%"'),
     fires: ['ReducerThrows'],
   },
+  'scan-reducer-throws': {
+    ...apps,
+    isScan: true,
+    cause: (cluster) => cluster.put('n1', 'note', '%'),
+    fires: ['ReducerThrows'],
+  },
   'app-clock-wrong': {
     ...apps,
     cause: async (cluster) => {
