@@ -4,6 +4,7 @@ import type { Shards } from '../../streams/kv/json/shards.js'
 import { Panel } from '../look/panel.js'
 import { pageAt } from './links.js'
 import { leaderIn, sum } from './metrics.js'
+import { fullDisksIn } from './verdict.js'
 
 /** The machines of a sharded store. Each name leads to the dashboard of that machine. */
 export const Machines = ({
@@ -33,11 +34,16 @@ export const Machines = ({
           {machines.map(({ id, url, answers }) => {
             const own = replicas.filter((one) => one.id === id)
             const { isLost = false, isDrained = false } = shards.machines[id] ?? {}
+            const trouble = fullDisksIn(groups).includes(id)
+              ? 'disk nearly full'
+              : own.some(({ figures }) => figures === null) && 'a replica is silent'
+            const health = answers ? (trouble === false ? 'Healthy' : 'Degraded') : 'Unavailable'
             return (
               <tr key={id}>
                 <th scope="row">{url === null || id === server ? id : <a href={pageAt(url)}>{id}</a>}</th>
                 <td>
-                  <span class={answers ? 'state Healthy' : 'state Unavailable'}>{answers ? 'up' : 'down'}</span>
+                  <span class={`state ${health}`}>{answers ? 'up' : 'down'}</span>
+                  {health === 'Degraded' && <span class="aside">{trouble}</span>}
                   {(isLost || isDrained) && <span class="faint aside">{isLost ? 'lost' : 'drained'}</span>}
                 </td>
                 <td class="number">{own.length}</td>

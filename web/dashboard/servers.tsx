@@ -2,8 +2,9 @@ import type { Dashboard, Member } from '../../streams/kv/dashboard/state.js'
 import { count, size } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'
-import { behind, boundText, within } from './metrics.js'
+import { behind, boundText, groupsIn, within } from './metrics.js'
 import { groupOfPage, pageAt } from './links.js'
+import { fullDisksIn } from './verdict.js'
 
 const columns: ReadonlyArray<{
   readonly title: string
@@ -52,6 +53,7 @@ export const Servers = ({ dashboard }: { readonly dashboard: Dashboard }) => (
             <td>
               <Role of={member.figures?.role ?? 'Down'} />
               {!member.votes && <span class="faint aside">no vote</span>}
+              {fullDisksIn(groupsIn(dashboard)).includes(member.id) && <span class="state Degraded aside">disk nearly full</span>}
             </td>
             {columns.map(({ isMore, cell }) => (
               <td class={isMore ? 'number more' : 'number'}>{cell(member, dashboard) ?? '–'}</td>

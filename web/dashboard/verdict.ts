@@ -81,10 +81,14 @@ const causeOf = ({ tolerance, up, voters }: GroupHealth, who: string): string =>
     ? `${who} has no majority: ${up} of ${counted(voters, 'voter')} ${up === 1 ? 'answers' : 'answer'}.`
     : `${who} has no leader.`
 
+/** The servers whose disks are nearly full. */
+export const fullDisksIn = (groups: ReadonlyArray<Group>): ReadonlyArray<string> =>
+  [...new Set(groups.flatMap(({ members }) => members.flatMap(({ figures }) => figures?.alarms ?? [])))].sort()
+
 const findingsIn = ({ server, members, machines, shards }: Dashboard, groups: ReadonlyArray<Group>): ReadonlyArray<string> => {
   const figures = groups.flatMap((one) => one.members.flatMap(({ figures }) => figures ?? []))
   const [differing] = figures.flatMap(({ hashAlarms = [] }) => hashAlarms)
-  const full = [...new Set(figures.flatMap(({ alarms }) => alarms))].sort()
+  const full = fullDisksIn(groups)
   const hasReplica = (id: string): boolean => groups.some((one) => one.members.some((member) => member.id === id))
   // A machine that was drained may be stopped.
   const isNeeded = (id: string): boolean => shards?.machines[id]?.isDrained !== true || hasReplica(id)
