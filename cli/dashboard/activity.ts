@@ -1,7 +1,7 @@
-import type { Activity, Interval } from '../../streams/open/admin/dashboard.js'
+import { type Activity, type Interval, scanReducer } from '../../streams/open/admin/dashboard.js'
 import type { Durations } from '../../streams/raft/server/durations.js'
 import { growthOf, type Sample, totalOf } from './samples.js'
-import type { Survey } from './survey.js'
+import { isFormerStore, type Survey } from './survey.js'
 
 /* Turns the replicas' counters, which only grow, into the last minute of each reducer, query and job. */
 
@@ -46,16 +46,32 @@ const isRefusal = ({ name }: Sample): boolean => name === refusalsCounter
 
 const isOfActivity = ({ name }: Sample): boolean => kinds.some(({ counter, histogram }) => name === counter || name.startsWith(histogram))
 
+/**
+ * A scan has one reducer, whose outcomes the proposers' servers count. Other servers never count a proposal as `threw`.
+ */
+const commandsOfScan = (samples: Samples): Samples => {
+  const proposals = samples.filter(({ name }) => name === 'proposals_total')
+  if (!proposals.some(({ labels }) => labels['outcome'] === 'threw')) return []
+  return proposals.flatMap(({ labels: { outcome = '' }, value }) =>
+    ['applied', 'declined', 'threw'].includes(outcome) ? [{ name: commandsCounter, labels: { type: scanReducer, outcome }, value }] : [],
+  )
+}
+
+const countersIn = (samples: Samples): Samples => [
+  ...samples.filter((sample) => isOfActivity(sample) || isRefusal(sample)),
+  ...commandsOfScan(samples),
+]
+
 /** While a member lacks metrics, the counters of the others miss commands. Then the followed commands count instead. */
 export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 'members'>, followed: Samples): Minute => {
   const counters = new Map(
     members.flatMap(({ name, samples }) => {
-      const own = samples?.filter((sample) => isOfActivity(sample) || isRefusal(sample)) ?? minute.counters.get(name)
+      const own = samples === null ? minute.counters.get(name) : countersIn(samples)
       return own === undefined ? [] : [[name, own] as const]
     }),
   )
   const choose = (reported: Samples, counted: Samples): Samples =>
-    members.some(({ isFormer }) => isFormer) ? [...reported.filter(({ name }) => name !== commandsCounter), ...counted] : reported
+    members.some(isFormerStore) ? [...reported.filter(({ name }) => name !== commandsCounter), ...counted] : reported
   const lastReportOf = (name: string): number => minute.reportedAt.get(name) ?? -Infinity
   const reportedAt = new Map(members.map(({ name, samples }) => [name, samples ? at : lastReportOf(name)]))
   // The growth during a longer silence does not belong to the last minute.
@@ -100,6 +116,7 @@ export const activitiesOf = ({ totals, intervals }: Minute): ReadonlyArray<Activ
         name,
         runs: own.map((samples) => countNamed(samples, counter)),
         failures: own.map(countFailures),
+        declines: own.map((samples) => countOutcomes(samples, 'declined')),
         declined: countOutcomes(own.flat(), 'declined'),
         runsSinceStart: countNamed(total, counter),
         failuresSinceStart: countFailures(total),

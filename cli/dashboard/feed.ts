@@ -10,6 +10,8 @@ import type { Sample } from './samples.js'
 /** The feed keeps at most this many characters, which is some ten thousand small commands. */
 const maxKeptLength = 16 << 20
 const maxChanges = 20
+/** The types of a scan's commands may come from its users. */
+const maxCounters = 4_096
 
 const Patch = t.intersection([t.type({ op: t.string, path: t.array(t.union([t.string, t.number])) }), t.partial({ value: t.unknown })])
 
@@ -79,7 +81,8 @@ export class Feed {
       return this.add({ _tag: 'Remark', at, text: 'A migration or a snapshot has replaced the state. A snapshot skips commands.' })
     const outcome = line.outcome === 'Reduced' ? 'applied' : line.outcome.toLowerCase()
     const key = `${outcome} ${type}`
-    this.counts.set(key, { name: commandsCounter, labels: { type, outcome }, value: (this.counts.get(key)?.value ?? 0) + 1 })
+    if (this.counts.size < maxCounters || this.counts.has(key))
+      this.counts.set(key, { name: commandsCounter, labels: { type, outcome }, value: (this.counts.get(key)?.value ?? 0) + 1 })
     this.add({
       _tag: 'Command',
       at,

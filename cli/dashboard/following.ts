@@ -18,9 +18,9 @@ export const following = (feed: Feed, survey$: Observable<Survey>): Observable<u
   survey$.pipe(
     first(),
     switchMap((survey) => {
-      const replica = readersOf(survey).find(({ status }) => status?.store !== null)
+      const replica = readersOf(survey).find(({ status }) => status?.store !== null || status.isScan === true)
       return replica === undefined
-        ? of('No replica of a store is ready.')
+        ? of('No ready replica shows its commands. That needs a store, or a scan with a release of rxraft after 0.7.0.')
         : race(followOne(feed, survey.cluster, replica), silenceOf(replica, survey$))
     }),
     tap((problem) => (feed.problem = problem)),

@@ -1,10 +1,11 @@
 import { addressText } from '../../src/raft/state/address.js'
 import type { Figures, Overview } from '../../streams/open/admin/dashboard.js'
 import { adviceOn } from '../replicas/advice.js'
+import { ownConditions } from '../replicas/conditionNotes.js'
 import { newestFirst } from '../replicas/status.js'
 import { activitiesOf, emptyMinute, type Minute, refusalsIn, stepMinute } from './activity.js'
 import { type Sample, totalOf } from './samples.js'
-import type { Survey, Surveyed } from './survey.js'
+import { isFormerStore, type Survey, type Surveyed } from './survey.js'
 import { verdictOf } from './verdict.js'
 
 /** What the dashboard knows after a poll. */
@@ -48,6 +49,7 @@ const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures =>
       figures: status && {
         role: status.role,
         isReady: status.reason === null,
+        conditions: ownConditions(status),
         behind: Math.max(0, minute.commitIndex - status.lastApplied),
         applied: status.lastApplied,
         version: status.version,
@@ -74,7 +76,7 @@ const dueIn = (samples: ReadonlyArray<Sample>): Figures['due'] =>
 const notesOn = (members: ReadonlyArray<Surveyed>): ReadonlyArray<string> => {
   // An order by commit index would shuffle the names in a note with each poll.
   const answers = members.flatMap(({ status }) => status ?? []).sort((a, b) => b.term - a.term)
-  const former = members.filter(({ isFormer, status }) => isFormer && status?.store !== null).map(({ name }) => name)
+  const former = members.filter(isFormerStore).map(({ name }) => name)
   const lack =
     `The release of rxraft at ${former.join(', ')} sends no metrics: upgrade it to see its latencies, queries, pages and due work. ` +
     'Until then the dashboard counts the commands that it follows while a tab is open.'

@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
 import { formerKey, withPlainKeys } from '../../src/escapedKeys.js'
+import { printable } from '../../streams/base/text/printable.js'
 import type { Branch, Fields, Leaf, Path, Rows, TableSummary } from '../../streams/open/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
 import { counted } from '../view/format.js'
@@ -8,6 +9,7 @@ import { counted } from '../view/format.js'
 
 const maxFields = 500
 const maxColumns = 8
+const maxLineLength = 60
 
 const TableMark = t.type({ $table: t.type({ rows: t.number, indexes: t.array(t.string) }) })
 const MoreMark = t.type({ $more: t.number })
@@ -41,10 +43,30 @@ const previewOf = (value: unknown): string => {
   )
 }
 
-const fieldsOf = (value: unknown): Fields =>
+const fieldsOf = (value: unknown, textOf = previewOf): Fields =>
   childrenOf(value)
     .slice(0, maxFields)
-    .map(([key, child]) => [key, previewOf(child)])
+    .map(([key, child]) => [key, textOf(child)])
+
+const isRecord = (value: unknown): boolean => !Array.isArray(value) && childrenOf(value).length > 0
+
+/** A long record, or a long list of records, gets a line for each of its parts. */
+const outlineOf = (value: unknown): string => {
+  const preview = previewOf(value)
+  const hasLines = isRecord(value) || (Array.isArray(value) && value.some(isRecord))
+  if (!hasLines || preview.length <= maxLineLength) return preview
+  const lines = fieldsOf(value).map(([key, text]) => (Array.isArray(value) ? text : `${printable(key)}: ${text}`))
+  return shorten(lines.join('\n'))
+}
+
+/** Records count as one kind if all have the first field of the first one. */
+const rowsIn = (value: unknown): Branch['rows'] => {
+  const children = childrenOf(value).slice(0, maxFields)
+  const rows = children.map(([key, child]) => ({ key, fields: isRecord(child) ? fieldsOf(child) : [] }))
+  const [column] = rows[0]?.fields[0] ?? []
+  const areAlike = rows.length > 1 && rows.every(({ fields }) => fields.some(([name]) => name === column))
+  return areAlike ? withFirstColumns(rows) : null
+}
 
 /** Reads a line of a table. A row that is not a record has the one field `value`. */
 export const rowIn = (line: string): Rows['rows'][number] => {
@@ -61,9 +83,10 @@ export const withFirstColumns = (rows: Rows['rows']): Rows['rows'] => {
 
 export const valueIn = (json: string, path: Path): Branch | Leaf => {
   const value = parse(json)
-  const fields = fieldsOf(value)
+  const fields = fieldsOf(value, outlineOf)
   if (fields.length === 0) return { _tag: 'Leaf', text: json }
   const end: unknown = Array.isArray(value) ? value.at(-1) : value
   const more = MoreMark.is(end) ? end.$more : childrenOf(value).length - fields.length
-  return { _tag: 'Branch', fields, more, tables: tablesIn(value, path, 2) }
+  const tables = tablesIn(value, path, 2)
+  return { _tag: 'Branch', fields, more, rows: tables.length === 0 ? rowsIn(value) : null, tables }
 }

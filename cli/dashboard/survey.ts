@@ -15,6 +15,8 @@ export type Surveyed = Asked & {
   readonly isFormer: boolean
 }
 
+export const isFormerStore = ({ isFormer, status }: Surveyed): boolean => isFormer && status?.store !== null
+
 /** The answers of all members to one poll. */
 export interface Survey {
   readonly at: number
@@ -40,7 +42,7 @@ const membersAmong = (asked: ReadonlyArray<Asked>): ReadonlyArray<Asked> => {
   return [...new Map([...silent, ...asked.filter(({ status }) => status !== null)].map((one) => [nameOf(one), one])).values()]
 }
 
-const withMetrics = async (cluster: Cluster, replica: Asked): Promise<Surveyed> => {
+export const withMetrics = async (cluster: Cluster, replica: Asked): Promise<Surveyed> => {
   let text = ''
   let clusterName: string | null = null
   const onOutput = (piece: Buffer): Promise<null> => {

@@ -1,26 +1,27 @@
 import { meaningOf, ranks } from '../../src/raft/conditions.js'
-import type { Activity, Figures, Verdict } from '../../streams/open/admin/dashboard.js'
+import type { Figures, Verdict } from '../../streams/open/admin/dashboard.js'
 import type { Status } from '../../streams/open/admin/protocol.js'
 import { twoClusters, whyNoLeader } from '../replicas/advice.js'
-import { conditionNotes, newestFirst } from '../replicas/status.js'
-import { count, counted, duration, size } from '../view/format.js'
-import { sum } from './samples.js'
+import { causeNotes, consequenceNotes } from '../replicas/conditionNotes.js'
+import { newestFirst } from '../replicas/status.js'
+import { counted, duration, size } from '../view/format.js'
+import { recentFailures } from './failures.js'
 import type { Surveyed } from './survey.js'
 
 const nearlyFull = 0.8
 const overdueMs = 60_000
-const maxNamedActivities = 3
 
 /** Judges the application together with its cluster, because a cluster can be well while every command fails. */
 export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): Verdict => {
   const answers = newestFirst(members)
   const ofMembers = [...twoClusters(answers), ...new Set(members.flatMap(troublesOf))]
   if (answers.length === 0) return { health: 'Unknown', summary: 'No replica answers the dashboard.', findings: ofMembers }
-  const findings = [...ofMembers, ...failuresOf(figures.activities), ...backlogsOf(figures)]
+  const consequences = new Set(members.flatMap(({ status }) => (status === null ? [] : consequenceNotes(status))))
+  const findings = [...ofMembers, ...consequences, ...recentFailures(figures.activities), ...backlogsOf(figures)]
   const witness = answers.find(({ role }) => role === 'Leader') ?? answers.find(({ leader, reason }) => leader !== null && reason === null)
-  if (witness === undefined) return unavailable(whyNoLeader(answers), findings)
+  if (witness === undefined) return unavailable([...ofMembers, whyNoLeader(answers), ...findings])
   const noCommits = witness.conditions?.find(({ _tag }) => _tag === 'NoCommits')
-  if (noCommits !== undefined) return unavailable(noCommits.message, findings)
+  if (noCommits !== undefined) return unavailable([...ofMembers, noCommits.message, ...findings])
   const voters = figures.members.flatMap(({ id, votes }) => (votes ? id : []))
   return { health: findings.length === 0 ? 'Healthy' : 'Degraded', summary: summaryOf(witness, answers, voters), findings }
 }
@@ -40,10 +41,10 @@ const summaryOf = (witness: Status, answers: ReadonlyArray<Status>, voters: Read
   return `The cluster takes commands. ${tolerance > 0 ? counted(tolerance, 'replica') : 'No replica'} may fail.`
 }
 
-const unavailable = (cause: string, findings: ReadonlyArray<string>): Verdict => ({
+const unavailable = (findings: ReadonlyArray<string>): Verdict => ({
   health: 'Unavailable',
   summary: 'The cluster takes no commands.',
-  findings: [...new Set([cause, ...findings])],
+  findings: [...new Set(findings)],
 })
 
 const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
@@ -51,21 +52,7 @@ const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
   if (member.status === null) return [`${name} does not answer. ${member.message}`]
   const { store, archive } = member.status
   const noMetrics = samples === null && !isFormer ? `${name} has not sent its metrics, so failures may be missing here.` : null
-  return [store?.hashAlarm, ...conditionNotes(member.status), archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
-}
-
-/** A dashboard is often started after the failures, so code that mostly fails counts even without a recent run. */
-const failureOf = ({ kind, name, runs, failures, runsSinceStart, failuresSinceStart }: Activity): ReadonlyArray<string> => {
-  const subject = `The ${kind} ${name} has failed`
-  if (sum(failures) > 0) return [`${subject} in ${count(sum(failures))} of ${counted(sum(runs), 'recent run')}.`]
-  const isBroken = sum(runs) === 0 && failuresSinceStart > runsSinceStart / 2
-  return isBroken ? [`${subject} in ${count(failuresSinceStart)} of ${counted(runsSinceStart, 'earlier run')}.`] : []
-}
-
-const failuresOf = (activities: ReadonlyArray<Activity>): ReadonlyArray<string> => {
-  const sentences = [...activities].sort((a, b) => sum(b.failures) - sum(a.failures)).flatMap(failureOf)
-  const more = sentences.length - maxNamedActivities
-  return more > 1 ? [...sentences.slice(0, maxNamedActivities), `${count(more)} more have failed too.`] : sentences
+  return [store?.hashAlarm, ...causeNotes(member.status), archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
 }
 
 const backlogsOf = ({ store, due }: Figures): ReadonlyArray<string> => {

@@ -17,7 +17,7 @@ const Change = t.intersection([
 export const Line = t.union([Change, t.type({ after: t.number })])
 export type Line = t.TypeOf<typeof Line>
 
-/** `rxraft follow [TYPE]`: the commands of a store as they are reduced. */
+/** `rxraft follow [TYPE]`: the commands of a store or a scan as they are reduced. */
 export const follow: Command = async (call) => {
   const { args, options, json, io } = call
   const limit = wholeOption(call, 'limit', Infinity, { min: 1 })
@@ -57,8 +57,12 @@ export const follow: Command = async (call) => {
     }
   }
   const outcome = await withCluster(call, failingOver).finally(() => listening.unsubscribe())
-  return signal.aborted ? onResult() : outcome
+  if (signal.aborted) return onResult()
+  return outcome._tag === 'Refused' && outcome.reason === 'NoStore' ? { ...outcome, message: noOutcomes } : outcome
 }
+
+const noOutcomes =
+  'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with a release of rxraft after 0.7.0.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
 const hasLostReplica = (outcome: Outcome, { timeoutMs }: Cluster): boolean =>

@@ -1,12 +1,7 @@
 import { either } from 'fp-ts'
-import { atOnce } from '../../src/service/timeSlices.js'
 import { type Range, type RequestOf, Shown } from '../../streams/open/admin/protocol.js'
-import { showState, type StateAt } from '../../streams/open/admin/showState.js'
-import { BackupError, contentsIn } from '../../streams/open/backup/format.js'
-import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
-import { CannotApply } from '../../src/store/format/cannotApply.js'
-import { withDefinitions } from '../../src/store/table/definitions.js'
-import { parseSnapshot } from '../../streams/store/log/snapshots.js'
+import { showState } from '../../streams/open/admin/showState.js'
+import { contentsIn } from '../../streams/open/backup/format.js'
 import { openBackup } from '../client/backupFile.js'
 import { withScratch } from '../client/scratch.js'
 import { textOption } from '../client/values.js'
@@ -18,13 +13,14 @@ import { refusing } from '../server/replicaBackup.js'
 import { counted, size } from '../view/format.js'
 import { printable } from '../../streams/base/text/printable.js'
 import { ask, outcomeOf, type Question } from './ask.js'
+import { stateIn } from './backupState.js'
 import { withCluster } from './cluster.js'
 import { rangeIn, typedLiteralOf } from './range.js'
 
 /** Rows are printed as they come. Any other value passes through the memory. */
 const maxValueBytes = 64 << 20
 
-/** `rxraft state [PATH…]`: a part of the state of a store, from its replicas or from a backup. */
+/** `rxraft state [PATH…]`: a part of the state of a store or a scan, from its replicas or from a backup. */
 export const state: Command = async (call) => {
   const range = rangeIn(call)
   if (either.isLeft(range)) return range.left
@@ -36,21 +32,15 @@ export const state: Command = async (call) => {
     const file = await openBackup(name, scratch)
     if (either.isLeft(file)) return file.left
     const write = async (piece: string | Uint8Array): Promise<void> => void (await question.onOutput(Buffer.from(piece)))
-    return refusing(name, async () => outcomeOf(await showState(stateIn(file.right), request, write), question))
+    return refusing(name, async () => {
+      const found = stateIn(contentsIn(file.right))
+      if (found.isEncoded) await print(call.io.stderr, encodedNote)
+      return outcomeOf(await showState(found, request, write, found.notation), question)
+    })
   })
 }
 
-/** It needs no code of the application, since the backup of a store has no commands. Throws `BackupError`. */
-const stateIn = (file: LargeBytes): StateAt => {
-  const { base, snapshot: data } = contentsIn(file)
-  try {
-    const [{ appliedIndex, version, indexes = [] }, read] = atOnce(parseSnapshot({ index: base.index, data }, { version: Infinity }))
-    return { appliedIndex, version, state: withDefinitions(read, indexes) }
-  } catch (cause) {
-    if (!(cause instanceof CannotApply)) throw cause
-    throw new BackupError('It has no state that this command can read: it is from `openRaft`, or from a later release.', { cause })
-  }
-}
+const encodedNote = 'rxraft: this is the state as its codec has encoded it, which may differ from the value in your program\n'
 
 const tooLarge: CommandError = { _tag: 'ValueTooLarge', message: `This value has more than ${size(maxValueBytes)}: name a part of it.` }
 

@@ -19,7 +19,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
     options: [],
     endsWithout: ['stdout'],
     load: async () => (await import('../commands/status.js')).status,
-    loadForReplicas: async () => (await import('../replicas/status.js')).status,
+    loadForReplicas: async () => (await import('../commands/replicaStatus.js')).status,
   },
   {
     usage: 'incident [directory...]',

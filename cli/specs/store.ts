@@ -39,8 +39,11 @@ export const store: ReadonlyArray<CommandSpec> = [
   },
   {
     usage: 'follow [type]',
-    summary: 'print the commands of `openStore` whose type begins with TYPE, as they happen',
-    notes: ['Each command is a line: index, outcome, type, user, payload. Exits with 5 if its replica stops or is cut off.'],
+    summary: 'print the commands of `openStore` or a `scanMachine` whose type begins with TYPE, as they happen',
+    notes: [
+      'Each command is a line: index, outcome, type, user, payload. Exits with 5 if its replica stops or is cut off.',
+      "The type of a scan's command is its field `type` or `_tag`.",
+    ],
     examples: ['rxraft follow --replicas 10.0.0.1:7501', 'rxraft follow box/paid --patches --limit 1 --json'],
     settings,
     options: [

@@ -20,17 +20,20 @@ export const Charts = ({ dashboard, moments }: { readonly dashboard: Dashboard; 
 
 interface RateProps {
   readonly title: string
-  /** `failing` is the part of `rate` that has failed. */
-  readonly moments: ReadonlyArray<Pick<Moment, 'at' | 'ms' | 'rate'> & { readonly failing?: number }>
+  /** `failing` and `declined` are the parts of `rate` that have ended so. */
+  readonly moments: ReadonlyArray<Pick<Moment, 'at' | 'ms' | 'rate'> & { readonly failing?: number; readonly declined?: number }>
 }
 
 /** How often something has happened in each second of the last minute. */
 export const Rate = ({ title, moments }: RateProps) => {
   const { at: now = 0, rate = 0 } = moments.at(-1) ?? {}
   const partOf = (at: number): number => Math.max(0, 1 - (now - at) / rememberedMs)
-  const bars = moments.flatMap(({ at, ms, rate, failing = 0 }) => {
+  const bars = moments.flatMap(({ at, ms, rate, failing = 0, declined = 0 }) => {
     const bar = { from: partOf(at - ms), to: partOf(at), value: rate, title: `${count(rate)} a second` }
-    return failing === 0 ? [bar] : [bar, { ...bar, value: failing, title: `${count(failing)} of ${bar.title} failed`, kind: 'failing' }]
+    // Each bar covers the lower part of the one before it.
+    const declinedBar = { ...bar, value: failing + declined, title: `${count(declined)} of ${bar.title} declined`, kind: 'declined' }
+    const failingBar = { ...bar, value: failing, title: `${count(failing)} of ${bar.title} failed`, kind: 'failing' }
+    return [bar, ...(declined > 0 ? [declinedBar] : []), ...(failing > 0 ? [failingBar] : [])]
   })
   return (
     <Panel title={title} note={<span class="faint">{count(rate)} a second</span>}>

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { count } from '../../streams/api/eventLog/format.js'
-import type { Activity, Overview } from '../../streams/open/admin/dashboard.js'
+import { type Activity, type Overview, unknownReducer } from '../../streams/open/admin/dashboard.js'
 import { Histogram, Rate } from '../dashboard/charts.js'
 import { boundText, sum, within } from '../dashboard/metrics.js'
 import { Panel } from '../look/panel.js'
@@ -83,7 +83,9 @@ export const Activities = ({ activities, intervals }: Pick<Overview, 'activities
           </table>
         </div>
         {chosen === undefined && <p class="faint">Nothing has run yet.</p>}
-        {chosen?.kind === 'reducer' && chosen.failuresSinceStart > 0 && <LastError key={chosen.name} type={chosen.name} />}
+        {chosen?.kind === 'reducer' && chosen.failuresSinceStart > 0 && (
+          <LastError key={chosen.name} type={chosen.name === unknownReducer ? null : chosen.name} />
+        )}
       </Panel>
       {chosen !== undefined && <Charts activity={chosen} intervals={intervals} />}
     </>
@@ -103,6 +105,7 @@ const Row = ({ activity, seconds, isChosen, onChoose }: RowProps) => (
       <button type="button" aria-label={activity.name} aria-pressed={isChosen} onClick={onChoose}>
         {activity.name.split(/(?<=\/)/).flatMap((part) => [part, <wbr />])}
       </button>{' '}
+      {activity.name === unknownReducer && <small class="faint">missing at the leader</small>}
       {activity.kind !== 'reducer' && <small class="faint">{activity.kind}</small>}
     </th>
     <td class="more">
@@ -127,38 +130,41 @@ const Sparkline = ({ runs, failures }: Activity) => {
   )
 }
 
-const Charts = ({
-  activity: { name, runs, failures, durations },
-  intervals,
-}: { readonly activity: Activity } & Pick<Overview, 'intervals'>) => (
+type ChartProps = { readonly activity: Activity } & Pick<Overview, 'intervals'>
+
+/** The runs of the last minute. Those that have failed or were declined have colours of their own. */
+export const Runs = ({ title, activity: { runs, failures, declines }, intervals }: ChartProps & { readonly title: string }) => (
+  <Rate
+    title={title}
+    moments={intervals.map(({ at, ms }, i) => {
+      const rateOf = (counts: ReadonlyArray<number>): number => (1_000 * (counts[i] ?? 0)) / ms
+      return { at, ms, rate: rateOf(runs), failing: rateOf(failures), declined: rateOf(declines) }
+    })}
+  />
+)
+
+const Charts = ({ activity, intervals }: ChartProps) => (
   <>
-    <Rate
-      title={`Runs of ${name}`}
-      moments={intervals.map(({ at, ms }, i) => ({
-        at,
-        ms,
-        rate: (1_000 * (runs[i] ?? 0)) / ms,
-        failing: (1_000 * (failures[i] ?? 0)) / ms,
-      }))}
-    />
-    {durations === null || durations.count === 0 ? (
+    <Runs title={`Runs of ${activity.name}`} activity={activity} intervals={intervals} />
+    {activity.durations === null || activity.durations.count === 0 ? (
       <Panel title="Its latency">
         <p class="faint">No replica has timed a run in the last minute.</p>
       </Panel>
     ) : (
-      <Histogram title="Its latency" durations={durations} />
+      <Histogram title="Its latency" durations={activity.durations} />
     )}
   </>
 )
 
-const LastError = ({ type }: { readonly type: string }) => {
-  const filter = `${type} threw`
+/** The latest error of the commands with this type. Null stands for all types. */
+export const LastError = ({ type }: { readonly type: string | null }) => {
+  const filter = type === null ? 'threw' : `${type} threw`
   const last = useLatest(() => commandsWith(filter), [filter])
     ?.items.filter((item) => item._tag === 'Command')
-    .find((command) => command.type === type && command.problem !== null)
+    .find((command) => (type === null || command.type === type) && command.problem !== null)
   return (
     <p class="lastError">
-      <a href={linkTo('commands', { filter })}>Errors of {type}</a>
+      <a href={linkTo('commands', { filter })}>{type === null ? 'All errors' : `Errors of ${type}`}</a>
       {last === undefined ? (
         <span class="faint">The replicas' logs say where earlier errors were thrown.</span>
       ) : (

@@ -3,6 +3,7 @@ import { Cluster } from './cluster.js'
 import { Commands } from './commands.js'
 import { Data } from './data.js'
 import { Headline } from './headline.js'
+import { scanIn } from './outcomes.js'
 import { usePlace } from './place.js'
 import { TokenForm, useToken } from './token.js'
 
@@ -13,7 +14,7 @@ export const App = () => {
   if (refusal?.status === 401) return <TokenForm refusal={token === null ? null : refusal.message} onToken={keepToken} />
   if (overview === null) return <p>{refusal?.message ?? 'Connecting'}</p>
   const verdict = refusal === null ? overview.verdict : ({ health: 'Unknown', summary: refusal.message, findings: [] } as const)
-  const views = overview.store === null ? ['overview', 'data'] : ['overview', 'commands', 'data']
+  const views = overview.store === null && scanIn(overview) === undefined ? ['overview', 'data'] : ['overview', 'commands', 'data']
   const view = views.includes(place.view) ? place.view : 'overview'
   return (
     <>

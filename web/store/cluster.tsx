@@ -4,16 +4,19 @@ import { Rate } from '../dashboard/charts.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'
 import { Activities } from './activities.js'
+import { Outcomes, scanIn } from './outcomes.js'
 import { Prose } from './texts.js'
 
 /** The first view: the replicas, and what the application does on them. */
 export const Cluster = ({ overview }: { readonly overview: Overview }) => {
   const { members, intervals, store, due, notes } = overview
+  const scan = scanIn(overview)
   return (
     <>
       <Members members={members} />
       <Rate title="Commits" moments={intervals.map((one) => ({ ...one, rate: (1_000 * one.commits) / one.ms }))} />
       {store !== null && <Activities {...overview} />}
+      {scan !== undefined && <Outcomes activity={scan} intervals={intervals} />}
       {due.length > 0 && <DueWork due={due} />}
       {notes.length > 0 && (
         <Panel title="Notes" kind="major" wide={due.length === 0}>
@@ -30,6 +33,17 @@ export const Cluster = ({ overview }: { readonly overview: Overview }) => {
 
 const roles = ['Leader', 'Follower', 'Candidate', 'PreCandidate'] as const
 
+/** A replica may be ready and still unwell, as with a full disk. */
+const Readiness = ({ isReady, conditions }: Pick<NonNullable<Member['figures']>, 'isReady' | 'conditions'>) => {
+  const health = isReady ? (conditions.length === 0 ? 'Healthy' : 'Degraded') : 'Unavailable'
+  return (
+    <>
+      <span class={`state ${health}`}>{isReady ? 'yes' : 'no'}</span>
+      {conditions.length > 0 && <span class="aside">{conditions.join(', ')}</span>}
+    </>
+  )
+}
+
 const MemberRow = ({ id, address, votes, figures }: Member) => (
   <tr>
     <th scope="row" title={address}>
@@ -39,7 +53,9 @@ const MemberRow = ({ id, address, votes, figures }: Member) => (
       <Role of={roles.find((role) => role === figures?.role) ?? 'Down'} />
       {!votes && <span class="faint aside">no vote</span>}
     </td>
-    <td>{figures?.isReady === true ? <span class="state Healthy">yes</span> : <span class="state Unavailable">no</span>}</td>
+    <td>
+      <Readiness isReady={figures?.isReady ?? false} conditions={figures?.conditions ?? []} />
+    </td>
     <td class="number">{figures === null ? '–' : count(figures.behind)}</td>
     <td class="number more">{figures === null ? '–' : count(figures.applied)}</td>
     <td class="number">{figures?.version ?? '–'}</td>

@@ -7,7 +7,7 @@ import { partAt, Refusal, useLatest } from './api.js'
 import { History } from './history.js'
 import { PathLinks } from './pathLinks.js'
 import { dataAt, type Place } from './place.js'
-import { RowSearch, RowTable, valuesOf } from './rows.js'
+import { Columns, RowSearch, RowTable, valuesOf } from './rows.js'
 import { keyText } from './texts.js'
 
 const beginsWith = (path: Path, start: Path): boolean => start.every((key, at) => key === path[at])
@@ -111,22 +111,33 @@ const Contents = ({ part, place }: { readonly part: Part; readonly place: Place 
   return (
     <>
       {part.more > 0 && <KeyForm path={place.path} />}
-      <table class="keys fields">
-        {part.more > 0 && <caption class="faint">These are the first of {count(part.fields.length + part.more)} parts.</caption>}
-        <tbody>
-          {part.fields.map(([key, text]) => (
-            <tr key={key}>
-              <th scope="row" class="code">
-                <a href={dataAt([...place.path, key])}>{keyText(key)}</a>
-              </th>
-              <td class="code">{text}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      {part.rows === null ? (
+        <FieldTable part={part} path={place.path} />
+      ) : (
+        <Columns rows={part.rows} caption={captionOf(part)} place={place} />
+      )}
     </>
   )
 }
+
+const captionOf = ({ fields, more }: Branch): string =>
+  more > 0 ? `These are the first of ${count(fields.length + more)} parts.` : counted(fields.length, 'record')
+
+const FieldTable = ({ part, path }: { readonly part: Branch; readonly path: Path }) => (
+  <table class="keys fields">
+    {part.more > 0 && <caption class="faint">{captionOf(part)}</caption>}
+    <tbody>
+      {part.fields.map(([key, text]) => (
+        <tr key={key}>
+          <th scope="row" class="code">
+            <a href={dataAt([...path, key])}>{keyText(key)}</a>
+          </th>
+          <td class="code">{text}</td>
+        </tr>
+      ))}
+    </tbody>
+  </table>
+)
 
 /** Leads to a part that is not listed. */
 const KeyForm = ({ path }: { readonly path: Path }) => (

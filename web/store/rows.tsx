@@ -79,13 +79,23 @@ export const RowSearch = ({ place: { path, query }, indexes, rows }: RowSearchPr
 
 export const RowTable = ({ rows: { rows, count }, place }: { readonly rows: Rows; readonly place: Place }) => {
   if (rows.length === 0) return <NoRows {...place} />
+  const caption = `${rows.length} of ${counted(count, 'after' in place.query ? 'remaining row' : 'row')}`
+  return <Columns rows={rows} caption={caption} place={place} />
+}
+
+interface ColumnsProps {
+  readonly rows: Rows['rows']
+  readonly caption: string
+  readonly place: Place
+}
+
+/** Records with a column for each field. Each key leads to its whole record. */
+export const Columns = ({ rows, caption, place }: ColumnsProps) => {
   const names = [...new Set(rows.flatMap(({ fields }) => fields.map(([name]) => name)))]
   return (
     <div class="scrolled">
       <table class="rows">
-        <caption class="faint">
-          {rows.length} of {counted(count, 'after' in place.query ? 'remaining row' : 'row')}
-        </caption>
+        <caption class="faint">{caption}</caption>
         <thead>
           <tr>
             {['Key', ...names].map((name) => (

@@ -2,6 +2,12 @@ import type { Durations } from '../../raft/server/durations.js'
 
 /* What `rxraft dashboard` sends to its page. The users' values are short texts, which the page never interprets. */
 
+/** Stands for the name of the one reducer of a `scanMachine`, and for the type of a command that has none. */
+export const scanReducer = '(scan)'
+
+/** Stands for the name of each reducer that the leader's code lacks. */
+export const unknownReducer = '(unknown)'
+
 export type Path = ReadonlyArray<string>
 
 export interface Member {
@@ -12,6 +18,8 @@ export interface Member {
   readonly figures: {
     readonly role: string | null
     readonly isReady: boolean
+    /** The tags of its own conditions. A replica with one is unwell, even if it is ready. */
+    readonly conditions: ReadonlyArray<string>
     /** The committed entries that it has not applied. */
     readonly behind: number
     readonly applied: number
@@ -33,6 +41,8 @@ export interface Activity {
   /** A count for each of the overview's `intervals`. */
   readonly runs: ReadonlyArray<number>
   readonly failures: ReadonlyArray<number>
+  readonly declines: ReadonlyArray<number>
+  /** The sum of `declines`. */
   readonly declined: number
   readonly runsSinceStart: number
   readonly failuresSinceStart: number
@@ -134,6 +144,8 @@ export interface Branch {
   readonly _tag: 'Branch'
   readonly fields: Fields
   readonly more: number
+  /** The same parts in columns. Null unless they are records of one kind. */
+  readonly rows: Rows['rows'] | null
   readonly tables: ReadonlyArray<TableSummary>
 }
 

@@ -1,25 +1,9 @@
-import {
-  type BehaviorSubject,
-  exhaustMap,
-  filter,
-  firstValueFrom,
-  ignoreElements,
-  interval,
-  map,
-  merge,
-  mergeMap,
-  type Observable,
-  scan,
-  type SchedulerLike,
-  skip,
-} from 'rxjs'
+import { exhaustMap, filter, firstValueFrom, ignoreElements, interval, map, merge, type Observable, scan, type SchedulerLike } from 'rxjs'
 import { whenAborted } from '../../base/abort.js'
-import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
-import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
 import { toJson } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
-import { done, type Ending, refused, type RequestOf } from './protocol.js'
-import { positionText } from '../../raft/server/position.js'
+import type { Lines } from './lines.js'
+import { done, type Ending, refused } from './protocol.js'
 
 /** So many characters may wait for a slow reader. */
 export const maxWaiting = 16 << 20
@@ -28,25 +12,18 @@ const flushMs = 50
 const maxFailedReads = 5
 const readEveryMs = 1_000
 
-interface Followed {
-  readonly replica$: BehaviorSubject<ReplicaState>
+interface Followed extends Lines {
   /** Null if the replica serves a read. */
   readonly unfit: () => Promise<Ending | null>
   readonly scheduler: SchedulerLike
 }
 
 /** Writes a line of JSON for each command from now on. The first line has the index after which they begin. */
-export const follow = (
-  followed: Followed,
-  { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>,
-  { signal, write }: Caller,
-): Promise<Ending> => {
-  const { replica$, scheduler } = followed
-  let waiting = `${toJson({ after: replica$.value.appliedIndex })}\n`
-  const tooSlow$ = replica$.pipe(
-    skip(1),
-    mergeMap(({ changes }) => changes.filter(({ command }) => command?.type.startsWith(prefix) ?? true)),
-    map((change) => (waiting += lineOf(change, withPatches && change.patches.footprint <= maxPatchBytes)).length),
+export const follow = (followed: Followed, { signal, write }: Caller): Promise<Ending> => {
+  const { after, line$, scheduler } = followed
+  let waiting = `${toJson({ after })}\n`
+  const tooSlow$ = line$.pipe(
+    map((line) => (waiting += `${line}\n`).length),
     filter((length) => length > maxWaiting),
     map(() => refused('TooSlow', 'Commands come faster than they are read: name a type, or write the output to a file.')),
   )
@@ -70,13 +47,3 @@ const cutOff = ({ unfit, scheduler }: Followed): Observable<Ending> =>
     filter((failures) => failures >= maxFailedReads),
     map(() => refused('NoLeader', 'The replica no longer serves reads, so it may miss commands: see `rxraft status`.')),
   )
-
-/** A change without a command has replaced the whole state. */
-const lineOf = (change: ReplicaChange, withPatches: boolean): string => {
-  const { index, command, problem, patches } = change
-  const position = positionText(change)
-  if (command === null) return `${toJson({ index, position, outcome: 'Replaced' })}\n`
-  const outcome = problem === null ? 'Reduced' : problem === declinedProblem ? 'Declined' : 'Threw'
-  const more = { ...(outcome === 'Threw' && { problem }), ...(withPatches && { patches: patches() }) }
-  return `${toJson({ index, position, outcome, ...command, ...more })}\n`
-}

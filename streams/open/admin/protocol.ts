@@ -124,6 +124,8 @@ export const Status = t.intersection([
   t.partial({
     formerCode: orNull(t.type({ message: t.string })),
     archive: orNull(t.intersection([t.type({ problem: orNull(t.string) }), t.partial({ history: t.string, lagMs: t.number })])),
+    /** True for a replica with a `scanMachine` that answers `Follow`. */
+    isScan: t.boolean,
     voters: t.readonlyArray(NodeId),
     failureTolerance: t.number,
     conditions: t.readonlyArray(t.type({ _tag: t.string, message: t.string })),

@@ -5,15 +5,18 @@ import { iterate } from '../../base/rx/iterable.js'
 import { present } from '../../base/rx/present.js'
 import { isFailure, lineOfStage } from '../../kv/json/members.js'
 import { jsonOfMembers, reportedStage } from '../../kv/reportedStage.js'
+import type { LiveScan } from '../../raft/scan/live.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ScanMembers } from '../../raft/server/scanRaft.js'
 import { transferSentence } from '../../raft/sinks/leadershipTransfer.js'
 import { membershipFailure } from '../../raft/sinks/membershipProgress.js'
 import type { ReplicaHealth } from '../health.js'
 import type { Answer, Answers, Caller } from './answers.js'
+import { follow } from './follow.js'
+import { scanLines } from './lines.js'
 import { scanNotation } from './notations.js'
 import { done, elsewhere, type Ending, refused, type Status, unknown } from './protocol.js'
-import { showState } from './showState.js'
+import { showState, type StateAt } from './showState.js'
 
 /** A replica, as the command line needs it. */
 export interface Administered {
@@ -35,7 +38,8 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
     const { currentTerm: term, commitIndex, lastApplied } = serverOf(replica)
     const { version = null, activation = null, formerCode = null, ...health } = replica.health()
     const progress = { term, commitIndex, lastApplied, version, activation, formerCode, options: replica.options }
-    return done({ id: replica.raft.id, ...health, ...progress, addresses: addressesOf(replica), store: store() } satisfies Status)
+    const kind = { store: store(), isScan: replica.raft.live !== undefined }
+    return done({ id: replica.raft.id, ...health, ...progress, addresses: addressesOf(replica), ...kind } satisfies Status)
   },
   Metrics: async (_, { write }) => {
     await write(await replica.metrics())
@@ -53,18 +57,24 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
   ...scanAnswers(replica),
 })
 
-type Scanned = Pick<ScanMembers<unknown, never, never>, 'value$' | 'whyUnreadable'>
+type Scanned = Pick<ScanMembers<unknown, never, never>, 'value$' | 'whyUnreadable'> & { readonly live: LiveScan }
 
-/** Only a `scanMachine` has a state that its server knows. That state has no versions. */
+/** Only a `scanMachine` has a state and outcomes that its server knows. That state has no versions. */
 const scanAnswers = (replica: Administered): Answers => {
-  const { value$, whyUnreadable } = replica.raft
-  if (value$ === undefined) return {}
-  const show: Answer<'State'> = (request, { write }) => {
+  const { raft, scheduler } = replica
+  const { value$, whyUnreadable, live } = raft
+  if (value$ === undefined || live === undefined) return {}
+  const unreadable = (): Ending | null => {
     const reason = whyUnreadable?.() ?? null
-    if (reason !== null) return elsewhere('Unavailable', reason)
-    return showState({ state: present(value$), appliedIndex: serverOf(replica).lastApplied, version: 0 }, request, write, scanNotation)
+    return reason === null ? null : elsewhere('Unavailable', reason)
   }
-  return { State: async (request, caller) => (request.isStale ? null : await behind(replica)) ?? show(request, caller) }
+  const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? unreadable()
+  const stateAt = (): StateAt => ({ state: present(value$), appliedIndex: serverOf(replica).lastApplied, version: 0 })
+  return {
+    State: async (request, { write }) =>
+      (request.isStale ? unreadable() : await unfit()) ?? showState(stateAt(), request, write, scanNotation),
+    Follow: async (request, caller) => (await unfit()) ?? follow({ ...scanLines(live, request), unfit, scheduler }, caller),
+  }
 }
 
 const readMs = 2_000

@@ -106,7 +106,7 @@ const answered = async (request: Request | null, caller: Caller, answers: Answer
   if (answer === undefined)
     return refused(
       'NoStore',
-      'This is a replica of `openRaft`, which has no store. It answers status, member, transfer and backup, and state for a `scanMachine`.',
+      'This is a replica of `openRaft`, which has no store. It answers status, member, transfer and backup, and with a `scanMachine` also state and follow.',
     )
   try {
     return await answer(request, caller)

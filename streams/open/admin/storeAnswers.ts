@@ -13,6 +13,7 @@ import { ActivationError } from '../../store/versions/activation.js'
 import type { Answers, Caller } from './answers.js'
 import { unknownType } from './commandTypes.js'
 import { follow } from './follow.js'
+import { storeLines } from './lines.js'
 import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from './protocol.js'
 import { type Administered, behind, raftAnswers } from './raftAnswers.js'
 import { showState } from './showState.js'
@@ -31,7 +32,7 @@ export const storeAnswers = (replica: Administered, store: AnyStore, internals: 
     Follow: async (request, caller) =>
       unknownType(internals, request.prefix, (type) => type.startsWith(request.prefix)) ??
       (await unfit()) ??
-      follow({ replica$, unfit, scheduler: replica.scheduler }, request, caller),
+      follow({ ...storeLines(replica$, request), unfit, scheduler: replica.scheduler }, caller),
     Activate: async (request, caller) => (await unfit()) ?? activate(store, internals, request, caller),
     Dispatch: async (request, caller) =>
       unknownType(internals, request.type, (type) => type === request.type) ??

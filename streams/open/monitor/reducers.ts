@@ -6,6 +6,7 @@ import { declinedProblem, type RootReducer } from '../../../src/store/reduce/roo
 import { present } from '../../base/rx/present.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { StoreInternals } from '../../store/internals.js'
+import { unknownReducer } from '../admin/dashboard.js'
 import type { Kind, MeterContext, Meters } from './meters.js'
 import { describeThrown } from './thrown.js'
 
@@ -69,7 +70,7 @@ export const countCommands = (
   replica$.subscribe(({ changes, appliedIndex }) => {
     for (const { index, term, command, problem } of changes) {
       if (command === null || index <= countedIndex || !ownTerms.includes(term)) continue
-      const meter = meters.byName.get(command.type) ?? meters.of('(unknown)')
+      const meter = meters.byName.get(command.type) ?? meters.of(unknownReducer)
       meter.count(outcomeOf(problem))
       if (problem === poisonProblem) meter.log('poison', () => `was skipped for a command. ${poisonProblem}`)
     }

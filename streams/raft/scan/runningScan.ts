@@ -27,6 +27,12 @@ export interface Judged extends Pick<Followed<unknown>, 'replica' | 'verdict'> {
   readonly outcome: Outcome | undefined
 }
 
+export interface AppliedEntry extends Pick<ApplyMsg, 'index' | 'term'> {
+  readonly entry: Uint8Array
+  readonly before: Replica
+  readonly followed: Followed<unknown>
+}
+
 export interface KeyedEntry {
   readonly key: string
   readonly fingerprint: string
@@ -42,6 +48,8 @@ export class RunningScan<S = unknown> {
   readonly hasKeys$ = new BehaviorSubject(false)
   /** Each command with an idempotency key that has reached the reducer. */
   readonly keyed$ = new Subject<KeyedEntry>()
+  /** Each entry that this server applies, and each snapshot that it restores. */
+  readonly applied$ = new Subject<AppliedEntry | Snapshot>()
   /** The last entry that `replica` has. */
   index = logIndex(0)
   replica: Replica<S>
@@ -120,6 +128,7 @@ export class RunningScan<S = unknown> {
     this.setKeys(restoreKeys(data))
     if (this.hasBegun && !this.replica.isAnnotated) this.keysLostAt = this.scheduler.now()
     this.history?.noteSnapshot({ index, replica: this.replica })
+    this.applied$.next({ index, data })
   }
 
   private setKeys(keys: KeyTable): void {
@@ -128,7 +137,7 @@ export class RunningScan<S = unknown> {
     if (hasKeys !== this.hasKeys$.value) this.hasKeys$.next(hasKeys)
   }
 
-  private apply({ index, command: entry }: ApplyMsg): Applied<Outcome | undefined> {
+  private apply({ index, term, command: entry }: ApplyMsg): Applied<Outcome | undefined> {
     const before = this.replica
     const begunAt = this.now()
     const own = this.decisions.take(entry, before)
@@ -140,6 +149,7 @@ export class RunningScan<S = unknown> {
     this.index = index
     this.replica = replica
     this.history?.applied(index, before, followed, tookMs)
+    if (this.applied$.observed) this.applied$.next({ index, term, entry, before, followed })
     if ('thrown' in followed) this.failedEntries.add(entry)
     if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)
     if (before.origin === 'Log' && replica.origin === 'Reducer') this.code.warnOnce(leaderWithoutScan)

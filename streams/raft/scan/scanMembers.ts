@@ -6,12 +6,17 @@ import { IterableObservable } from '../../base/rx/iterable.js'
 import type { Raft } from '../server/raftServer.js'
 import type { ScanMembers } from '../server/scanRaft.js'
 import type { ReadOptions } from '../sinks/reads.js'
+import { liveOf, type LiveScan } from './live.js'
 import type { Outcome } from './outcome.js'
 import { readableState, whyUnreadable } from './readability.js'
 import type { RunningScan } from './runningScan.js'
 import { ScanProposal } from './scanProposal.js'
 
-type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> & Record<'read$' | 'propose' | 'snapshot', unknown>
+type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> &
+  Record<'read$' | 'propose' | 'snapshot', unknown> & {
+    /** No public type has it: only the answers to the command line read it. */
+    readonly live?: LiveScan
+  }
 
 /** The members that a scan adds to a plain server, or replaces. */
 export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan): Members => ({
@@ -31,4 +36,5 @@ export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan): Membe
     throw new InvalidOption('snapshots', 'are taken by scanMachine itself: set snapshots.everyEntries to take them sooner')
   },
   whyUnreadable: () => whyUnreadable(scan),
+  live: liveOf(scan),
 })

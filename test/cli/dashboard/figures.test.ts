@@ -3,7 +3,7 @@ import { showBoth } from '../../../cli/archive/values.js'
 import { emptyMinute, stepMinute } from '../../../cli/dashboard/activity.js'
 import { Feed } from '../../../cli/dashboard/feed.js'
 import { type Knowledge, learn, overviewOf } from '../../../cli/dashboard/overview.js'
-import { rowIn, withFirstColumns } from '../../../cli/dashboard/parts.js'
+import { rowIn, valueIn, withFirstColumns } from '../../../cli/dashboard/parts.js'
 import { createReader } from '../../../cli/dashboard/reads.js'
 import { samplesIn } from '../../../cli/dashboard/samples.js'
 import type { Survey } from '../../../cli/dashboard/survey.js'
@@ -51,6 +51,78 @@ it.each([
   [{ activation: { _tag: 'Migrating' } }, 'Healthy', 'Commands wait until the migration', []],
 ])('the verdict on replicas with %j', (more, health, summary, findings) => {
   expect(after([['', '', '']], more).verdict).toEqual({ health, summary: expect.stringContaining(summary), findings })
+})
+
+describe('the findings', () => {
+  const leaderless = { _tag: 'Leaderless', message: 'No leader is heard. Full.' }
+  const full = { _tag: 'DiskFull', message: 'Full.' }
+
+  it('begin with the causes, also if the cluster is unavailable', () => {
+    const more = { role: 'Follower', leader: null, reason: leaderless.message, conditions: [leaderless, full] }
+    expect(after([['', '']], more).verdict.findings).toEqual([
+      'n1: Full.',
+      'n2: Full.',
+      expect.stringMatching(/^No leader is known/),
+      'n1: No leader is heard. Meanwhile n1 is not ready.',
+      'n2: No leader is heard. Meanwhile n2 is not ready.',
+    ])
+  })
+
+  it('have their tags in the row of a replica, unless they are about other replicas', () => {
+    const { members } = after([['']], { conditions: [leaderless, full, { _tag: 'FollowerStalled', message: 'Mend n2.' }] })
+    expect(members).toMatchObject([{ figures: { conditions: ['DiskFull', 'Leaderless'] } }])
+  })
+
+  it('say what a reducer without a name stands for', () => {
+    const lacking = 'rxraft_store_commands_total{type="(unknown)",outcome="failed"} 2'
+    expect(after([[lacking]]).verdict.findings).toEqual([expect.stringMatching(/^A leader lacked the reducer/)])
+  })
+})
+
+describe('a scan', () => {
+  const proposals = (outcomes: Readonly<Record<string, number>>): string =>
+    Object.entries(outcomes)
+      .map(([outcome, value]) => `rxraft_proposals_total{outcome="${outcome}"} ${value}\n`)
+      .join('')
+  const none = proposals({ applied: 0, refused: 0, declined: 0, threw: 0 })
+  const some = proposals({ applied: 1, refused: 50, declined: 2, threw: 3 })
+
+  it.each([none, 'former'])('has the outcomes of all proposers in its verdict: case %#', (third) => {
+    const polls = [none, some].map((own) => [own, own, third])
+    expect(after(polls, { store: null })).toMatchObject({
+      activities: [{ name: '(scan)', runs: [12], declines: [4], failures: [6] }],
+      verdict: { health: 'Degraded', findings: ['The reducer of the scan has failed in 6 of 12 recent runs.'] },
+    })
+  })
+
+  it('is not seen in the proposals of another server', () => {
+    expect(after([[proposals({ applied: 5, refused: 0 })]]).activities).toEqual([])
+  })
+})
+
+describe('a part of the state', () => {
+  const user = (name: string) => ({ name, address: 'Hauptstraße 1, 10115 Berlin' })
+
+  it('has columns if it holds records of one kind', () => {
+    const columns = (name: string) => Object.entries(user(name)).map(([field, text]) => [field, `"${text}"`])
+    expect(valueIn(JSON.stringify({ a: user('Ann'), b: user('Bob') }), [])).toMatchObject({
+      rows: [
+        { key: 'a', fields: columns('Ann') },
+        { key: 'b', fields: columns('Bob') },
+      ],
+    })
+  })
+
+  it('has a line for each part of a long record, and no key adds a line', () => {
+    const users = { 'a\nb': user('Ann'), c: 1 }
+    expect(valueIn(JSON.stringify({ users, short: { n: 1 } }), [])).toMatchObject({
+      rows: null,
+      fields: [
+        ['users', `a\\nb: ${JSON.stringify(user('Ann'))}\nc: 1`],
+        ['short', '{"n":1}'],
+      ],
+    })
+  })
 })
 
 it('a silent learner comes with the advice to remove it', () => {

@@ -141,6 +141,7 @@ describe('a replica of openRaft', () => {
     const { read, poll } = await open(`--data ${options.data}`)
     expect(await poll('overview', /Healthy/)).toMatchObject({ store: null, members: [{ figures: { role: 'Leader' } }] })
     expect(await read()).toMatchObject({ text: '42' })
+    await poll('commands', /"outcome":"applied"/, () => server.propose(1).result())
   })
 
   it('shows the values that only its codec can write', async () => {

@@ -30,7 +30,7 @@ it('followers that cannot decode the state show in the status, the metrics and t
 
   expect(n2.health().conditions).toEqual([{ _tag: 'Unreadable', message: expect.stringContaining('cannot decode') }])
   expect((await n2.metrics()).match(/^rxraft_condition.* 1$/gm)).toEqual(['rxraft_condition{condition="Unreadable"} 1'])
-  expect((await rxraft('status')).out).toContain('n2 is not ready. The codec')
+  expect((await rxraft('status')).out).toMatch(/^n2: The codec.* Meanwhile n2 is not ready\.$/m)
   expect(await rxraft('transfer --to n2')).toMatchObject({ reason: 'CannotLead' })
 
   const closed$ = n1.close()

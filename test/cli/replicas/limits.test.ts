@@ -8,6 +8,7 @@ import { nodeId } from '../../../src/raft/ids.js'
 import { accessOf } from '../../../streams/open/admin/access.js'
 import type { Answers, Caller } from '../../../streams/open/admin/answers.js'
 import { follow, maxWaiting } from '../../../streams/open/admin/follow.js'
+import { storeLines } from '../../../streams/open/admin/lines.js'
 import { adminFrame, done, elsewhere, type Ending, maxRequestBytes } from '../../../streams/open/admin/protocol.js'
 import { type Administered, raftAnswers } from '../../../streams/open/admin/raftAnswers.js'
 import { maxCallers, serveAdmin, stallMs } from '../../../streams/open/admin/serve.js'
@@ -124,7 +125,11 @@ describe('an answer', () => {
   const following = (ending: Ending | null) => {
     const [time, replica$] = [new Time(), new BehaviorSubject({ appliedIndex: 1 } as ReplicaState)]
     const request = { _tag: 'Follow', prefix: '', withPatches: false } as const
-    return { time, replica$, ended: follow({ replica$, unfit: () => Promise.resolve(ending), scheduler: time }, request, stalled) }
+    return {
+      time,
+      replica$,
+      ended: follow({ ...storeLines(replica$, request), unfit: () => Promise.resolve(ending), scheduler: time }, stalled),
+    }
   }
 
   it.each(['table', 'record'])('has a large %s in short pieces', async (name) => {

@@ -1,0 +1,65 @@
+import { type BehaviorSubject, filter, map, mergeMap, type Observable, skip } from 'rxjs'
+import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
+import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
+import { toJson } from '../../../src/store/values/json.js'
+import type { LiveChange, LiveScan } from '../../raft/scan/live.js'
+import { positionText } from '../../raft/server/position.js'
+import { scanReducer } from './dashboard.js'
+import { scanNotation } from './notations.js'
+import type { RequestOf } from './protocol.js'
+
+/** The commands of a store or a scan as lines of JSON, which `rxraft follow` and the dashboard read. */
+export interface Lines {
+  /** The lines begin after this index, if they are subscribed to at once. */
+  readonly after: number
+  readonly line$: Observable<string>
+}
+
+export const storeLines = (
+  replica$: BehaviorSubject<ReplicaState>,
+  { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>,
+): Lines => ({
+  after: replica$.value.appliedIndex,
+  line$: replica$.pipe(
+    skip(1),
+    mergeMap(({ changes }) => changes.filter(({ command }) => command?.type.startsWith(prefix) ?? true)),
+    map((change) => storeLine(change, withPatches && change.patches.footprint <= maxPatchBytes)),
+  ),
+})
+
+/** A change without a command has replaced the whole state. */
+const storeLine = (change: ReplicaChange, withPatches: boolean): string => {
+  const { index, command, problem, patches } = change
+  const position = positionText(change)
+  if (command === null) return toJson({ index, position, outcome: 'Replaced' })
+  const outcome = problem === null ? 'Reduced' : problem === declinedProblem ? 'Declined' : 'Threw'
+  const more = { ...(outcome === 'Threw' && { problem }), ...(withPatches && { patches: patches() }) }
+  return toJson({ index, position, outcome, ...command, ...more })
+}
+
+export const scanLines = ({ index, change$ }: LiveScan, { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>): Lines => ({
+  after: index(),
+  line$: change$.pipe(
+    filter((change) => change._tag === 'Replaced' || typeOf(change.command).startsWith(prefix)),
+    map((change) => scanLine(change, withPatches ? maxPatchBytes : 0)),
+  ),
+})
+
+const scanLine = (change: LiveChange, maxPatchBytes: number): string => {
+  const { index, position } = change
+  if (change._tag === 'Replaced') return toJson({ index, position, outcome: 'Replaced' })
+  const { command, verdict, bytes } = change
+  const outcome = verdict.threw !== undefined ? 'Threw' : verdict.declined !== undefined ? 'Declined' : 'Reduced'
+  const patches = bytes <= maxPatchBytes ? change.patches() : undefined
+  const more = { ...(verdict.threw && { problem: verdict.threw.text }), ...(patches && { patches }) }
+  return [...scanNotation.piecesOf({ index, position, outcome, type: typeOf(command), payload: command, ...more })].join('')
+}
+
+/** A longer text is data, and not the name of a kind of command. */
+const maxTypeLength = 64
+
+/** The commands of a scan need no type. Most have one all the same, in the field of Redux or of fp-ts. */
+const typeOf = (command: unknown): string => {
+  const { type, _tag } = Object(command) as Readonly<Record<string, unknown>>
+  return [type, _tag].find((name): name is string => typeof name === 'string' && name.length <= maxTypeLength) ?? scanReducer
+}
