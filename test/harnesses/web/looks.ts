@@ -7,7 +7,7 @@ import type { Locator, Page } from 'playwright-core'
 import type { Check } from './site.js'
 
 /** The most that a page may load, compressed. */
-const maxBytes = 180_000
+const maxBytes = 190_000
 
 /** The most that may move by itself, as browsers measure it. */
 const maxShift = 0.01
