@@ -1,6 +1,6 @@
 import { type Meaning, ranks } from './conditions.js'
 import type { MessageSeq, NodeId } from './ids.js'
-import { isSilent } from './rules/checkQuorum.js'
+import { answers } from './rules/checkQuorum.js'
 import { isCaughtUp } from './rules/membership.js'
 import { voterSets } from './state/configuration.js'
 import type { Progress } from './state/progress.js'
@@ -25,7 +25,7 @@ export const byFitness = (a: Fitness, b: Fitness): number =>
   a.rank - b.rank || a.missingSlices - b.missingSlices || a.unapplied - b.unapplied || b.electionPriority - a.electionPriority
 
 const answering = (server: Server): ReadonlyArray<Progress> =>
-  leads(server) ? server.role.followers.filter((follower) => !isSilent(follower) && !follower.hasLost) : []
+  leads(server) ? server.role.followers.filter((follower) => answers(server, follower.id) && !follower.hasLost) : []
 
 const answeringVoters = (server: Server): ReadonlyArray<Progress> => {
   const voters = voterSets(server.log.configuration).flat()

@@ -3,12 +3,13 @@ import { NEVER, startWith } from 'rxjs'
 import type { RaftEvent } from '../../src/raft/event.js'
 import { immerStep } from '../../src/raft/immerStep.js'
 import { stretchedDraw, timeoutsOf } from '../../src/raft/lag.js'
+import type { Server } from '../../src/raft/state/server.js'
 import { step } from '../../src/raft/step.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { timeLimit } from '../../streams/raft/network/timeLimit.js'
 import { electionTimer } from '../../streams/raft/sinks/electionTimer.js'
 import { checkpointOf, stateIn } from '../../streams/recorder/checkpoint.js'
-import { after, armElectionTimer, follower, heartbeatDue, leader } from './servers.js'
+import { after, armElectionTimer, follower, heartbeatDue, leader, n2, on, transferRequested } from './servers.js'
 
 const lag = (lagMs: number): RaftEvent => ({ _tag: 'Paused', forMs: 0, lagMs })
 
@@ -25,6 +26,15 @@ describe('a lag', () => {
     const lagging = after(leader({ settings: { checkQuorum: true } }), lag(100))
     const roleAt = (at: number) => step(lagging, heartbeatDue(lagging.counters.heartbeat), at).server.role._tag
     expect([roleAt(1_200), roleAt(1_201)]).toEqual(['Leader', 'Follower'])
+  })
+
+  it('lets a follower miss more heartbeats before a transfer to it is refused', () => {
+    const beat = (server: Server): Server => after(server, heartbeatDue(server.counters.heartbeat))
+    const startsTransfer = (beats: number, lagMs: number): boolean => {
+      const waited = Array.from({ length: beats }).reduce(beat, after(leader(), lag(lagMs)))
+      return on(waited, transferRequested(n2)).effects[0]!._tag === 'TransferStarted'
+    }
+    expect([startsTransfer(4, 0), startsTransfer(4, 100), startsTransfer(6, 100)]).toEqual([false, true, false])
   })
 
   it('is part of the checkpoint of a recording', () => {

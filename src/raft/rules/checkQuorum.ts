@@ -59,8 +59,13 @@ export const excuseFollowers = (leader: LeaderDraft, at: number): void => {
 const maxSilentHeartbeats = 3
 export const isSilent = ({ silentHeartbeats }: Progress): boolean => silentHeartbeats >= maxSilentHeartbeats
 
-/** True if the leader can count on this voter: on itself, and on a follower that is not silent. */
-export const answers = ({ id, role }: LeaderDraft, voter: NodeId): boolean => {
-  const follower = role.follower(voter)
-  return voter === id || (follower !== undefined && !isSilent(follower))
+/**
+ * True if the leader can count on this voter: on itself, and on a follower that is not silent. A lag allows for more
+ * heartbeats without an answer, as it stretches the shortest timeout.
+ */
+export const answers = (leader: LeaderDraft, voter: NodeId): boolean => {
+  const follower = leader.role.follower(voter)
+  if (follower === undefined) return voter === leader.id
+  const stretch = leader.lagMs === undefined ? 1 : timeoutsOf(leader).min / leader.settings.electionTimeoutMs.min
+  return follower.silentHeartbeats < stretch * maxSilentHeartbeats
 }

@@ -6,7 +6,7 @@ import type { AppendEntries, AppendEntriesReply, Conflict } from '../messages.js
 import type { Settings } from '../settings.js'
 import type { Inflight, Progress } from '../state/progress.js'
 import { type LeaderDraft, leads } from '../state/server.js'
-import { heard, isSilent } from './checkQuorum.js'
+import { answers, heard } from './checkQuorum.js'
 import { advanceCommit } from './commitment.js'
 import { answeredOtherwise, chunkLost, needsSnapshot, startSending } from './sendSnapshot.js'
 import { nextMessage, scheduleFlush } from './shared.js'
@@ -59,7 +59,7 @@ const nothing: ReadLimit = { maxEntries: 0, maxBytes: 0 }
 
 /** Repeated during idle periods. A heartbeat also finds out that a request or its answer was lost. */
 export const heartbeat = (leader: LeaderDraft, progress: Progress, at: number): Sent => {
-  const now = isSilent(progress) && progress.flow === 'Replicate' ? progress.probing(firstDoubtful(leader, progress)) : progress
+  const now = !answers(leader, progress.id) && progress.flow === 'Replicate' ? progress.probing(firstDoubtful(leader, progress)) : progress
   return withoutEntries(leader, now.with({ silentHeartbeats: now.silentHeartbeats + 1 }), at)
 }
 

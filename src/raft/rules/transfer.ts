@@ -7,7 +7,7 @@ import { voterSets } from '../state/configuration.js'
 import type { Progress } from '../state/progress.js'
 import type { Transfer } from '../state/transfer.js'
 import { type LeaderDraft, leaderOf, leads, type ServerDraft } from '../state/server.js'
-import { answers, isSilent } from './checkQuorum.js'
+import { answers } from './checkQuorum.js'
 import { nextMessage, scheduleFlush, transferInProgress } from './shared.js'
 
 /**
@@ -44,7 +44,8 @@ const isVoting = ({ log }: LeaderDraft, id: NodeId): boolean => voterSets(log.co
 const mostUpToDate = (leader: LeaderDraft): NodeId | null => {
   let best: Progress | null = null
   for (const progress of leader.role.followers)
-    if (isVoting(leader, progress.id) && !isSilent(progress) && (best === null || progress.matchIndex > best.matchIndex)) best = progress
+    if (isVoting(leader, progress.id) && answers(leader, progress.id) && (best === null || progress.matchIndex > best.matchIndex))
+      best = progress
   return best === null ? null : best.id
 }
 

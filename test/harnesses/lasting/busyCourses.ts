@@ -196,13 +196,15 @@ const lostWhileBusy: Course = async (stage) => {
   return { violations: [...violations, ...(await calmDown(stage))] }
 }
 
-/** A load balancer takes each replica out, and the operator restarts it. */
+/** A load balancer takes each replica out, which makes it calm, and the operator restarts it. */
 const deployment: Course = async (stage) => {
   const { cluster, customers } = stage
-  for (const host of cluster.hosts) host.setTurnMs(300)
+  for (const host of cluster.hosts) host.setTurnMs(600)
   await cluster.operator.sleep(5_000)
   const violations: Violation[] = []
   for (const host of cluster.hosts) {
+    host.setTurnMs(null)
+    await cluster.operator.sleep(500)
     const since = cluster.now
     const watched = observe(stage, 12_000, 0, host)
     host.use(({ replica }) => replica.close())
@@ -210,6 +212,7 @@ const deployment: Course = async (stage) => {
       ...unless(await cluster.operator.until(() => host.shop === null, 6_800 + 2_000), 'closes', `${host.id} does not close.`),
     )
     host.start({})
+    host.setTurnMs(600)
     const period = await watched
     violations.push(...judgeQuiet({ ...period, elections: Math.max(0, period.elections - 1) }))
     await cluster.waitUntil(`${host.id} serves again`, () => customers.isServed(since + 9_000, host))

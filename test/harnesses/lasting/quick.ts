@@ -32,6 +32,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan blockedLeader',
   'store leaderStaysSlow',
   'scan lostFollowers',
+  'scan deployment',
   'scan overload',
   'store overload',
   'scan refusingCodec@lower refusingCodec@higher',
