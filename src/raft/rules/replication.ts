@@ -60,7 +60,11 @@ const nothing: ReadLimit = { maxEntries: 0, maxBytes: 0 }
 /** Repeated during idle periods. A heartbeat also finds out that a request or its answer was lost. */
 export const heartbeat = (leader: LeaderDraft, progress: Progress, at: number): Sent => {
   const now = !answers(leader, progress.id) && progress.flow === 'Replicate' ? progress.probing(firstDoubtful(leader, progress)) : progress
-  return withoutEntries(leader, now.with({ silentHeartbeats: now.silentHeartbeats + 1 }), at)
+  // Entries that wait for the flush get the last slot first. Otherwise a heartbeat could take it after each answer.
+  const isLastSlot = now.flow === 'Replicate' && now.inflight.length === leader.settings.maxInflightMessages - 1
+  const first = isLastSlot ? replicate(leader, now, at) : { progress: now, decisions: [] }
+  const beat = withoutEntries(leader, first.progress.with({ silentHeartbeats: now.silentHeartbeats + 1 }), at)
+  return { progress: beat.progress, decisions: [...first.decisions, ...beat.decisions] }
 }
 
 /** A request whose only purpose is its answer. */
@@ -68,14 +72,20 @@ export const withoutEntries = (leader: LeaderDraft, now: Progress, at: number): 
   const { settings, log } = leader
   // The leader cannot ask about an entry that its log no longer holds.
   const nextIndex = maxIndex(now.nextIndex, after(log.base.index))
-  const unanswered = withFreeSlot(now.inflight, settings)
-  const request = appendEntries(leader, now.id, nextIndex, nothing)
-  const sent = now.with({
-    nextIndex,
-    sentCommit: commitSent(now, request),
-    inflight: [...unanswered, inflightOf(request, log, at)],
-  })
-  return { progress: sent, decisions: [send(request)] }
+  const repeated = heartbeatToRepeat(now, before(nextIndex), settings)
+  const request = appendEntries(leader, now.id, nextIndex, nothing, repeated?.seq)
+  const inflight = repeated === undefined ? [...withFreeSlot(now.inflight, settings), inflightOf(request, log, at)] : now.inflight
+  return { progress: now.with({ nextIndex, sentCommit: commitSent(now, request), inflight }), decisions: [send(request)] }
+}
+
+/**
+ * If a full window ends with the same heartbeat, and that has no answer yet, it is sent again under its number. The
+ * answer to any copy then counts. Otherwise the heartbeats of a long round trip would replace each other unanswered.
+ */
+const heartbeatToRepeat = ({ inflight, answered }: Progress, prevLogIndex: LogIndex, settings: Settings): Inflight | undefined => {
+  const newest = inflight.length < settings.maxInflightMessages ? undefined : inflight.at(-1)
+  const isSame = newest?.prevLogIndex === prevLogIndex && newest.lastIndex === prevLogIndex
+  return isSame && newest.seq > answered.seq ? newest : undefined
 }
 
 /**
@@ -94,7 +104,13 @@ const isWindowOpen = ({ flow, inflight }: Progress, settings: Settings): boolean
 }
 
 /** One AppendEntries: the entries from `nextIndex` on. */
-const appendEntries = (leader: LeaderDraft, to: NodeId, nextIndex: LogIndex, limit: ReadLimit): AppendEntries => {
+const appendEntries = (
+  leader: LeaderDraft,
+  to: NodeId,
+  nextIndex: LogIndex,
+  limit: ReadLimit,
+  seq = nextMessage(leader),
+): AppendEntries => {
   const { id, currentTerm, log, commitIndex } = leader
   const prevLogIndex = before(nextIndex)
   const entries = limit === nothing ? [] : log.from(nextIndex, limit)
@@ -102,7 +118,7 @@ const appendEntries = (leader: LeaderDraft, to: NodeId, nextIndex: LogIndex, lim
     _tag: 'AppendEntries',
     from: id,
     to,
-    seq: nextMessage(leader),
+    seq,
     term: currentTerm,
     leaderId: id,
     prevLogIndex,

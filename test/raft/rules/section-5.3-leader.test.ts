@@ -200,7 +200,21 @@ describe('"If AppendEntries fails because of log inconsistency: decrement nextIn
 
   it('unanswered probes take at most the places of the window', () => {
     const beaten = after(leads({ settings: { maxInflightMessages: 2 } }), heartbeatDue(1), heartbeatDue(2), heartbeatDue(3))
-    expect(known(beaten).inflight).toEqual([7, 9])
+    expect(known(beaten).inflight).toEqual([3, 5])
+  })
+
+  it('a full window repeats its last heartbeat, so that an answer after many heartbeats still opens it', () => {
+    const full = after(leads({ settings: { maxInflightMessages: 1 } }), proposed(1, 'x'), flush, heartbeatDue(1))
+    const beat = on(full, heartbeatDue(2))
+    expect(toN2(beat.effects).map(shown)).toEqual([{ seq: 3, prev: 0, sent: 0 }])
+    expect(toN2(on(beat.server, ack(3, 0), flush).effects).map(shown)).toEqual([{ seq: 5, prev: 0, sent: 1 }])
+  })
+
+  it('a heartbeat that was answered is not repeated, even if it stays in the window', () => {
+    const asked = after(leads({ log: [1, 1], settings: { maxInflightMessages: 1 } }), ack(3, 2), heartbeatDue(1))
+    const lost = after(asked, refusal(5, { term: null, index: 1 }))
+    expect(known(lost).inflight).toEqual([5])
+    expect(known(after(lost, heartbeatDue(2))).inflight).toEqual([6])
   })
 
   it('a refusal does not change the known match', () => {
