@@ -37,6 +37,7 @@ export const meanings = {
   NoFileDescriptors: { isReady: true,  reduces: true,  stores: false, rank: yielding },
   DiskStalled:       { isReady: true,  reduces: true,  stores: false, rank: yielding },
   NoRoomForSnapshot: { isReady: true,  reduces: true,  stores: true,  rank: avoided },
+  ThinLink:          { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   HungStateMachine:  { isReady: true,  reduces: true,  stores: true,  rank: unable },
   WrongClock:        { isReady: true,  reduces: false, stores: true,  rank: unable },
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },

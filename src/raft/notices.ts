@@ -37,6 +37,14 @@ const taggedNotices = {
   Pause: { ms: number },
   /** The last stall of the sender's event loop has ended `agoMs` ago. stalls.ts explains the other fields. */
   Lag: { ms: number, agoMs: number, hasLed: boolean, recurringMs: number, handOvers: number },
+  /** The question that follows the ballast of a round. `sentAt` is a time of its sender. */
+  LinkTried: { round: number, sentAt: number },
+  /** The answer repeats both. `wouldDesert` is true if its sender would help to replace the leader. */
+  LinkAnswered: { round: number, sentAt: number, wouldDesert: boolean },
+  /** A follower asks another one to ignore the leader of this term, whose link has this rate. */
+  Desert: { bytesPerMs: number },
+  /** The receiver has lost the lead, because its link had this rate. */
+  Replaced: { bytesPerMs: number },
 }
 
 type Fields = typeof taggedNotices

@@ -14,6 +14,7 @@ import { withPlannedTransfers } from '../raft/server/plannedTransfer.js'
 import { reporting } from '../raft/server/reports.js'
 import { withResigning } from '../raft/server/resigning.js'
 import type { InputOf, ScanRaftOptions, ScanServer } from '../raft/server/scanRaft.js'
+import { takingOver } from '../raft/server/takeOver.js'
 import type { WhileLeading } from '../raft/server/whileLeading.js'
 import { type Store, storeOf } from '../store/createStore.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
@@ -76,6 +77,7 @@ export const openStoreOn = async <Slices extends Readonly<Record<string, AnySlic
     {
       shared: site.wiring,
       reporting,
+      takeOver: takingOver,
       queueWatch: overload,
       protocols: [abstention.protocol, archive?.protocol ?? {}],
       createMachine: abstention.createMachine,
@@ -156,7 +158,7 @@ export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<un
 export const openRaftOn = async (platform: Platform, given: OpenRaftOptions & Partial<Tuning>): Promise<Raft & Replica> => {
   const site = siteOf(platform, given)
   const options = raftOptionsIn(given, site)
-  const handOver = createHandOver({ conditions: site.wiring.conditions, reports: reporting() })
+  const handOver = createHandOver({ conditions: site.wiring.conditions, reports: reporting(), takeOver: takingOver })
   const draining = withPlannedTransfers(withResigning(drainingFollowers))
   const overload = overloadAt(site)
   const server: Raft = createWiredRaft(

@@ -68,6 +68,7 @@ export const createReplicatedStore = (
       store$,
       stopIfOutvoted,
       reports: wiring.reporting?.({ isRestoring, countMissingSlices }),
+      takeOver: wiring.takeOver,
       observedRank: (id) => rankByClock(writes.clock, id),
       drainJobs: (transfer) => runs.drain(transfer),
       snapshot: () => machine.write(store$.value, scheduler),

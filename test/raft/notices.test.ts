@@ -23,6 +23,10 @@ it.each<Notice>([
   { _tag: 'Conditions', rank: 2, stores: false },
   { _tag: 'LossWanted', index: 1, erases: true },
   { _tag: 'Pause', ms: 0 },
+  { _tag: 'LinkTried', round: 0, sentAt: 1.5 },
+  { _tag: 'LinkAnswered', round: 0, sentAt: 1.5, wouldDesert: true },
+  { _tag: 'Desert', bytesPerMs: 1 },
+  { _tag: 'Replaced', bytesPerMs: 1 },
   { _tag: 'Loss', loss: 0 },
   { _tag: 'Loss', loss: null },
 ])('%j is longer than any notice that a former release reads', (notice) => {

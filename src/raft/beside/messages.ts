@@ -22,6 +22,10 @@ export type Content =
   | { readonly _tag: 'ClockAnswered'; readonly askedAt: number; readonly answeredAt: number }
   /** A short text from the archive of one replica to those of the others. */
   | { readonly _tag: 'Gossip'; readonly text: string }
+  /** Fills a link for a trial. It is too long for a notice, so every receiver drops it. */
+  | { readonly _tag: 'Ballast' }
+
+export const ballastBytes = 16 << 10
 
 /** For example a notice of a later release. No protocol owns it. */
 const unknown = { _tag: 'Unknown' } as const
@@ -60,6 +64,8 @@ export const messageTo = (server: Server, to: NodeId, content: Content): Message
       return withoutTerm(String(content.askedAt), String(content.answeredAt))
     case 'Gossip':
       return withoutTerm(gossipMark, content.text)
+    case 'Ballast':
+      return { _tag: 'Answer', from: server.id, to, re: messageSeq(0), term: server.currentTerm, data: new Uint8Array(ballastBytes) }
     default:
       return noticeTo(server, to, content)
   }

@@ -22,6 +22,7 @@ import { defaultTuning } from '../../raft/server/options.js'
 import { commandVersion } from '../../../src/kv/versions.js'
 import { createWiredRaft, type Raft, type StopReason } from '../../raft/server/createRaft.js'
 import { reporting } from '../../raft/server/reports.js'
+import { type TakeOverOf, takingOver } from '../../raft/server/takeOver.js'
 import type { MakeRaft, SharedWiring } from '../../raft/server/wiring.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
@@ -146,6 +147,10 @@ export interface Sharding {
   readonly others?: OtherGroups
 }
 
+/** The groups of a host share a link, so one of them cannot measure it. */
+const takeOverFor = ({ network, group }: KvServerOptions): TakeOverOf | undefined =>
+  network.carriesAsk === true && group === undefined ? takingOver : undefined
+
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const kvServerOver = (
   makeRaft: MakeRaft<Uint8Array, KvResult>,
@@ -158,7 +163,6 @@ export const kvServerOver = (
   const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler) } = parts
   // The network of a host came after `Ask`.
   const carriesAsk = tuned.network.carriesAsk ?? tuned.group !== undefined
-  const reports = carriesAsk ? reporting({ isRestoring }) : undefined
   const { raft, checks, takeSnapshot } = replicatedService<KvResult, HashChecks>(
     {
       ...tuned,
@@ -174,7 +178,8 @@ export const kvServerOver = (
       store$,
       stopIfOutvoted: true,
       snapshot,
-      reports,
+      reports: carriesAsk ? reporting({ isRestoring }) : undefined,
+      takeOver: takeOverFor(tuned),
       checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }),
     },
   )

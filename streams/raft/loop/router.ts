@@ -1,4 +1,4 @@
-import { filter, identity, merge, type MonoTypeOperatorFunction, type Observable } from 'rxjs'
+import { filter, identity, merge, type MonoTypeOperatorFunction, type Observable, tap } from 'rxjs'
 import { besideIn, type BesideMessage, type BesideOf, type BesideTag, fallsToRaft } from '../../../src/raft/beside/messages.js'
 import { isAuthorized } from '../../../src/raft/beside/senders.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
@@ -17,6 +17,10 @@ export interface Protocol {
   readonly watch?: (arrived: Arrived) => void
   /** The messages of Raft that it may change or drop. A tag has one screen. */
   readonly screens?: Screens
+  /** True for an event of the network that counts as lost. Neither Raft nor any protocol gets it. */
+  readonly ignores?: (event: RaftEvent) => boolean
+  /** Sees each message that leaves, of Raft or of a protocol. */
+  readonly watchSent?: (message: Message) => void
   /** True for a message of Raft that must not leave this server. */
   readonly withholds?: (message: Message) => boolean
 }
@@ -43,6 +47,7 @@ export const router = (
 ): MonoTypeOperatorFunction<RaftEvent> => {
   if (protocols.length === 0) return identity
   const watchers = protocols.flatMap(({ watch }) => watch ?? [])
+  const ignorers = protocols.flatMap(({ ignores }) => ignores ?? [])
   const owners = byTag<(message: BesideMessage) => void>(protocols.map(({ owns }) => owns))
   const screens = byTag<Screen>(protocols.map(({ screens }) => screens))
 
@@ -58,6 +63,7 @@ export const router = (
     return null
   }
   return filterMap((event) => {
+    for (const ignores of ignorers) if (ignores(event)) return null
     if (event._tag !== 'Received') return toRaft(event)
     const beside = besideIn(event.message)
     const isForRaft = beside === null || (!owners.has(beside._tag) && fallsToRaft(beside))
@@ -66,11 +72,13 @@ export const router = (
 }
 
 /** The other direction: Raft's messages, unless a protocol withholds them, and those of the protocols. */
-export const withProtocols = (ofRaft$: Observable<Message>, protocols: ReadonlyArray<Protocol> = []): Observable<Message> =>
-  merge(
+export const withProtocols = (ofRaft$: Observable<Message>, protocols: ReadonlyArray<Protocol> = []): Observable<Message> => {
+  const sent$ = merge(
     protocols.reduce((rest$, { withholds }) => (withholds ? rest$.pipe(filter((message) => !withholds(message))) : rest$), ofRaft$),
     ...protocols.flatMap(({ message$ }) => message$ ?? []),
   )
+  return protocols.reduce((rest$, { watchSent }) => (watchSent ? rest$.pipe(tap(watchSent)) : rest$), sent$)
+}
 
 /** The tables of all protocols as one. */
 const byTag = <Handler>(tables: ReadonlyArray<object | undefined>): ReadonlyMap<string, Handler> => {

@@ -6,11 +6,14 @@ import type { Conditions } from './conditions.js'
 import { handingOver } from './handingOver.js'
 import type { HandOverOf, Transfer } from './wiring.js'
 import type { ReportsOf } from './reports.js'
+import type { TakeOverOf } from './takeOver.js'
 
 export interface HandOverOptions {
   readonly conditions: Conditions
   /** Default: the members tell each other nothing. */
   readonly reports?: ReportsOf | undefined
+  /** Default: a leader keeps the lead, however thin its link is. */
+  readonly takeOver?: TakeOverOf | undefined
   /** The rank of a follower as far as this server sees it without a report, which older releases do not send. */
   readonly observedRank?: (id: NodeId) => number
   /** Calls `transfer` when the runs of jobs have ended. */
@@ -24,6 +27,7 @@ export const createHandOver =
     const { conditions, observedRank = () => ranks.wanted, drainJobs } = options
     const { state$, tuning, scheduler, warn } = context
     const reports = options.reports?.(context, conditions)
+    const takeOver = options.takeOver?.(context, conditions)
     const fitnessOf = (id: NodeId): Fitness => {
       const reported = reports?.fitnessOf(id) ?? fit
       return { ...reported, rank: Math.max(reported.rank, observedRank(id)) }
@@ -43,7 +47,7 @@ export const createHandOver =
       return new Observable(() => conditions.follow(mustStay$.pipe(switchMap((mustStay) => (mustStay ? noSuccessor$ : of(null))))))
     }
     conditions.follow(hung.condition$)
-    return { reports, run, successor: () => state$.value && (successorsOf(state$.value, fitnessOf)[0]?.id ?? null) }
+    return { reports, takeOver, run, successor: () => state$.value && (successorsOf(state$.value, fitnessOf)[0]?.id ?? null) }
   }
 
 /** For a server of `createRaft`, which has no reports. The condition must name its successors. */

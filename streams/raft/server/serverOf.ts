@@ -41,7 +41,16 @@ export const serverOf = <C, R>(
   const clients = clientSinks(config, { result$: machine.applied.result$, handOver, draining })
   const removal = removalOf(config)
   const asks = asksOf(config)
-  const protocols = [wiring.lags?.protocol, handOver.reports, draining, machine.hung, removal, asks, ...(wiring.protocols ?? [])]
+  const protocols = [
+    wiring.lags?.protocol,
+    handOver.reports,
+    handOver.takeOver,
+    draining,
+    machine.hung,
+    removal,
+    asks,
+    ...(wiring.protocols ?? []),
+  ]
   const states = statesForUsers(config.observed)
   const loop = serverLoop(config, { clients, machine, protocols, step: states.step ?? config.step })
   const lifecycle = new Lifecycle({ observed: config.observed, storage: machine.storage, applied: machine.applied, loop })

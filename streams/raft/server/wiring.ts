@@ -94,6 +94,7 @@ export type Transfer = TransfersSink['transfer']
 /** When a leader hands over by itself, and to which voter. */
 export interface HandOver {
   readonly reports?: Protocol | undefined
+  readonly takeOver?: Protocol | undefined
   /** The voter that should lead next. Null leaves the choice to Raft. */
   readonly successor?: () => NodeId | null
   /** Hands over whenever that is due, for as long as it is subscribed. */

@@ -66,10 +66,23 @@ it('a watcher sees what a screen drops, wherever it stands in the list', () => {
   expect(seen).toEqual(['Received', 'LeaderClosing', 'Received', 'Unreachable'])
 })
 
+it('an ignored event reaches neither Raft, nor a watcher, nor an owner', () => {
+  const seen: string[] = []
+  const note = ({ _tag }: { readonly _tag: string }): number => seen.push(_tag)
+  const protocols: Protocol[] = [{ watch: note, owns: { LeaderClosing: note } }, { ignores: ({ _tag }) => _tag === 'Received' }]
+  expect(routed(protocols, received(appendEntries({ term: 1 })), told({ _tag: 'LeaderClosing' }), unreachable(n2))).toEqual([
+    unreachable(n2),
+  ])
+  expect(seen).toEqual(['Unreachable'])
+})
+
 it('the network gets the messages of the protocols, and those of Raft that none withholds', () => {
   const notice = messageTo(state$.value, n2, { _tag: 'LeaderClosing' })
   const protocols: Protocol[] = [{ message$: of(notice) }, { withholds: ({ _tag }) => _tag === 'PreVote' }]
   const sent: string[] = []
+  const watched: string[] = []
+  protocols.unshift({ watchSent: ({ _tag }) => watched.push(_tag) })
   withProtocols(of(preVote({ term: 2 }), appendEntries({ term: 1 })), protocols).subscribe(({ _tag }) => sent.push(_tag))
   expect(sent).toEqual(['AppendEntries', 'Answer'])
+  expect(watched).toEqual(sent)
 })

@@ -1,0 +1,158 @@
+import { absurd } from '../../absurd.js'
+import type { Transition } from '../../transition.js'
+import { type Condition, type Meaning, meaningOf, ranks, withStalledDisk } from '../conditions.js'
+import type { NodeId } from '../ids.js'
+import { timeoutsOf } from '../lag.js'
+import { isQuorum } from '../quorum.js'
+import { isVoter, versionOf, voterSets } from '../state/configuration.js'
+import { leaderOf, type Server } from '../state/server.js'
+import { allows } from '../state/version.js'
+import { afterRound, beginTrial, isTrialDue, maxBytesPerMs, noTrial, spent, type Trial } from './linkTrial.js'
+import type { BesideOf } from './messages.js'
+import { type Moment, type PureProtocol, type Tell, tell } from './protocol.js'
+import { afterTraffic, isKeptWaiting, noWait, starvesBeyond, starvingRate, type Traffic, type Wait } from './starvation.js'
+
+/*
+ * Not in the paper: the followers take over from a leader whose link cannot carry the load. That leader cannot hand
+ * over, because its TimeoutNow would wait behind all that it has sent, which may take minutes.
+ *
+ * A follower that starves tries its links to the other followers. If those of a majority are much faster, and these
+ * followers wait too, they desert the leader: they ignore it until they have elected another. To Raft that is a cut,
+ * so no vote, commit or lease rests on it. If all links are thin, no trial passes, and the lead stays.
+ *
+ *   n2  ---s-t-t-t--d---L--------     s: starves, t: a round of the trial, d: deserts, L: leads
+ *   n3  -------------d----r------     r: tells n1 that it was replaced
+ *   n1  L--------------f---c---t-     f: steps down, c: has the condition ThinLink, until a trial of its own passes
+ */
+
+/** The election may need a second attempt. */
+const timeoutsOfDesertion = 4
+/** A link may be thinner than the others by design, and a condition must not last for ever because of one overload. */
+const maxThinMs = 3_600_000
+
+/** A link that was too thin, with its rate. It is held against its server until that time. */
+interface ThinLink {
+  readonly bytesPerMs: number
+  readonly until: number
+}
+
+export interface TakeOverState {
+  readonly wait: Wait
+  /** The last trial. It tests whether `own` has recovered, or else whether this server can take over. */
+  readonly trial: Trial
+  /** The leader that this server ignores. */
+  readonly deserted: (ThinLink & { readonly id: NodeId }) | null
+  /** Set after this server has lost the lead because of its own link. */
+  readonly own: ThinLink | null
+}
+
+export type TakeOverEvent = Traffic | BesideOf<'LinkTried' | 'LinkAnswered' | 'Desert' | 'Replaced'>
+
+export type TakeOverEffect =
+  { readonly _tag: 'SetCondition'; readonly condition: Condition | null } | { readonly _tag: 'Warn'; readonly message: string }
+
+type TakeOverTransition = Transition<TakeOverState, Tell | TakeOverEffect>
+
+/** `conditions` gives the present conditions of this server. */
+export const takeOverProtocol = (
+  conditions: () => ReadonlyArray<Condition>,
+): PureProtocol<TakeOverState, TakeOverEvent, TakeOverEffect> => ({
+  owns: ['LinkTried', 'LinkAnswered', 'Desert', 'Replaced'],
+  initial: { wait: noWait, trial: noTrial, deserted: null, own: null },
+  step: (state, event, moment) => {
+    const { server, now } = moment
+    const meaning = (): Meaning => meaningOf(withStalledDisk(conditions(), server, now))
+    switch (event._tag) {
+      case 'Sent':
+        return [{ ...state, wait: afterTraffic(state.wait, event, moment) }, []]
+      case 'Heard':
+        return leaderHeard({ ...state, wait: afterTraffic(state.wait, event, moment) }, event, moment)
+      case 'LinkTried': {
+        const wouldDesert = isKeptWaiting(state.wait, moment) && meaning().stores
+        return [state, [tell(event.from, { _tag: 'LinkAnswered', round: event.round, sentAt: event.sentAt, wouldDesert })]]
+      }
+      case 'LinkAnswered': {
+        // A successor that is unwell would hand back.
+        const counts = state.own !== null || (event.wouldDesert && meaning().rank < ranks.yielding)
+        return counts ? withTrial(state, afterRound(state.trial, event, now)) : [state, []]
+      }
+      case 'Desert':
+        return [event.term === server.currentTerm ? deserting(state, event.bytesPerMs, moment) : state, []]
+      case 'Replaced':
+        return state.own === null ? replaced(state, event.bytesPerMs, moment) : [state, []]
+      default:
+        return absurd(event)
+    }
+  },
+})
+
+/** True while this server must not hear that one. */
+export const isIgnored = ({ deserted }: TakeOverState, id: NodeId, { server, now }: Moment): boolean =>
+  deserted?.id === id && now < deserted.until && (leaderOf(server) ?? id) === id
+
+const otherVoters = ({ id, log }: Server): ReadonlyArray<NodeId> =>
+  [...new Set(voterSets(log.configuration).flat())].filter((voter) => voter !== id)
+
+const isMajorityWith = ({ id, log }: Server, others: ReadonlyArray<NodeId>): boolean =>
+  others.length > 0 && isQuorum(voterSets(log.configuration), (voter) => voter === id || others.includes(voter))
+
+const withTrial = (state: TakeOverState, [trial, tells]: Transition<Trial, Tell>): TakeOverTransition => [{ ...state, trial }, tells]
+
+/** A follower decides whenever it hears its leader, so the protocol needs no timer. */
+const leaderHeard = (state: TakeOverState, { bytes }: Traffic, moment: Moment): TakeOverTransition => {
+  const { wait, trial, deserted, own } = state
+  if (deserted !== null) return [{ ...state, deserted: null }, tellReplaced(deserted, moment)]
+  if (own !== null) return awaitRecovery(state, own, moment)
+  // The leader's link may have recovered together with the others, so the wait must outlast the trial.
+  if (isMajorityWith(moment.server, trial.passed) && starvesBeyond(wait, trial.startedAt, moment)) return takeOver(state, moment)
+  return bytes > 0 && isTrialDue(trial, moment.now) ? tryIfStarving(state, moment) : [state, []]
+}
+
+const tryIfStarving = (state: TakeOverState, moment: Moment): TakeOverTransition => {
+  const { server, now } = moment
+  const bytesPerMs = starvingRate(state.wait, moment)
+  if (bytesPerMs === null || bytesPerMs > maxBytesPerMs) return [state, []]
+  const { configuration } = server.log
+  const followers = otherVoters(server).filter((id) => id !== leaderOf(server))
+  const mayTakeOver = isVoter(configuration, server) && isMajorityWith(server, followers) && allows(versionOf(configuration), 'notices')
+  return mayTakeOver ? withTrial(state, beginTrial(state.trial, bytesPerMs, followers, now)) : [state, []]
+}
+
+const takeOver = (state: TakeOverState, moment: Moment): TakeOverTransition => {
+  const { bytesPerMs, passed } = state.trial
+  const message =
+    `The followers elect another leader than ${leaderOf(moment.server)!}, because its link carries at most ${rateText(bytesPerMs)}, ` +
+    'which is too little for the load. Their own links are faster.'
+  const calls = passed.map((id) => tell(id, { _tag: 'Desert', bytesPerMs }))
+  return [deserting(state, bytesPerMs, moment), [...calls, { _tag: 'Warn', message }]]
+}
+
+const deserting = (state: TakeOverState, bytesPerMs: number, { server, now }: Moment): TakeOverState => {
+  const id = leaderOf(server)
+  const until = now + timeoutsOfDesertion * timeoutsOf(server).max
+  return id === null || id === server.id ? state : { ...state, trial: spent(state.trial), deserted: { id, bytesPerMs, until } }
+}
+
+/** A leader that is heard before the desertion has ended is the successor. */
+const tellReplaced = ({ id, bytesPerMs, until }: NonNullable<TakeOverState['deserted']>, { now }: Moment): ReadonlyArray<Tell> =>
+  now < until ? [tell(id, { _tag: 'Replaced', bytesPerMs })] : []
+
+const replaced = (state: TakeOverState, bytesPerMs: number, { server: { id }, now }: Moment): TakeOverTransition => {
+  const message = `${id} has lost the lead, because its link carried at most ${rateText(bytesPerMs)}. Check the bandwidth of ${id}.`
+  return [
+    { ...state, trial: spent(state.trial), own: { bytesPerMs, until: now + maxThinMs } },
+    [
+      { _tag: 'SetCondition', condition: { _tag: 'ThinLink', message } },
+      { _tag: 'Warn', message },
+    ],
+  ]
+}
+
+const awaitRecovery = (state: TakeOverState, { bytesPerMs, until }: ThinLink, { server, now }: Moment): TakeOverTransition => {
+  const { trial } = state
+  if (now >= until || isMajorityWith(server, trial.passed))
+    return [{ ...state, trial: spent(trial), own: null }, [{ _tag: 'SetCondition', condition: null }]]
+  return isTrialDue(trial, now) ? withTrial(state, beginTrial(trial, bytesPerMs, otherVoters(server), now)) : [state, []]
+}
+
+const rateText = (bytesPerMs: number): string => `${Math.ceil(bytesPerMs / 12.5) / 10} Mbit/s`

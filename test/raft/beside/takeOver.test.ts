@@ -1,0 +1,159 @@
+import { describe, expect, it } from '@jest/globals'
+import { ballastBytes, besideIn, messageTo } from '../../../src/raft/beside/messages.js'
+import { tell } from '../../../src/raft/beside/protocol.js'
+import { isIgnored, type TakeOverEvent, takeOverProtocol } from '../../../src/raft/beside/takeOver.js'
+import type { ConditionTag } from '../../../src/raft/conditions.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { after, appendEntries, follower, type Given, n2, n3, n4, n5, readRequested, received } from '../servers.js'
+import { from, type Happening, play, withoutNotices } from './cases.js'
+
+type Happenings = ReadonlyArray<Happening<TakeOverEvent>>
+
+/** n1 follows n2. */
+const following = (given: Given = {}): Server => after(follower({ T: 1, ...given }), received(appendEntries({ term: 1 })))
+const asking = after(following(), readRequested(1))
+const underNext = after(following(), received(appendEntries({ from: n3, term: 2 })))
+
+const heardAt = (server: Server, at: number): Server => ({ ...server, counters: server.counters.with({ heardLeaderAt: at }) })
+
+/** Messages of the leader arrive at 1 Mbit/s, from `since` until `until`. */
+const stream = (since: number, until: number, server = asking, everyMs = 250): Happenings =>
+  Array.from({ length: (until - since) / everyMs + 1 }, (_, i) => {
+    const now = since + i * everyMs
+    return [{ _tag: 'Heard', bytes: now === 0 ? 0 : 125 * everyMs }, heardAt(server, now - everyMs), now]
+  })
+
+const answer = (sender: NodeId, round: number, sentAt: number, { afterMs = 10, wouldDesert = true } = {}): Happening<TakeOverEvent> => [
+  from(sender, { _tag: 'LinkAnswered', round, sentAt, wouldDesert }),
+  asking,
+  sentAt + afterMs,
+]
+const passes = (sender: NodeId, at = 4_000): Happenings => [0, 1, 2].map((round) => answer(sender, round, at + 10 * round))
+const asked = (now: number): Happening<TakeOverEvent> => [from(n3, { _tag: 'LinkTried', round: 0, sentAt: 7 }), asking, now]
+
+const starving = stream(0, 4_000)
+const tookOver = [...starving, ...passes(n3), ...stream(4_250, 5_000)]
+
+const played = (happenings: Happenings, ...tags: ReadonlyArray<ConditionTag>) =>
+  play(
+    takeOverProtocol(() => tags.map((_tag) => ({ _tag, message: '' }))),
+    happenings,
+  )
+
+/** The effects of the last event in short, without the ballast. */
+const outcomeOf = (happenings: Happenings, ...tags: ReadonlyArray<ConditionTag>): ReadonlyArray<string> =>
+  played(happenings, ...tags)[1]
+    .map((effect) => (effect._tag === 'Tell' ? `${effect.content._tag} ${effect.to}` : effect._tag))
+    .filter((text) => !text.startsWith('Ballast'))
+
+const ballastOf = (happenings: Happenings): number =>
+  ballastBytes * played(happenings)[1].filter((effect) => effect._tag === 'Tell' && effect.content._tag === 'Ballast').length
+
+describe('a follower tries its links', () => {
+  const askingAnew = (seq: number): Server => after(following({ firstMessage: seq }), readRequested(1))
+  const part: Happening<TakeOverEvent> = [{ _tag: 'Heard', bytes: 0 }, heardAt(asking, 3_750), 4_000]
+
+  it.each<[string, Happenings, ReadonlyArray<string>]>([
+    ['when a question has waited behind bytes for four seconds', starving, ['LinkTried n3']],
+    ['to all other followers at once', stream(0, 4_000, after(following({ of: 4 }), readRequested(1))), ['LinkTried n3', 'LinkTried n4']],
+    [
+      'also if a prompt question lies between two late ones',
+      [...stream(0, 2_000), ...stream(2_250, 2_500, askingAnew(10)), ...stream(2_750, 4_750, askingAnew(20))],
+      ['LinkTried n3'],
+    ],
+    ['not earlier', stream(0, 3_750), []],
+    ['not if a long calm lies between two late ones', [...stream(0, 2_000), ...stream(8_000, 10_000, askingAnew(10))], []],
+    ['not without a question', stream(0, 4_000, following()), []],
+    ['not while the leader is blocked again and again', stream(0, 4_000, asking, 1_000), []],
+    ['not amid a long message, whose bytes it cannot count', [...stream(0, 3_750), part], []],
+    ['not if it is the only follower', stream(0, 4_000, after(following({ of: 2 }), readRequested(1))), []],
+    ['not in a cluster of a version without notices', stream(0, 4_000, withoutNotices(asking)), []],
+    ['again after four seconds', stream(0, 8_000), ['LinkTried n3']],
+    ['but not after four more', stream(0, 12_000), []],
+  ])('%s', (_, happenings, outcome) => expect(outcomeOf(happenings)).toEqual(outcome))
+
+  it('with ballast that doubles up to a second of the link to its leader', () => {
+    const rounds = [0, 1, 2].map((count) => ballastOf([...starving, ...passes(n3).slice(0, count)]))
+    expect(rounds).toEqual([32 << 10, 64 << 10, 128 << 10])
+  })
+
+  it('with more ballast if its own bytes have filled that link', () => {
+    const upload: Happening<TakeOverEvent> = [{ _tag: 'Sent', bytes: 4_000_000 }, following()]
+    expect(ballastOf([upload, ...starving])).toBe(256 << 10)
+  })
+
+  it('and no protocol gets the ballast', () => {
+    expect(besideIn(messageTo(asking, n3, { _tag: 'Ballast' }))?._tag).toBe('Unknown')
+  })
+})
+
+describe('a follower takes over', () => {
+  const ofFive = after(following({ of: 5 }), readRequested(1))
+  const amongFive = (...voters: ReadonlyArray<NodeId>): Happenings => [
+    ...stream(0, 4_000, ofFive),
+    ...voters.flatMap((id) => passes(id)),
+    ...stream(4_250, 5_000, ofFive),
+  ]
+  const withLastAnswer = (how: Parameters<typeof answer>[3]): Happenings => [
+    ...starving,
+    answer(n3, 2, 4_000, how),
+    ...stream(4_500, 5_000),
+  ]
+
+  it.each<[string, Happenings, ReadonlyArray<string>]>([
+    ['if it still starves a second after a trial has passed', tookOver, ['Desert n3', 'Warn']],
+    ['with a majority of five', amongFive(n4, n5), ['Desert n4', 'Desert n5', 'Warn']],
+    ['not with a minority', amongFive(n4, n4), []],
+    ['not if the link to its leader has recovered', [...starving, ...passes(n3), ...stream(4_250, 5_000, following())], []],
+    ['not if its own link is thin too', withLastAnswer({ afterMs: 251 }), []],
+    ['not if the other follower is content', withLastAnswer({ wouldDesert: false }), []],
+    ['not by the answers of an earlier trial', [...starving, ...passes(n3, 3_900), ...stream(4_250, 5_000)], []],
+  ])('%s', (_, happenings, outcome) => expect(outcomeOf(happenings)).toEqual(outcome))
+
+  it('not if it would hand back', () => expect(outcomeOf(tookOver, 'WrongClock')).toEqual([]))
+})
+
+describe('another follower', () => {
+  it.each<[string, Happenings, ReadonlyArray<ConditionTag>, boolean]>([
+    ['agrees if its own reads are late', [...stream(0, 2_000), asked(2_100)], [], true],
+    ['not if they are prompt', [...stream(0, 1_750), asked(1_800)], [], false],
+    ['not if they were late long ago', [...stream(0, 2_000), asked(7_100)], [], false],
+    ['not if it cannot store its vote', [...stream(0, 2_000), asked(2_100)], ['DiskFull'], false],
+  ])('%s', (_, happenings, tags, wouldDesert) => {
+    expect(played(happenings, ...tags)[1]).toEqual([tell(n3, { _tag: 'LinkAnswered', round: 0, sentAt: 7, wouldDesert })])
+  })
+
+  const called = (T: number): Happenings => [[from(n3, { _tag: 'Desert', bytesPerMs: 125 }, T), asking, 0]]
+
+  it.each<[string, Happenings, NodeId, Server, number, boolean]>([
+    ['ignores the leader when it is called', called(1), n2, asking, 2_399, true],
+    ['also while it knows no leader', called(1), n2, follower({ T: 2 }), 0, true],
+    ['but no other server', called(1), n3, asking, 0, false],
+    ['for four election timeouts at most', called(1), n2, asking, 2_400, false],
+    ['and only until it has another leader', called(1), n2, underNext, 0, false],
+    ['does not follow a call of another term', called(0), n2, asking, 0, false],
+  ])('%s', (_, happenings, id, server, now, expected) => expect(isIgnored(played(happenings)[0], id, { server, now })).toBe(expected))
+
+  it('tells the former leader when it hears the next one, and not if the desertion has failed', () => {
+    expect(outcomeOf([...called(1), ...stream(500, 500, underNext)])).toEqual(['Replaced n2'])
+    expect(outcomeOf([...called(1), ...stream(2_500, 2_500)])).toEqual([])
+  })
+})
+
+describe('the former leader', () => {
+  const replaced: Happening<TakeOverEvent> = [from(n3, { _tag: 'Replaced', bytesPerMs: 125 }), following(), 0]
+  const heard = (now: number): Happenings => stream(now, now, following())
+  const recovery = [{ _tag: 'SetCondition', condition: null }]
+
+  it('has a condition that names it', () => {
+    const message = 'n1 has lost the lead, because its link carried at most 1 Mbit/s. Check the bandwidth of n1.'
+    expect(played([replaced])[1][0]).toEqual({ _tag: 'SetCondition', condition: { _tag: 'ThinLink', message } })
+  })
+
+  it('tries its links again', () => expect(outcomeOf([replaced, ...heard(0)])).toEqual(['LinkTried n2', 'LinkTried n3']))
+
+  it('is well when they pass', () => expect(played([replaced, ...heard(0), ...passes(n2, 0), ...heard(50)])[1]).toEqual(recovery))
+
+  it('is well after an hour', () => expect(played([replaced, ...heard(3_600_000)])[1]).toEqual(recovery))
+})
