@@ -14,14 +14,6 @@ export interface Watched {
   readonly since: number
   /** The entry that it must store next to keep up, and the time at which that was known to be committed. */
   readonly due: { readonly index: LogIndex; readonly at: number }
-  /** The part of the log that it has stored, and the last time at which that had grown or was the whole log. */
-  readonly stored: Stored & { readonly at: number }
-}
-
-interface Stored {
-  readonly matchIndex: LogIndex
-  /** The bytes of a snapshot on its way. */
-  readonly offset: number
 }
 
 /** The time within which a member answers, and stores a committed entry. */
@@ -38,10 +30,7 @@ export const watch = (before: ReadonlyArray<Watched>, server: Server, now: numbe
   answering(server, now).map(({ id, matchIndex }) => {
     const known = before.find((other) => other.id === id)
     const due = known !== undefined && matchIndex < known.due.index ? known.due : { index: server.commitIndex, at: now }
-    const offset = leads(server) ? (server.role.sending(id)?.offset ?? 0) : 0
-    // Not commitIndex, which stands still too when a majority stores nothing.
-    const standsStill = matchIndex < server.log.lastIndex && known?.stored.matchIndex === matchIndex && known.stored.offset === offset
-    return { id, since: known?.since ?? now, due, stored: standsStill ? known.stored : { matchIndex, offset, at: now } }
+    return { id, since: known?.since ?? now, due }
   })
 
 /** A follower whose disk hangs still answers heartbeats, and may lack only a few entries. It has not caught up. */

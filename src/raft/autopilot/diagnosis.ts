@@ -39,6 +39,7 @@ const causesOfLag: ReadonlyArray<ConditionTag> = [
   'BusyEventLoop',
   'BusyThreadPool',
   'SlowDisk',
+  'ThinLink',
   'NoCommits',
 ]
 

@@ -7,6 +7,7 @@ import { contactsOf, watch } from './contacts.js'
 import { bootstrapDecisionOf, conditionsOf, silentVotersText, voteAfter, whyEmpty } from './diagnosis.js'
 import { heardInCluster, probe, probeDueAt, route } from './discovery.js'
 import { type AutopilotEffect, type Decision, inOrder, report, type Rule, warn } from './events.js'
+import { marked } from './evidence.js'
 import { nextRemedy } from './healing.js'
 import { warnOfMissingSlices, warnOfVote } from './secondService.js'
 import { type AutopilotState, heals, statusOf } from './state.js'
@@ -20,7 +21,20 @@ export const doDuties: Rule = (state) => inOrder(state, bootstrapOrJoin, whileOp
 const whileOpen: Rule = (state) =>
   state.phase._tag === 'Switching'
     ? [state, []]
-    : inOrder(state, route, probe, tryRead, awaitVote, watchFollowers, warnOfConditions, warnOfVote, warnOfMissingSlices, heal, sleep)
+    : inOrder(
+        state,
+        route,
+        probe,
+        tryRead,
+        awaitVote,
+        markLog,
+        watchFollowers,
+        warnOfConditions,
+        warnOfVote,
+        warnOfMissingSlices,
+        heal,
+        sleep,
+      )
 
 /** Lets the timer fire at that time, unless it fires earlier anyway. */
 export const wakeBy = (state: AutopilotState, wakeAt: number): Decision =>
@@ -62,6 +76,9 @@ export const awaitVote: Rule = (before) => {
   const state = { ...before, phase: { ...before.phase, vote } }
   return vote._tag === 'Awaited' ? wakeBy(state, state.now + retryMs) : [state, []]
 }
+
+/** A follower marks its log too, because it may be the next leader. */
+const markLog: Rule = (state) => [{ ...state, marks: marked(state.marks, state.server, state.now) }, []]
 
 const watchFollowers: Rule = (state) => {
   const { phase, server, now } = state

@@ -52,6 +52,7 @@ export const initialState = ({ settings, record, startedWithMembers }: Omit<Star
   heard: [],
   addresses: {},
   probes: [],
+  marks: [],
   settledAt: sample.now,
   read: { _tag: 'Idle', until: sample.now },
   pace: slow,

@@ -8,6 +8,7 @@ import type { Server } from '../state/server.js'
 import { isFounder } from './bootstrap.js'
 import type { ClusterRecord } from './clusterRecord.js'
 import type { Watched } from './contacts.js'
+import type { Mark } from './evidence.js'
 import { expelledAt } from './expulsion.js'
 import type { Healing, Repair } from './healing.js'
 import { isPrompt, type Pace, type Vote } from './readiness.js'
@@ -90,6 +91,8 @@ export interface AutopilotState extends Sample {
   readonly heard: ReadonlyArray<{ readonly status: Status; readonly at: number }>
   readonly addresses: PeerAddresses
   readonly probes: ReadonlyArray<Probe>
+  /** The recent past of its log, oldest first. */
+  readonly marks: ReadonlyArray<Mark>
   /** The last time at which it was a member and heard a leader. */
   readonly settledAt: number
   readonly read: Attempt<{ readonly askedAt: number }>

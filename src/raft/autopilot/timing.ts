@@ -25,3 +25,6 @@ export const staysReadyMs = 5_000
 
 /** A follower that has just returned is still unreached in the statuses of the others. After this time it is not. */
 export const cutAfterMs = 6_000
+
+/** A follower answers a heartbeat without its disk. So a link is full if the answers take this long. */
+export const fullLinkMs = 3_000

@@ -1,5 +1,6 @@
 import { type Condition, type Meaning, meaningOf, ranks, withStalledDisk } from '../conditions.js'
-import type { NodeId } from '../ids.js'
+import { after, type NodeId } from '../ids.js'
+import { slackOfCall } from '../lag.js'
 import { isQuorum } from '../quorum.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { isDiskStalled } from '../rules/stalledDisk.js'
@@ -7,22 +8,25 @@ import { voterSets } from '../state/configuration.js'
 import { leads } from '../state/server.js'
 import { watch, type Watched } from './contacts.js'
 import { statusOfMember } from './discovery.js'
+import { dueIndex } from './evidence.js'
 import { failureTolerance } from './healing.js'
 import type { AutopilotState } from './state.js'
 import { namesText } from './status.js'
-import { cutAfterMs } from './timing.js'
+import { cutAfterMs, fullLinkMs } from './timing.js'
 
 /*
  * How a leader judges its cluster: whether commands commit, and how many voters may fail. A voter that answers
- * heartbeats may still store nothing, be unable to lead, or be cut off from another follower. The judgement only
+ * heartbeats may still be far behind, be unable to lead, or be cut off from another follower. The judgement only
  * informs, and healing does not read it.
  */
 
 /** A voter that answers the leader, or the leader itself. */
 interface Voter extends Pick<Meaning, 'rank' | 'stores'> {
   readonly id: NodeId
-  /** True if it has stored nothing for `diskStallMs`, although it lacks an entry. That shows without a report. */
+  /** True if it lacks an entry that is due (evidence.ts). That shows without a report, whatever the cause. */
   readonly isStalled: boolean
+  /** True if commands are on their way to it, and heartbeats or their answers wait behind such bytes. */
+  readonly isLinkFull: boolean
   /** It has answered this leader since this time. Infinity for the leader itself. */
   readonly since: number
   readonly unreached: ReadonlyArray<NodeId>
@@ -34,20 +38,25 @@ interface Voter extends Pick<Meaning, 'rank' | 'stores'> {
 export const ownMeaning = ({ conditions = [], server, now }: AutopilotState): Meaning => meaningOf(withStalledDisk(conditions, server, now))
 
 const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
-  const { server, phase, now } = state
+  const { server, phase, marks, now } = state
+  if (!leads(server)) return []
+  const due = dueIndex(marks, server, now)
   const votes = ({ id }: { readonly id: NodeId }): boolean => voterSets(server.log.configuration).flat().includes(id)
   const followers = watch(phase._tag === 'Leading' ? phase.watched : [], server, now).filter(votes)
-  const judge = ({ id, since, stored }: Watched): Voter => {
+  const judge = ({ id, since }: Watched): Voter => {
     const status = statusOfMember(state, id)
     const { rank = ranks.wanted, stores = true, unreached = [] } = status ?? {}
     const reportedAt = state.heard.find((heard) => heard.status === status)?.at ?? now
-    const isStalled = now - stored.at > server.settings.diskStallMs
-    return { id, rank, stores, isStalled, unreached, since, reportedAt }
+    const { matchIndex, answered } = server.role.follower(id)!
+    const answerMs = now - Math.max(answered.sentAt, since)
+    const isLinkFull = answerMs > fullLinkMs + slackOfCall(server) && server.log.bytesFrom(after(matchIndex)) > 0
+    return { id, rank, stores, isStalled: matchIndex < due, isLinkFull, unreached, since, reportedAt }
   }
   const self: Voter = {
     ...ownMeaning(state),
     id: server.id,
     isStalled: isDiskStalled(server, now),
+    isLinkFull: false,
     unreached: [],
     since: Infinity,
     reportedAt: now,
@@ -82,6 +91,13 @@ const connectedAmong = (voters: ReadonlyArray<Voter>): ReadonlyArray<Voter> => {
     .reduce<ReadonlyArray<Voter>>((kept, voter) => (kept.some((other) => areCut(voter, other)) ? kept : [...kept, voter]), [])
 }
 
+/** The followers behind the leader's own full link. One full link alone may be thin at either end. */
+const behindOwnLink = ({ server }: AutopilotState, voters: ReadonlyArray<Voter>): ReadonlyArray<NodeId> => {
+  const full = voters.filter(({ isLinkFull }) => isLinkFull).map(({ id }) => id)
+  const isPrompt = (name: NodeId): boolean => voters.some(({ id, isLinkFull }) => id === name && !isLinkFull)
+  return full.length > 1 && !isQuorum(voterSets(server.log.configuration), isPrompt) ? full : []
+}
+
 /** Null if commands commit under this leader, or if this server does not lead. */
 export const whyNoCommits = (state: AutopilotState): string | null => {
   if (!isInOffice(state)) return null
@@ -93,6 +109,7 @@ export const whyNoCommits = (state: AutopilotState): string | null => {
   const isStoring = (name: NodeId): boolean => voters.some((voter) => voter.id === name && !voter.isStalled)
   const isNew = phase._tag !== 'Leading' || now - phase.since <= settings.diskStallMs
   if (isNew || isQuorum(voterSets(log.configuration), isStoring)) return null
+  if (behindOwnLink(state, voters).length > 0) return `No command commits, because the link of the leader ${id} is full. ${widen(id)}`
   const others = [...new Set(voterSets(log.configuration).flat())].filter((name) => !isStoring(name))
   return `No command commits, because no majority of the voters stores the log. Mend ${namesText(others)}.`
 }
@@ -101,14 +118,26 @@ export const whyNoCommits = (state: AutopilotState): string | null => {
 export const followerConditions = (state: AutopilotState): ReadonlyArray<Condition> => {
   if (!isInOffice(state)) return []
   const voters = votersAt(state)
-  const stalled = voters.filter(({ stores, isStalled }) => stores && isStalled).map(({ id }) => id)
+  const starved = behindOwnLink(state, voters)
+  const stalled = voters.filter(({ id, stores, isStalled }) => stores && isStalled && !starved.includes(id)).map(({ id }) => id)
   const cuts = voters.flatMap((a) => voters.filter((b) => a.id < b.id && areCut(a, b)).map((b) => `between ${a.id} and ${b.id}`))
-  return [...(stalled.length > 0 ? [followerStalled(stalled)] : []), ...(cuts.length > 0 ? [linkCut(cuts)] : [])]
+  return [
+    ...(starved.length > 0 ? [thinLink(state.server.id, starved)] : []),
+    ...(stalled.length > 0 ? [followerStalled(stalled)] : []),
+    ...(cuts.length > 0 ? [linkCut(cuts)] : []),
+  ]
 }
+
+const widen = (id: NodeId): string => `Check the bandwidth of ${id}, or lower the load.`
+
+const thinLink = (leader: NodeId, ids: ReadonlyArray<NodeId>): Condition => ({
+  _tag: 'ThinLink',
+  message: `The link of the leader ${leader} cannot carry the load, so ${namesText(ids)} wait for it. ${widen(leader)}`,
+})
 
 const followerStalled = (ids: ReadonlyArray<NodeId>): Condition => ({
   _tag: 'FollowerStalled',
-  message: `The leader hears ${namesText(ids)}, but no new entry is stored there. Check the disk and the state machine there, and the bandwidth of the link.`,
+  message: `The leader hears ${namesText(ids)}, but the log there is far behind. Wait if it is catching up. Otherwise check the disk and the state machine there, and the bandwidth and the MTU of the link.`,
 })
 
 const linkCut = (cuts: ReadonlyArray<string>): Condition => ({
