@@ -7,9 +7,9 @@ import type { Stage } from './stage.js'
 /* The courses that a run can take. All courses of a scene with faults have the same history until `settleMs`. */
 
 /** So long after the faults have begun, the verdict must be true and the lead must rest. */
-const settleMs = 30_000
+export const settleMs = 30_000
 /** It is longer than `diskStallMs`, so a leader that steps down again and again is seen. */
-const observeMs = 12_000
+export const observeMs = 12_000
 const recoverMs = 60_000
 const calmMs = 70_000
 /** The time that the manual gives the steps of a shutdown, and some more for the last writes to a slow disk. */
@@ -23,9 +23,11 @@ export interface Findings {
   readonly promise?: Poll | undefined
 }
 
+export type Course = (stage: Stage) => Promise<Findings>
+
 const restsAfterMs = ({ faults }: Scene): number => Math.max(settleMs, ...faults.map(({ condition }) => condition.settlesInMs ?? 0))
 
-const tolerant = ({ statuses }: Poll) => statuses.filter(({ failureTolerance = 0 }) => failureTolerance > 0)
+export const tolerant = ({ statuses }: Poll) => statuses.filter(({ failureTolerance = 0 }) => failureTolerance > 0)
 
 /** A healthy cluster raises no alarm. */
 export const stayHealthy = async (stage: Stage): Promise<Findings> => {

@@ -1,5 +1,6 @@
-import { BehaviorSubject, defer, EMPTY, merge, NEVER, Subject, timer } from 'rxjs'
+import { BehaviorSubject, defer, EMPTY, filter, merge, NEVER, Subject, timer } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
 import type { ReplicaOptions } from '../../../streams/open/options.js'
 import type { PeerPort } from '../../../streams/raft/autopilot/peerPort.js'
 import type { MemoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
@@ -39,6 +40,10 @@ export class Host {
   clockErrorMs = 0
   /** The bandwidth of each link to this machine. */
   megabitsPerSecond = Infinity
+  /** The links to this machine that are thinner than that, by their senders. */
+  readonly megabitsFrom = new Map<NodeId, number>()
+  /** True for a message that is lost on its way to this machine. */
+  loses: (message: Message) => boolean = () => false
   threadPoolWaitMs = 0
   /** Null unless its replica is open. */
   shop: Shop | null = null
@@ -127,15 +132,16 @@ export class Host {
   private portOf(process: Process): PeerPort {
     const { scheduler } = process
     const port = new SimulatedPort(this.id, this.id, process, scheduler, { network: this.around.network, observer: { unreachable: 0 } })
-    const links = { bytesPerMs: () => 125 * this.megabitsPerSecond, sizeOf: messageByteLength, scheduler }
-    const withResets =
+    const bytesPerMs = (from: NodeId): number => 125 * (this.megabitsFrom.get(from) ?? this.megabitsPerSecond)
+    const links = { bytesPerMs, sizeOf: messageByteLength, scheduler }
+    const withLosses =
       (network: Network): Network =>
       (message$, user) =>
-        merge(network(message$, user), this.broken$)
+        merge(network(message$, user), this.broken$).pipe(filter((event) => event._tag !== 'Received' || !this.loses(event.message)))
     return {
       address: () => port.address(),
       probe: (address, status) => port.probe(address, status),
-      network: (...parts) => withThinLinks(withResets(port.network(...parts)), links),
+      network: (...parts) => withThinLinks(withLosses(port.network(...parts)), links),
     }
   }
 

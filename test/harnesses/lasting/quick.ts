@@ -36,4 +36,8 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan overload',
   'store overload',
   'scan refusingCodec@lower refusingCodec@higher',
+  'scan smallMtu',
+  'store longCatchUp',
+  'scan floodedUplink',
+  'store allLinksThin',
 ].map(sceneNamed)

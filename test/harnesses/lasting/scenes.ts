@@ -38,6 +38,16 @@ const slownesses = [
   'longRoundTrip',
   'resets',
   'silentLosses',
+  'smallMtu',
+  'flappingLink',
+  'flappingThinLink',
+  'longCatchUp',
+  'busyWithSnapshots',
+  'thinUplink',
+  'floodedUplink',
+  'thinDownlink',
+  'allLinksThin',
+  'oneLargeCommand',
 ] as const
 export type Slowness = (typeof slownesses)[number]
 

@@ -1,15 +1,16 @@
 import { moveApart } from './conditions.js'
-import { type Findings, recover } from './courses.js'
+import { type Course, recover } from './courses.js'
 import { textOf } from './dashboard.js'
 import type { Host } from './host.js'
 import { loseMessages } from './losses.js'
 import { judgeCommits, judgeElections, unless, type Violation } from './rules.js'
 import { type Position, positions, type Slowness } from './scenes.js'
+import { spareCourses } from './spares.js'
 import type { Stage } from './stage.js'
+import { thinLeaderCourses } from './thinLeaders.js'
 
 /* A sitting leader serves small commands under most slowness. These courses add the event that makes it hard. */
 
-type Course = (stage: Stage) => Promise<Findings>
 type Violations = Promise<ReadonlyArray<Violation>>
 
 const large = { padding: '.'.repeat(3_000_000), keepsPadding: true }
@@ -150,4 +151,6 @@ export const slowCourses: Readonly<Record<Slowness, Course>> = {
   longRoundTrip,
   resets: loseMessages({ isNoticed: true }),
   silentLosses: loseMessages({ isNoticed: false }),
+  ...spareCourses,
+  ...thinLeaderCourses,
 }
