@@ -6,7 +6,11 @@ import * as shape from '../format/shape.js'
 export const maxSchedules = 1_000
 
 /** The last tick of a schedule that was claimed. `by` names the claim, so that its retry succeeds too. */
-export const TickClaim = shape.type({ name: shape.string, at: shape.number, by: shape.string, hasEnded: shape.boolean })
+export const TickClaim = shape.intersection([
+  shape.type({ name: shape.string, at: shape.number, by: shape.string, hasEnded: shape.boolean }),
+  /** The ticks that follow (plans.ts). Release 0.7.0 stores any value here, so only a reader checks its shape. */
+  shape.partial({ plan: shape.unknown }),
+])
 export type TickClaim = shape.TypeOf<typeof TickClaim>
 
 /** The most notes of runs that a store keeps; it forgets the oldest. It is part of the log's format. */

@@ -8,6 +8,7 @@ import {
   from,
   ignoreElements,
   map,
+  merge,
   type Observable,
   of,
   repeat,
@@ -15,6 +16,7 @@ import {
   timer,
 } from 'rxjs'
 import type { TickClaim } from '../../../src/store/log/jobs.js'
+import { isSamePlan, listedPlan, multipleAfter, Plan, plannedAfter } from '../../../src/store/log/plans.js'
 import { check, fn, oneOf, optional, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -87,7 +89,7 @@ export const tunedSchedule = (options: ScheduleOptions) => {
   })
   const { everyMs = 0, next } = tuned
   if ((everyMs === 0) === (next === undefined)) throw new InvalidOption('everyMs', 'or `next` must be given, and not both')
-  return { ...tuned, next: next ?? ((afterMs: number) => (Math.floor(afterMs / everyMs) + 1) * everyMs) }
+  return { ...tuned, next: next ?? ((afterMs: number) => multipleAfter(everyMs, afterMs)) }
 }
 
 const graceMs = 5_000
@@ -116,10 +118,22 @@ interface ScheduleContext {
   readonly onCutOff: (at: number) => void
 }
 
-/** One holder's run of a schedule. A tick runs only after the log has granted its claim, and one after the other. */
+/**
+ * One holder's run of a schedule. A tick runs only after the log has granted its claim, and one after the other. A
+ * holder that finds another plan in the log first makes up the ticks of that plan, and then records its own.
+ *
+ *   former plan   -a---b-----c--     a was claimed last
+ *   own plan      ---x-----y----
+ *   holder        -------^------
+ *   runs          -------b-y----
+ */
 export class ScheduleRunner {
   /** The ticks up to this time are claimed or missed. */
   #cursor = 0
+  /** The plan of the last claim. Null if that claim has none, as in release 0.7.0. */
+  #recorded: Plan | null = null
+  /** The recorded plan counts up to this time, and the holder's own plan after it. Null while the two are the same. */
+  #changesAt: number | null = null
   /** The cursor that was last reported as `Ahead`. */
   #reported: number | null = null
   readonly #now: () => number
@@ -147,8 +161,11 @@ export class ScheduleRunner {
   /** A new schedule records its beginning, so that the next holder knows which ticks it has missed. */
   #begin(): Observable<ScheduleEvent> {
     const { last } = this.context.holding
-    this.#cursor = last?.at ?? Math.floor(this.#now())
-    if (last === null) return this.#claim(this.#cursor, true).pipe(ignoreElements())
+    const now = Math.floor(this.#now())
+    if (last === null) return this.#recordPlan(now)
+    this.#cursor = last.at
+    this.#recorded = Plan.is(last.plan) ? last.plan : null
+    if (!isSamePlan(this.#recorded, this.#planAfter(last.at))) this.#changesAt = now
     const repeated$: Observable<ScheduleEvent> = last.hasEnded ? EMPTY : this.#run(last.at, true)
     return repeated$.pipe(this.context.runs.counted(() => this.context.onCutOff(last.at)))
   }
@@ -161,7 +178,8 @@ export class ScheduleRunner {
       return of({ _tag: 'Ahead', at: this.#cursor })
     }
     let at = this.#after(this.#cursor)
-    if (at > now) return timer(Math.min(Math.ceil(at - now), maxWaitMs), this.context.scheduler).pipe(ignoreElements())
+    if (at === Infinity && this.#changesAt !== null) return this.#changePlan(this.#changesAt)
+    if (at > now) return this.#wait(at, now)
     let count = 0
     for (let later = this.#after(at); missed !== 'all' && later <= now && count < maxSteps; later = this.#after(at)) {
       this.#cursor = at
@@ -183,12 +201,47 @@ export class ScheduleRunner {
     )
   }
 
+  /** A `next` that reads the state may add or drop a tick meanwhile. The next holder must find that in the log. */
+  #wait(at: number, now: number): Observable<never> {
+    const isRecorded = this.#changesAt !== null || plannedAfter(this.#recorded, this.#cursor) === at
+    const waiting$ = timer(Math.min(Math.ceil(at - now), maxWaitMs), this.context.scheduler).pipe(ignoreElements())
+    return isRecorded ? waiting$ : merge(this.#recordPlan(this.#cursor + 1), waiting$)
+  }
+
+  /**
+   * Passes over the own ticks up to `ms`. If there are none, the cursor moves only as far as a new claim must. So a
+   * plan such as "an hour after the last tick" does not begin its hour anew.
+   */
+  #changePlan(ms: number): Observable<never> {
+    return this.#recordPlan(this.#ownAfter(this.#cursor) > ms ? this.#cursor + 1 : ms)
+  }
+
+  /** Records the own plan, with the claim of a time at which nothing runs. */
+  #recordPlan(at: number): Observable<never> {
+    if (this.#reported === this.#cursor) this.#reported = at
+    this.#changesAt = null
+    this.#cursor = at
+    return this.#claim(at, true).pipe(ignoreElements())
+  }
+
   #goOnAfter(last: TickClaim | null): Observable<never> {
     this.#cursor = Math.max(this.#cursor, last?.at ?? 0)
     return EMPTY
   }
 
+  /** The next tick to claim. Where the record of a former plan does not tell, the own plan stands in for it. */
   #after(ms: number): number {
+    if (this.#changesAt === null) return this.#ownAfter(ms)
+    const at = plannedAfter(this.#recorded, ms) ?? this.#ownAfter(ms)
+    return at <= this.#changesAt ? at : Infinity
+  }
+
+  #planAfter(ms: number): Plan {
+    const { everyMs } = this.options
+    return everyMs === undefined ? listedPlan((afterMs) => this.#ownAfter(afterMs), ms) : { everyMs }
+  }
+
+  #ownAfter(ms: number): number {
     const next: unknown = this.options.next(ms)
     if (next === null) return Infinity
     if (typeof next === 'number' && Number.isFinite(next) && next > ms) return next
@@ -200,7 +253,9 @@ export class ScheduleRunner {
 
   #claim(at: number, hasEnded: boolean): ReturnType<ProposeJob> {
     const { term, token } = this.context.holding
-    return this.context.propose({ _tag: 'ClaimTick', term, tick: { name: this.name, at, by: String(token), hasEnded } })
+    if (this.#changesAt === null) this.#recorded = this.#planAfter(at)
+    const tick = { name: this.name, at, by: String(token), hasEnded, plan: this.#recorded }
+    return this.context.propose({ _tag: 'ClaimTick', term, tick })
   }
 
   #run(at: number, isRepeat: boolean): Observable<ScheduleEvent> {

@@ -4,7 +4,7 @@ import { present } from '../../../streams/base/rx/present.js'
 import { slice, type Tick } from '../../../streams/store.js'
 import type { SimulatedApp } from '../../../streams/testing/app/application.js'
 
-/* An application with a singleton and a schedule of each kind, whose runs check each other. */
+/* An application with a singleton, a schedule of each kind and one that moves, whose runs check each other. */
 
 const visits = slice({ name: 'visits', initial: 0, reducers: (reducer) => ({ made: reducer((count) => count + 1) }) })
 const slices = { visits }
@@ -29,12 +29,25 @@ export const jobsOf = () => (): SimulatedApp<typeof slices> => {
     holders.push({ term, token })
     return NEVER
   }
+  const plans: { readonly everyMs: number; readonly deployedAt: number }[] = []
+  /** Each start of a replica brings another plan, so the replicas have different plans at once. */
+  const movedPlan = () => {
+    const plan = { everyMs: everyMs + plans.length }
+    plans.push({ ...plan, deployedAt: Date.now() })
+    return plan
+  }
+  const runMoved = (tick: Tick) => {
+    const wasPlanned = plans.some((plan) => tick.at % plan.everyMs === 0 && tick.at > plan.deployedAt)
+    ok(wasPlanned, `The tick ${tick.at} ran, although its plan was deployed later.`)
+    return run('moved', tick)
+  }
   return {
     slices,
     replica: (store) => [
       ...(['atMostOnce', 'atLeastOnce'] as const).map((runs) =>
         store.schedule(runs, { everyMs, runs, missed: 'all' }, (tick) => run(runs, tick)),
       ),
+      store.schedule('moved', movedPlan(), runMoved),
       store.singleton('hold', ({ token }) => hold(present(store.raft.state$)!.currentTerm, token)),
     ],
     users: { ann: ({ dispatch }) => ((lastVisitAt = Date.now()), dispatch(visits.made()).result()) },

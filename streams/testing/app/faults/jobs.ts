@@ -42,6 +42,8 @@ const slowJob: StoreFault['act'] = async ({ cluster }, _, forMs) => {
   const { operator, run } = cluster
   await cluster.allReady()
   const at = run.startsAt + run.time.now + 1_000
+  // Under the name of an earlier fault, the schedule would make up the tick that was missed there.
+  const name = `slowJob ${at}`
   const options = { next: (after: number) => (after < at ? at : null), runs: 'atLeastOnce' } as const
   const jobs = new Subscription()
   const counts = { starts: 0, ends: 0 }
@@ -54,7 +56,7 @@ const slowJob: StoreFault['act'] = async ({ cluster }, _, forMs) => {
       return timer(forMs + uploadMs, process.scheduler)
     }
     process.enter(() => {
-      const job = store.schedule('slowJob', options, work).subscribe(({ _tag }) => _tag === 'Done' && counts.ends++)
+      const job = store.schedule(name, options, work).subscribe(({ _tag }) => _tag === 'Done' && counts.ends++)
       jobs.add(() => process.enter(() => job.unsubscribe()))
     })
   }

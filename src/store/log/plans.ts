@@ -1,0 +1,42 @@
+import * as shape from '../format/shape.js'
+
+/*
+ * The plan of a schedule is code, and the next holder may have other code. So each claim records the ticks that its
+ * holder has planned after it. The next holder can then tell a tick that was missed from one that was never planned.
+ */
+
+/** A function cannot be stored, so the log gets this many of its ticks. It is part of the log's format. */
+export const maxPlannedTicks = 8
+
+/** The ticks after a claim. A list of fewer than `maxPlannedTicks` says that the plan ends there. */
+export const Plan = shape.union([shape.type({ everyMs: shape.number }), shape.type({ ticks: shape.readonlyArray(shape.number) })])
+export type Plan = shape.TypeOf<typeof Plan>
+
+/** The first tick after a time. Infinity if there is none. */
+export type TickAfter = (ms: number) => number
+
+export const multipleAfter = (everyMs: number, ms: number): number => (Math.floor(ms / everyMs) + 1) * everyMs
+
+/** Lists the ticks after a time. The list ends where `after` throws, because the schedule will end there too. */
+export const listedPlan = (after: TickAfter, ms: number): Plan => {
+  const ticks: number[] = []
+  try {
+    while (ticks.length < maxPlannedTicks) {
+      const at = after(ticks.at(-1) ?? ms)
+      if (at === Infinity) break
+      ticks.push(at)
+    }
+  } catch {
+    // The schedule meets the same error when it has come that far.
+  }
+  return { ticks }
+}
+
+/** The first tick of a plan after a time. Infinity if there is none, and null if the record does not tell. */
+export const plannedAfter = (plan: Plan | null, ms: number): number | null => {
+  if (plan === null) return null
+  if ('everyMs' in plan) return multipleAfter(plan.everyMs, ms)
+  return plan.ticks.find((at) => at > ms) ?? (plan.ticks.length < maxPlannedTicks ? Infinity : null)
+}
+
+export const isSamePlan = (a: Plan | null, b: Plan): boolean => JSON.stringify(a) === JSON.stringify(b)
