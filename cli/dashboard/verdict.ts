@@ -17,7 +17,13 @@ export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): V
   const ofMembers = [...twoClusters(answers), ...new Set(members.flatMap(troublesOf))]
   if (answers.length === 0) return { health: 'Unknown', summary: 'No replica answers the dashboard.', findings: ofMembers }
   const consequences = new Set(members.flatMap(({ status }) => (status === null ? [] : consequenceNotes(status))))
-  const findings = [...ofMembers, ...consequences, ...recentFailures(figures.activities), ...backlogsOf(figures)]
+  const findings = [
+    ...ofMembers,
+    ...consequences,
+    ...members.flatMap(hungRunsOf),
+    ...recentFailures(figures.activities),
+    ...backlogsOf(figures),
+  ]
   const witness = answers.find(({ role }) => role === 'Leader') ?? answers.find(({ leader, reason }) => leader !== null && reason === null)
   if (witness === undefined) return unavailable([...ofMembers, whyNoLeader(answers), ...findings])
   const noCommits = witness.conditions?.find(({ _tag }) => _tag === 'NoCommits')
@@ -54,6 +60,14 @@ const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
   const noMetrics = samples === null && !isFormer ? `${name} has not sent its metrics, so failures may be missing here.` : null
   return [store?.hashAlarm, ...causeNotes(member.status), archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
 }
+
+const hungRunsOf = ({ samples }: Surveyed): ReadonlyArray<string> =>
+  (samples ?? [])
+    .filter(({ name, value }) => name === 'schedule_hung_seconds' && value > 0)
+    .map(
+      ({ labels: { name = '' }, value }) =>
+        `The job ${name} hangs: its run has lasted ${duration(1_000 * value)}, and later ticks wait. \`rxraft transfer\` ends that run.`,
+    )
 
 const backlogsOf = ({ store, due }: Figures): ReadonlyArray<string> => {
   const { bytes = 0, maxBytes = null } = store ?? {}

@@ -67,6 +67,10 @@ groups:
         for: 1m
         annotations:
           summary: The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}, so it does not lead. Check NTP.
+      - alert: JobHangs
+        expr: rxraft_schedule_hung_seconds > 0
+        annotations:
+          summary: A run of the schedule {{ $labels.name }} of {{ $labels.job }} has lasted {{ $value | humanizeDuration }}. Later ticks wait.
       - alert: ArchiveFailing
         expr: rxraft_archive_failing == 1
         for: 5m

@@ -7,6 +7,7 @@ import { textFile } from '../raft/storage/disk/textFile.js'
 import type { Store } from '../store/createStore.js'
 import type { StoreInternals } from '../store/internals.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
+import { scheduleFamilies } from '../store/jobs/metrics.js'
 import { clockFamily } from '../store/lead/wrongClock.js'
 import { pageFamilies } from '../store/serve/metrics.js'
 import { type Abstention, createAbstention } from '../store/versions/abstention.js'
@@ -69,5 +70,6 @@ export const storeFigures: Part<
     clockFamily(internals.clock.verdict()),
     ...pageFamilies(internals.pageCounts),
     ...dueFamilies(internals),
+    ...scheduleFamilies(internals),
   ],
 }

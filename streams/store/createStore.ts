@@ -252,7 +252,7 @@ const start = ({ tuned: { heap, onTrouble, scheduler }, replicated, requests, ve
   merge(work$, warning$).pipe(takeUntil(raft.stopped$)).subscribe(onTrouble)
 }
 
-const internalsOf = ({ tuned, replicated, requests, versions, commands }: Parts, { dueReports }: Jobs): StoreInternals => ({
+const internalsOf = ({ tuned, replicated, requests, versions, commands }: Parts, jobs: Jobs): StoreInternals => ({
   ...replicated.code,
   ...requests,
   replica$: replicated.checks.served$,
@@ -263,7 +263,8 @@ const internalsOf = ({ tuned, replicated, requests, versions, commands }: Parts,
   settledReadIndex: versions.readIndex,
   dispatchFrom: commands.dispatchFrom,
   isClosing$: commands.isClosing$,
-  dueReports,
+  dueReports: jobs.dueReports,
+  hangWatches: jobs.hangWatches,
   pageCounts: { pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} },
   codeMonitor: tuned.codeMonitor,
   maxCommandBytes: tuned.maxCommandBytes,

@@ -2,6 +2,7 @@ import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import type { Execute } from './dispatch/executor.js'
 import type { DueReport } from './jobs/due/report.js'
+import type { HangWatch } from './jobs/hangWatch.js'
 import type { ClockCheck } from './lead/clockCheck.js'
 import type { ReadIndex } from './log/machine.js'
 import type { ReplicaState } from '../../src/store/log/replica.js'
@@ -38,6 +39,7 @@ export interface StoreInternals extends CommandCode {
   /** True once `close()` takes no new command. */
   readonly isClosing$: BehaviorSubject<boolean>
   readonly dueReports: ReadonlySet<DueReport>
+  readonly hangWatches: ReadonlySet<HangWatch>
 }
 
 /** What `serveStore` counts for the metrics. The refusals are by their reasons. */

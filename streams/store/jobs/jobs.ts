@@ -39,6 +39,7 @@ import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.j
 import { type DueContext, dueRuns, indexIn } from './due/due.js'
 import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
 import { DueReport } from './due/report.js'
+import { HangWatch } from './hangWatch.js'
 import { checkJobName, jobLog, type ProposeJob, runLog } from './log.js'
 import { RunMarkers } from './runMarkers.js'
 import { failureText, type Runs } from './runs.js'
@@ -106,55 +107,77 @@ export interface Jobs {
   readonly resign: () => void
   /** One for each `due` that is subscribed. */
   readonly dueReports: ReadonlySet<DueReport>
+  /** One for each `schedule` that is subscribed. */
+  readonly hangWatches: ReadonlySet<HangWatch>
 }
 
-export const createJobs = (context: JobsContext): Jobs => {
-  const { raft, state$, execute, clock, store$, isStopped$, runs, version, scheduler, onTrouble, codeMonitor } = context
+/** What the kinds of jobs share. */
+interface SharedContext extends JobsContext {
+  readonly propose: ProposeJob
+  readonly singletons: Singletons
+}
+
+export const createJobs = (given: JobsContext): Jobs => {
+  const { raft, state$, execute, clock, store$, isStopped$, version, scheduler, onTrouble } = given
   const propose = jobLog(execute, store$, version)
   const warnings = (name: string): Observable<unknown> => warnIfUnheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
   const time$ = clock.usable$.pipe(map(wallNowOf(scheduler)))
   const singletons = new Singletons(raft, state$, propose, time$, () => store$.value.version, warnings, isStopped$)
+  const context = { ...given, propose, singletons }
   const dueReports = new Set<DueReport>()
-  const explain = once(warnOfFailure)
-  /** A singleton that can still emit while it is stopped. A new version cuts no run off. */
-  const runSingleton = <T>(
-    name: string,
-    version$: Observable<number>,
-    work: (holding: HeldJob, emit: (event: T) => void) => Observable<T>,
-  ): Observable<T> =>
-    new Observable((subscriber) =>
-      singletons.run(name, (holding) => work(holding, (event) => subscriber.next(event)), version$.pipe(take(1))).subscribe(subscriber),
-    )
+  const hangWatches = new Set<HangWatch>()
+  return {
+    api: { singleton: createSingleton(context), schedule: createSchedule(context, hangWatches), claimTick: createClaimTick(context) },
+    due: createDue(context, dueReports),
+    dueReports,
+    hangWatches,
+    resign: () => singletons.resign(),
+  }
+}
 
-  const api: Jobs['api'] = {
-    singleton: (name, work, options = {}) => {
-      checkJobName(name)
-      fn('work', work)
-      const turn$ = combineLatest([versionsFor(options, context), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
-      const watch: WatchRun = codeMonitor?.watchJob(name) ?? identity
-      return singletons.run(
-        name,
-        ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(watch, tap({ error: (error: unknown) => explain(name, error) })),
-        turn$,
-      )
-    },
-    schedule: (name, options, work) => {
-      checkJobName(name)
-      const tuned = tunedSchedule(options)
-      fn('work', work)
-      const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name))
-      return runSingleton<ScheduleEvent>(name, versionsFor(options, context), (holding, emit) => {
+const createSingleton = (context: SharedContext): StoreJobs['singleton'] => {
+  const { singletons, runs, codeMonitor } = context
+  const explain = once(warnOfFailure)
+  return (name, work, options = {}) => {
+    checkJobName(name)
+    fn('work', work)
+    const turn$ = combineLatest([versionsFor(options, context), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
+    const watch: WatchRun = codeMonitor?.watchJob(name) ?? identity
+    return singletons.run(
+      name,
+      ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(watch, tap({ error: (error: unknown) => explain(name, error) })),
+      turn$,
+    )
+  }
+}
+
+const createSchedule =
+  (context: SharedContext, hangWatches: Set<HangWatch>): StoreJobs['schedule'] =>
+  (name, options, work) => {
+    const { raft, store$, propose, scheduler, onTrouble, codeMonitor } = context
+    checkJobName(name)
+    const tuned = tunedSchedule(options)
+    fn('work', work)
+    const version$ = versionsFor(options, context)
+    const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name))
+    return defer(() => {
+      const hangWatch = new HangWatch(name, onTrouble, scheduler)
+      hangWatches.add(hangWatch)
+      return runSingleton<ScheduleEvent>(context, name, version$, (holding, emit) => {
         const onCutOff = (at: number): void => {
           onTrouble(`The run of the schedule ${JSON.stringify(name)} for the time ${at} was cut off.`)
           emit({ _tag: 'CutOff', at })
         }
         const mark = markers.inTerm(holding.term, runLog(name, holding.term, propose, store$))
-        return new ScheduleRunner(name, tuned, work, { holding, propose, scheduler, runs, clock, mark, onCutOff }).event$
-      })
-    },
-    claimTick: createClaimTick(context, propose),
+        return new ScheduleRunner(name, tuned, work, { ...context, holding, mark, hangWatch, onCutOff }).event$
+      }).pipe(finalize(() => hangWatches.delete(hangWatch)))
+    })
   }
-  const due: Jobs['due'] = (store, name, options) => {
+
+const createDue =
+  (context: SharedContext, dueReports: Set<DueReport>): Jobs['due'] =>
+  (store, name, options) => {
+    const { raft, store$, propose, scheduler, onTrouble, codeMonitor } = context
     checkJobName(name)
     const tuned = tunedDue(options as unknown as AnyDueOptions, context.rootReducer, context.maxPending)
     const version$ = versionsFor(options, context)
@@ -163,7 +186,7 @@ export const createJobs = (context: JobsContext): Jobs => {
       const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
       const markers = new RunMarkers(scheduler, raft.stopped$, codeMonitor?.watchJob(name, Boolean))
       dueReports.add(report)
-      return runSingleton<DueEvent>(name, version$, (holding, emit) => {
+      return runSingleton<DueEvent>(context, name, version$, (holding, emit) => {
         const onCutOff = (event: DueEvent): void => {
           report.add(event)
           emit(event)
@@ -176,8 +199,17 @@ export const createJobs = (context: JobsContext): Jobs => {
       }).pipe(finalize(() => dueReports.delete(report)))
     })
   }
-  return { api, due, dueReports, resign: () => singletons.resign() }
-}
+
+/** A singleton that can still emit while it is stopped. A new version cuts no run off. */
+const runSingleton = <T>(
+  { singletons }: SharedContext,
+  name: string,
+  version$: Observable<number>,
+  work: (holding: HeldJob, emit: (event: T) => void) => Observable<T>,
+): Observable<T> =>
+  new Observable((subscriber) =>
+    singletons.run(name, (holding) => work(holding, (event) => subscriber.next(event)), version$.pipe(take(1))).subscribe(subscriber),
+  )
 
 /** Says what the error of a singleton leads to. The process may end before a log is written. */
 const warnOfFailure = (name: string, error: unknown): void =>
@@ -197,10 +229,8 @@ const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Jo
   )
 }
 
-const createClaimTick = (
-  { raft, clock, isStopped$, maxPending, scheduler, random = Math.random }: JobsContext,
-  propose: ProposeJob,
-): StoreJobs['claimTick'] => {
+const createClaimTick = (context: SharedContext): StoreJobs['claimTick'] => {
+  const { raft, propose, clock, isStopped$, maxPending, scheduler, random = Math.random } = context
   const wallNow = wallNowOf(scheduler)
   const unsure = (cause: unknown): never => {
     throw new DispatchError({ _tag: 'Indeterminate' }, { cause })

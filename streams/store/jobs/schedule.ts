@@ -23,13 +23,15 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { within } from '../../base/asyncContext.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { warn } from '../../base/warn.js'
+import { warn, warnOfMisspelling } from '../../base/warn.js'
 import { maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
 import type { ClockCheck } from '../lead/clockCheck.js'
+import type { HangWatch } from './hangWatch.js'
 import type { ProposeJob } from './log.js'
 import type { MarkRun } from './runMarkers.js'
 import { failureText, type Runs } from './runs.js'
-import type { Holder, HeldJob, JobOptions, Work } from './singleton.js'
+import type { Holder, HeldJob, HostSignal, JobOptions, Work } from './singleton.js'
+import { withTimeout } from './timeout.js'
 import { kindOf } from '../../../src/options/kind.js'
 
 /** The options of `schedule`. Give either `everyMs` or `next`. Times are milliseconds since 1970. */
@@ -49,6 +51,8 @@ export interface ScheduleOptions extends JobOptions {
    * With `atMostOnce`, the default, a run is lost if its replica dies. With `atLeastOnce`, the next leader repeats it.
    */
   readonly runs?: 'atMostOnce' | 'atLeastOnce'
+  /** A run that takes longer ends as `Failed`, and its signal is aborted. Default: a run may take any time. */
+  readonly timeoutMs?: number | undefined
 }
 
 /** One run of a schedule. */
@@ -77,6 +81,7 @@ const defaults = { missed: 'last', runs: 'atMostOnce' } as const
 export const tunedSchedule = (options: ScheduleOptions) => {
   record('options', options)
   checkSpelling(options, ['everyMs', 'next', 'missed', 'runs'])
+  warnOfMisspelling(options, ['timeoutMs'])
   const tuned: ScheduleOptions & Required<Pick<ScheduleOptions, 'missed' | 'runs'>> = withDefaults<
     Required<Pick<ScheduleOptions, 'missed' | 'runs'>>,
     ScheduleOptions
@@ -86,6 +91,7 @@ export const tunedSchedule = (options: ScheduleOptions) => {
     next: optional(fn),
     missed: oneOf('last', 'all', 'skip'),
     runs: oneOf('atMostOnce', 'atLeastOnce'),
+    timeoutMs: optional(whole()),
   })
   const { everyMs = 0, next } = tuned
   if ((everyMs === 0) === (next === undefined)) throw new InvalidOption('everyMs', 'or `next` must be given, and not both')
@@ -115,6 +121,7 @@ interface ScheduleContext {
   readonly runs: Runs
   readonly clock: Pick<ClockCheck, 'usable$'>
   readonly mark: MarkRun
+  readonly hangWatch: HangWatch
   readonly onCutOff: (at: number) => void
 }
 
@@ -260,11 +267,11 @@ export class ScheduleRunner {
 
   #run(at: number, isRepeat: boolean): Observable<ScheduleEvent> {
     const { name } = this
-    const { holding, mark } = this.context
+    const { mark, hangWatch } = this.context
     const recorded$: Observable<unknown> =
       isRepeat || this.options.runs === 'atLeastOnce' ? this.context.propose({ _tag: 'EndTick', name, at }) : of(null)
-    const work$ = defer(() => untilEnd(this.work({ at, isRepeat, ...holding.holder() }))).pipe(within(holding.asyncContext))
-    return mark(work$, Number(isRepeat)).pipe(
+    return mark(this.#work(at, isRepeat), Number(isRepeat)).pipe(
+      hangWatch.run(at, () => this.#waitingAfter(at)),
       ignoreElements(),
       endWith<never, [ScheduleEvent]>({ _tag: 'Done', at }),
       catchError((error: unknown) => {
@@ -273,6 +280,20 @@ export class ScheduleRunner {
       }),
       concatMap((event) => recorded$.pipe(map(() => event))),
     )
+  }
+
+  #work(at: number, isRepeat: boolean): Observable<unknown> {
+    const { timeoutMs } = this.options
+    const { holding, scheduler } = this.context
+    const start = (signal: HostSignal): Observable<unknown> => untilEnd(this.work({ at, isRepeat, ...holding.holder(), signal }))
+    const work$ = timeoutMs === undefined ? defer(() => start(holding.signal)) : withTimeout(start, timeoutMs, scheduler)
+    return work$.pipe(within(holding.asyncContext))
+  }
+
+  /** The first own tick that waits for the run of `at`. It never throws, because an error would cut that run off. */
+  #waitingAfter(at: number): number {
+    const ms = this.#changesAt ?? at
+    return plannedAfter(this.#planAfter(ms), ms) ?? Infinity
   }
 }
 

@@ -10,6 +10,8 @@ import { noLines } from '../../../src/store/rows/lines.js'
 import { keyFamilies } from '../../../streams/raft/server/metricFamilies.js'
 import { clockFamily } from '../../../streams/store/lead/wrongClock.js'
 import { dueFamilies } from '../../../streams/store/jobs/due/metrics.js'
+import { HangWatch } from '../../../streams/store/jobs/hangWatch.js'
+import { scheduleFamilies } from '../../../streams/store/jobs/metrics.js'
 import { pageFamilies } from '../../../streams/store/serve/metrics.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 
@@ -31,6 +33,7 @@ beforeAll(async () => {
     ...sizeFamilies({ bytes: 0, maxBytes: 1 }),
     ...pageFamilies({ pages: 0, queries: 0, refusedPages: {}, refusedQueries: {} }),
     ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never),
+    ...scheduleFamilies({ hangWatches: new Set([new HangWatch('sync', noop, asyncScheduler)]) }),
   ]
   const ofReplica = await probesOf(
     health,

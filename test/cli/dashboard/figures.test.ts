@@ -222,6 +222,8 @@ describe('the overview', () => {
     ['Healthy', commands(99, 1), {}, '1 replica may fail'],
     ['Degraded', commands(0, 37), {}, 'has failed in 37 of 37 earlier runs'],
     ['Degraded', 'rxraft_due_rows{name="mail"} 3\nrxraft_due_lag_seconds{name="mail"} 61', {}, 'mail is 1 min 01 s late'],
+    ['Healthy', 'rxraft_schedule_hung_seconds{name="sync"} 0', {}, '1 replica may fail'],
+    ['Degraded', 'rxraft_schedule_hung_seconds{name="sync"} 7200', {}, 'The job sync hangs: its run has lasted 2 h'],
     ['Degraded', '', { store: { bytes: 80, maxBytes: 100 } }, '80 B of 100 B'],
     ['Degraded', '', { archive: { problem: 'The sink fails.' } }, 'The sink fails.'],
     ['Degraded', 'busy', {}, 'n1 has not sent its metrics'],

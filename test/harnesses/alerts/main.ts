@@ -6,9 +6,22 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { text as textIn } from 'node:stream/consumers'
 import { format, resolveConfig } from 'prettier'
-import { concatMap, from, lastValueFrom, mergeMap, take, timer, toArray } from 'rxjs'
+import {
+  concatMap,
+  EMPTY,
+  from,
+  lastValueFrom,
+  mergeMap,
+  NEVER,
+  type SchedulerAction,
+  type SchedulerLike,
+  take,
+  timer,
+  toArray,
+} from 'rxjs'
 import { z } from 'zod'
 import { inDirectory } from '../../../bench/processes.js'
+import { defaultClock } from '../../../streams/base/time/defaultClock.js'
 import { scanMachine } from '../../../streams/index.js'
 import { openRaft, openStore } from '../../../streams/node.js'
 import { slice } from '../../../streams/store.js'
@@ -49,6 +62,14 @@ const record = async (name: string, lane: number): Promise<void> => {
   console.log(file)
 }
 
+/** A real clock, on which a timer of an hour takes this time. */
+const withShortHours = (hourMs: number): SchedulerLike & { readonly wallNow: () => number } => ({
+  now: () => defaultClock.now(),
+  wallNow: Date.now,
+  schedule: <T>(work: (this: SchedulerAction<T>, state?: T) => void, delay?: number, state?: T) =>
+    defaultClock.schedule(work, delay === 3_600_000 ? hourMs : delay, state),
+})
+
 const names = process.argv.slice(2)
 if (names[0] === 'replica') {
   const [, id, peers, data = '', port] = names
@@ -62,10 +83,13 @@ if (names[0] === 'replica') {
       decoded: reducer(z.string(), (_, text) => decodeURI(text)),
     }),
   })
-  const { SINK_ERROR } = process.env
+  const { SINK_ERROR, HOUR_MS } = process.env
   const fail = (): Promise<never> => Promise.reject(new Error(SINK_ERROR))
   const archive = SINK_ERROR === undefined ? undefined : { sink: { put: fail, get: fail, list: fail, delete: fail } }
-  const store = await openStore({ id, peers, data, archive, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })
+  const scheduler = HOUR_MS === undefined ? defaultClock : withShortHours(Number(HOUR_MS))
+  const store = await openStore({ id, peers, data, archive, scheduler, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })
+  if (HOUR_MS !== undefined)
+    store.schedule('sync', { everyMs: 1_000 }, () => (store.getState().note === 'hang' ? NEVER : EMPTY)).subscribe()
   createServer((request, response) => void store.handle(request, response)).listen(Number(port), '127.0.0.1')
 } else if (names[0] === 'scan') {
   const [, id, peers, data = '', port] = names

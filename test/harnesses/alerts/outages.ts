@@ -204,6 +204,12 @@ export const outages: Readonly<Record<string, Outage>> = {
     },
     fires: ['ClockWrong'],
   },
+  'app-job-hangs': {
+    ...apps,
+    env: { HOUR_MS: '3000' },
+    cause: (cluster) => cluster.atReplicas('dispatch', 'note/written', '"hang"'),
+    fires: ['JobHangs'],
+  },
   'app-backups-end': {
     ...apps,
     cause: (cluster) => cluster.atReplicas('backup', 'last.backup'),

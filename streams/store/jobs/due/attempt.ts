@@ -5,22 +5,19 @@ import {
   defer,
   EMPTY,
   filter,
-  finalize,
   from,
   ignoreElements,
-  map,
   type Observable,
   type ObservableInput,
   of,
   type SchedulerLike,
-  takeUntil,
   tap,
-  timer,
 } from 'rxjs'
 import { type AsyncContext, within } from '../../../base/asyncContext.js'
 import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
 import type { Command } from '../../define/slice.js'
 import type { HostSignal } from '../singleton.js'
+import { withTimeout } from '../timeout.js'
 
 export interface Failure {
   readonly error: unknown
@@ -46,23 +43,14 @@ export const attempt = (
   { dispatch, isDue, drops, timeoutMs, scheduler, asyncContext }: AttemptContext,
 ): Observable<Failure | null> =>
   defer(() => {
-    const controller = new AbortController()
     let ofWork: Failure | undefined
     let ofCommand: Required<Failure> | undefined
-    let isDone = false
 
-    const overdue$ = timer(timeoutMs, scheduler).pipe(
-      map(() => {
-        throw new Error(`The work took longer than timeoutMs, ${timeoutMs}.`)
-      }),
-    )
-    const work$ = defer(() => commandsIn(work(controller.signal))).pipe(tap({ complete: () => (isDone = true) }), takeUntil(overdue$))
-    const command$ = work$.pipe(
+    const command$ = withTimeout((signal) => commandsIn(work(signal)), timeoutMs, scheduler).pipe(
       catchError((error: unknown) => {
         ofWork = { error }
         return EMPTY
       }),
-      finalize(() => isDone || controller.abort()),
       within(asyncContext),
     )
     const send = (command: Command): Observable<unknown> => {
