@@ -63,6 +63,8 @@ export interface Settings {
    * @internal True: `stateMachineVersion` of the configuration rises only by a change that names it. A store sets this.
    */
   readonly holdsVersion?: boolean
+  /** @internal True: the only voter waits for no election timeout at its start. A replica sets this. */
+  readonly standsAtOnce?: boolean
   readonly leaderNoop: boolean
   readonly maxEntriesPerMessage: number
   readonly maxBytesPerMessage: number

@@ -9,7 +9,7 @@ import { applied, applyCommitted, isOfNextTerm, observeTerm } from './rules/allS
 import { receiveAppendEntries } from './rules/appendEntries.js'
 import { countOwnVote, receiveRequestVoteReply } from './rules/candidates.js'
 import { advanceCommit } from './rules/commitment.js'
-import { electionTimedOut, leaderEnded } from './rules/electionTimeout.js'
+import { electionTimedOut, leaderEnded, standsAtStart } from './rules/electionTimeout.js'
 import { forward, loseForwarded, receivePropose, receiveProposeReply } from './rules/forwarding.js'
 import { guard } from './rules/guards.js'
 import { chunkStored, receiveInstallSnapshot, snapshotRefused } from './rules/installSnapshot.js'
@@ -24,7 +24,7 @@ import { paused } from './rules/leases.js'
 import { hasReads, readRequested, readsAfter, refuseLostReads } from './rules/reads.js'
 import { receiveRequestVote } from './rules/requestVote.js'
 import { chunkRead, receiveInstallSnapshotReply } from './rules/sendSnapshot.js'
-import { armElectionTimer, hearLeader } from './rules/shared.js'
+import { armElectionTimer, armSoon, hearLeader } from './rules/shared.js'
 import { signOfLife } from './rules/signOfLife.js'
 import { snapshotStored, snapshotTaken } from './rules/takeSnapshot.js'
 import { receiveTimeoutNow } from './rules/timeoutNow.js'
@@ -139,6 +139,7 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
  * elect another leader before that has ended.
  */
 const started = (server: ServerDraft, at: number): Decisions => {
+  if (standsAtStart(server)) return [armSoon(server), ...applyCommitted(server)]
   const armed = server.settings.leases === null ? armElectionTimer(server) : hearLeader(server, messageSeq(0), at)
   return [armed, ...applyCommitted(server)]
 }

@@ -32,11 +32,13 @@ export const startFrom = (
   const configuration = votersOnly([...peers].map(([name, peerAddress]) => ({ id: name, peerAddress })))
   const isSameList = founding?.founders.map((founder) => founder.id).join() === peerNames(settings).join()
   const alone = peers.size === 1 ? foundingBy(cluster, [self]) : null
+  // A file watcher restarts the program at each write, so a record that has not changed stays identical.
+  const isStored = isSameList && (alone === null || alone.clusterId === founding.clusterId)
   return {
     settings,
     startedWithMembers,
     log: logFrom({ ...log.base, configuration }),
-    record: { ...record, founding: alone ?? (isSameList ? founding : null) },
+    record: isStored ? record : { ...record, founding: alone },
     alone,
   }
 }

@@ -21,6 +21,16 @@ export const electionTimedOut = (server: ServerDraft, generation: number, at: nu
 }
 
 /**
+ * Not in the paper: the only voter has no leader to wait for, so it may stand as soon as it has started. A leader that
+ * is removing itself may still have a lease from it, until that change is committed.
+ */
+export const standsAtStart = (server: ServerDraft): boolean => {
+  const { settings, log, commitIndex } = server
+  const mayHaveGivenLease = settings.leases !== null && log.configurationIndex > commitIndex
+  return settings.standsAtOnce === true && isElectable(server) && rivals(server).length === 0 && !mayHaveGivenLease
+}
+
+/**
  * Not in the paper: an election timeout only guesses that the leader has crashed, and here the network knows it
  * (docs/inside/design.md). So the server asks at once, unless another one asks first.
  */

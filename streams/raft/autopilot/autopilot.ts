@@ -127,6 +127,7 @@ export class Autopilot {
     this.start$.next(start)
     if (alone === null) return of(prepared)
     this.events.report({ _tag: 'Founding', level: 'warn', message: bootstrapText(alone) })
+    if (start.record === stored) return of(prepared)
     return this.options.record.write(start.record).pipe(ignoreElements(), endWith(prepared))
   }
 }

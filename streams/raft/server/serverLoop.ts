@@ -48,7 +48,11 @@ export const serverLoop =
   }
 
 const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerConfig<C, R>, recovered: Recovered): Server => {
-  const settings = wiring.store?.holdsVersion === true ? { ...settingsOf(tuning), holdsVersion: true } : settingsOf(tuning)
+  const settings = {
+    ...settingsOf(tuning),
+    ...(wiring.store?.holdsVersion === true && { holdsVersion: true }),
+    ...(wiring.standsAtOnce === true && { standsAtOnce: true }),
+  }
   const restarted = restart(id, settings, recovered, { firstMessage: Math.floor(random() * maxFirstMessage), lost: options.lost })
   return step === checkedStep ? restarted : frozen(restarted)
 }

@@ -32,6 +32,8 @@ export interface SharedWiring {
   readonly warn?: Warn
   /** Gives the rejection that users see in `rejected$`, or null to leave it out. */
   readonly reword?: (rejected: Rejected) => Rejected | null
+  /** True: the only voter waits for no election timeout at its start. Default: it waits, as every server does. */
+  readonly standsAtOnce?: boolean
 }
 
 /**

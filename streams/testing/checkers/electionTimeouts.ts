@@ -6,7 +6,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import { checkLimits } from '../limit.js'
 import type { Check, CheckOf } from './checker.js'
-import { votesIn } from './majority.js'
+import { isMajority, votesIn } from './majority.js'
 import { Moved } from './moved.js'
 import { VoteWaits } from './voteWaits.js'
 
@@ -19,7 +19,7 @@ import { VoteWaits } from './voteWaits.js'
 /**
  * Liveness: no server stands for election too soon. A server that voted, or that heard its leader, waits at least the
  * shortest election timeout. Only if the process of its leader or candidate has ended it need not wait, until it hears
- * a leader again.
+ * a leader again. The only voter of a replica need not wait at its start.
  *
  * @example
  * server.inspect$.pipe(checking(electionTimeouts)).subscribe(({ message }) => alarm(message))
@@ -36,6 +36,7 @@ export const electionTimeouts: CheckOf = () => {
       const { id, settings } = after
       const since = began.get(id)
       if (beginsTimer(step) && !putsOff(step)) began.set(id, at)
+      if (startsAlone(step)) began.delete(id)
       if (event._tag === 'Ended' && mayWaitFor(before, event.peer)) lackLeader.add(id)
       if (event._tag === 'Started' || hearsLeader(step)) lackLeader.delete(id)
       if (lackLeader.has(id)) return null
@@ -49,6 +50,9 @@ export const electionTimeouts: CheckOf = () => {
 /** True if the timeout has elapsed, and the server lets others ask first. It may stand at any time after that. */
 const putsOff = ({ event, effects }: Inspection): boolean =>
   event._tag === 'ElectionTimedOut' && effects.some((it) => it._tag === 'ArmElectionTimer' && it.soon === true)
+
+const startsAlone = ({ event, after: { id, settings, log } }: Inspection): boolean =>
+  event._tag === 'Started' && settings.standsAtOnce === true && isMajority(log.configuration, (voter) => voter.id === id)
 
 /** False if this server knows that another one than `peer` leads, or has voted for another one. */
 const mayWaitFor = ({ role, votedFor }: Server, peer: NodeId): boolean =>

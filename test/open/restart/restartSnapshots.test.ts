@@ -7,6 +7,7 @@ import { internalsOfStore } from '../../../streams/store/internals.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { table } from '../../../streams/store.js'
 import { erasureAfterRestart, restartInOutage } from '../../harnesses/mutations/scenarios/restarts.js'
+import { withoutElection } from '../withoutElection.js'
 import { Machine, type Note, notesWith, restartFile } from './virtualReplica.js'
 
 /** A machine whose replica has closed with twenty rows. Raft's snapshot has the first of them, unless `isYoung`. */
@@ -217,7 +218,7 @@ it.each([
 
 it('an outvoted replica that hears no leader says that first', async () => {
   const machine = await outvotedMachine(enlarged)
-  const { store } = await machine.open({ stopIfOutvoted: true })
+  const { store } = await machine.open({ stopIfOutvoted: true, step: withoutElection })
   await machine.runUntil(() => internalsOfStore(store).isStopped$.value)
   expect(store.health()).toMatchObject({ isReady: false, leader: null, reason: expect.stringContaining('no leader') })
 })
@@ -358,7 +359,8 @@ it('a close saves a new index before any further entry is applied', async () => 
   await first.close()
   const savedIndex = () => (JSON.parse(machine.bytesOf(restartFile).toString().split('\n', 1)[0]!) as { index: number }).index
   const before = savedIndex()
-  const early = await machine.open({ slices: { notes: notesWith(table<Note>().index('owner').index('author', ['text'])) } })
+  const slices = { notes: notesWith(table<Note>().index('owner').index('author', ['text'])) }
+  const early = await machine.open({ slices, step: withoutElection })
   await machine.run(50)
   await early.close()
   expect([savedIndex(), machine.bytesOf(restartFile).includes('"name":"author"')]).toEqual([before, true])
@@ -373,7 +375,7 @@ it('a store that has closed before the log counted its new index saves that coun
   await first.close()
   const slices = { notes: notesWith(table<Note>().index('owner').index('author', ['text'])) }
   const isCounted = () => machine.bytesOf(restartFile).includes('"indexes":[["owner"],["text"]]')
-  const early = await machine.open({ slices })
+  const early = await machine.open({ slices, step: withoutElection })
   await machine.run(50)
   await early.close()
   expect([machine.bytesOf(restartFile).includes('"name":"author"'), isCounted()]).toEqual([true, false])

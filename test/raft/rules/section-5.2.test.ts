@@ -1,10 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
+import type { RaftEvent } from '../../../src/raft/event.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { logIndex, nodeId, term } from '../../../src/raft/ids.js'
+import { checkedStep } from '../../../src/raft/invariants.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { configurationEntry } from '../../../src/raft/state/entry.js'
 import { restart } from '../../../src/raft/state/server.js'
-import { defaultSettings } from '../../../src/raft/settings.js'
+import { defaultSettings, type Settings } from '../../../src/raft/settings.js'
+import { Checks, electionTimeouts } from '../../../streams/testing.js'
 import {
   after,
   appendEntries,
@@ -36,6 +40,43 @@ import {
 const granted = (from: NodeId, T = 1) => received(requestVoteReply({ from, term: T, voteGranted: true }))
 const votesOf = (...ids: ReadonlyArray<NodeId>) => ids.map((id) => ({ id, incarnation: null }))
 const denied = (from: NodeId, T = 1) => received(requestVoteReply({ from, term: T, voteGranted: false }))
+
+describe('a server with standsAtOnce', () => {
+  const leases = { maxClockDrift: 0.1 }
+  /** Its log ends with an entry that makes these servers the voters. */
+  const restarted = (voters: ReadonlyArray<NodeId>, settings: Partial<Settings>, commitIndex = 0) => {
+    const log = follower().log.append([configurationEntry(term(1), votersOnly(voters))])
+    const recovered = { currentTerm: term(1), votedFor: null, log, commitIndex: logIndex(commitIndex), snapshot: null }
+    return restart(n1, { ...defaultSettings, standsAtOnce: true, ...settings }, recovered)
+  }
+  const startsSoon = (...given: Parameters<typeof restarted>): boolean =>
+    on(restarted(...given), { _tag: 'Started' }).effects.some((effect) => effect._tag === 'ArmElectionTimer' && effect.soon === true)
+
+  it('waits for no timeout at its start if it is the only voter', () => {
+    expect([[n1], [n1, n2], [n2]].map((voters) => startsSoon(voters, {}))).toEqual([true, false, false])
+    expect(startsSoon([n1], { standsAtOnce: false })).toBe(false)
+  })
+
+  it.each([
+    [true, null],
+    [false, expect.objectContaining({ message: expect.stringContaining('stands 10 ms after') })],
+  ])('may stand at once by the check of timeouts: %s', (standsAtOnce, verdict) => {
+    const checks = new Checks([electionTimeouts])
+    let server = restarted([n1], { standsAtOnce })
+    const happens = (at: number, event: RaftEvent) => {
+      const before = server
+      const { server: next, effects } = checkedStep(before, event, at)
+      server = next
+      return checks.see({ at, event, before, after: next, effects })
+    }
+    happens(0, { _tag: 'Started' })
+    expect(happens(10, timeout(1))).toEqual(verdict)
+  })
+
+  it('waits while the leader that has made it the only voter may have a lease', () => {
+    expect([0, 1].map((commitIndex) => startsSoon([n1], { leases }, commitIndex))).toEqual([false, true])
+  })
+})
 
 describe('"When servers start up, they begin as followers"', () => {
   it('and arm the election timer', () => {
