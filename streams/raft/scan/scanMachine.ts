@@ -164,7 +164,17 @@ export function scanMachine<S, C>(
     if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
     return { state, result: result === undefined ? state : result(state, command, previous) }
   }
-  return { _tag: 'ScanMachine', seed: () => codec.decode(seedBytes), reduce, codec, isJson, result, createServer: createScanServer }
+  const reducerName = reducer.name
+  return {
+    _tag: 'ScanMachine',
+    seed: () => codec.decode(seedBytes),
+    reduce,
+    reducerName,
+    codec,
+    isJson,
+    result,
+    createServer: createScanServer,
+  }
 }
 
 const checkArguments = <C, S>(reducer: unknown, options: ScanOptions<C, S, unknown>): void => {
