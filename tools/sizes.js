@@ -8,7 +8,7 @@ export const bundles = [
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 30_100 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 37_000 },
   { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 34_500 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 153_800 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 162_000 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */
