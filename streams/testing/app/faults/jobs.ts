@@ -1,4 +1,4 @@
-import { type Observable, Subscription, timer } from 'rxjs'
+import { filter, type Observable, Subscription, timer } from 'rxjs'
 import { maxClockSkewMs } from '../../../../src/store/lead/clockVerdict.js'
 import { decodeEntry } from '../../../../src/store/log/entry.js'
 import { oneOf } from '../../simulate/random.js'
@@ -55,6 +55,9 @@ const slowJob: StoreFault['act'] = async ({ cluster }, _, forMs) => {
       machine.stop(forMs)
       return timer(forMs + uploadMs, process.scheduler)
     }
+    // The lags of two blocked leaders would keep the second one too, but only after the others have given it up.
+    const impatience$ = store.raft.role$.pipe(filter((role) => role === 'PreCandidate' && counts.starts === maxStarts && counts.ends === 0))
+    jobs.add(impatience$.subscribe(() => run.story.fail('progress', `${machine.id} does not wait for a job that has blocked before.`)))
     process.enter(() => {
       const job = store.schedule(name, options, work).subscribe(({ _tag }) => _tag === 'Done' && counts.ends++)
       jobs.add(() => process.enter(() => job.unsubscribe()))
