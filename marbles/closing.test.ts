@@ -28,6 +28,8 @@ describe('a server finishes the work (w), settles, hands over (h), lingers (l), 
     ['and a follower has nothing to hand over', '-w---l--s', { server: follower() }],
     ['also if a proposal never ends', '-w---------h--l--s', { busyUntil: Infinity }],
     ['also if the hand-over does not end in time', '-w---h---------s', { transferMs: 99 }],
+    ['and a lag gives the hand-over more time', '-w---h 15ms s', { server: { ...leader(), lagMs: 1 }, transferMs: 99 }],
+    ['but not beyond the deadline', '-w---h 5015ms s', { server: { ...leader(), lagMs: 5_000 }, transferMs: 9_999 }],
   ])('%s', (_, marbles, different) => {
     const { server, busyUntil, transferMs } = { server: leader(), busyUntil: 5, transferMs: 3, ...different }
     expectStages(marbles, (begin, scheduler) => {

@@ -1,4 +1,5 @@
 import { createHook } from 'node:async_hooks'
+import { setImmediate } from 'node:timers/promises'
 import Environment from './jestEnvironment.js'
 
 const sockets = new Set(['TCPSERVERWRAP', 'TCPWRAP', 'UDPWRAP'])
@@ -11,12 +12,13 @@ export default class extends Environment {
   /** An error with the stack of the file's first socket or real timer. Null if it has had none. */
   realUse = null
 
+  #timers = []
+
   #hook = createHook({
     trackPromises: false,
     init: (_id, type, _trigger, resource) => {
-      if (this.realUse !== null) return
-      if (sockets.has(type)) this.realUse = new Error('This file uses a real socket')
-      if (type === 'Timeout') this.#noteTimer(resource)
+      if (sockets.has(type)) this.realUse ??= new Error('This file uses a real socket')
+      if (type === 'Timeout' && this.realUse === null) this.#noteTimer(resource)
     },
   }).enable()
 
@@ -24,12 +26,16 @@ export default class extends Environment {
     if (timer._idleTimeout < leastMs || timer._idleTimeout >= hangMs) return
     const use = new Error('This file uses the real clock')
     if (/jest.(circus|runner|worker|reporters)/.test(use.stack.split('\n').slice(4, 10).join())) return
+    this.#timers.push(timer)
     // Nothing waits for a timer that does not keep the process alive.
     process.nextTick(() => timer.hasRef() && (this.realUse ??= use))
   }
 
   async teardown() {
+    // A `close()` that the last test has left unfinished starts a timer only now. The next file must not get the blame.
+    await setImmediate()
     this.#hook.disable()
+    for (const timer of this.#timers) clearTimeout(timer)
     await super.teardown()
   }
 }

@@ -1,3 +1,4 @@
+import { lookEveryMs } from '../../streams/base/time/loopWatch.js'
 import type { Stall } from '../../streams/recorder/eventLoop.js'
 import { type Fact, slowMs } from './facts.js'
 import type { Happened } from './timeline.js'
@@ -15,9 +16,14 @@ const causeOf = ({ forMs, gcMs, cpuMs, culprit, suspects }: Stall): string => {
   return suspects === undefined ? cause : `${cause} while ${suspects.join(' and ')} ran`
 }
 
-/** A process that stands still sees the end of a write and the answer of a peer late. Neither was slow then. */
+/**
+ * A process that stands still sees the end of a write and the answer of a peer late. Neither was slow then. A stall
+ * counts from the time at which a timer was due, so it may have begun earlier.
+ */
 export const withoutEffectsOfStalls = (happened: ReadonlyArray<Happened>): ReadonlyArray<Happened> => {
-  const stalls = happened.flatMap(({ id, at, fact }) => (fact._tag === 'Paused' ? [{ id, from: at - fact.forMs, until: at }] : []))
+  const stalls = happened.flatMap(({ id, at, fact }) =>
+    fact._tag === 'Paused' ? [{ id, from: at - fact.forMs - lookEveryMs, until: at }] : [],
+  )
   return happened.filter(({ id, at, fact }) => {
     if (fact._tag !== 'SlowDisk' && fact._tag !== 'SlowAnswer') return true
     const from = at - fact.forMs

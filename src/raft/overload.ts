@@ -18,13 +18,15 @@ export interface Sample {
   readonly waitedMs: number
   /** The commands that wait now. */
   readonly pending: number
+  /** True if a busy event loop or slow writes make each command slow, however short the queue is. */
+  readonly isSlowed: boolean
 }
 
 export interface Overload {
   /** The last samples, oldest first. */
   readonly samples: ReadonlyArray<Sample>
-  /** Null unless the replica is overloaded. */
-  readonly finding: { readonly patienceMs: number; readonly advised: number } | null
+  /** Null unless the replica is overloaded. `advised` is null if a shorter queue may serve no more callers in time. */
+  readonly finding: { readonly patienceMs: number; readonly advised: number | null } | null
 }
 
 export const noOverload: Overload = { samples: [], finding: null }
@@ -32,6 +34,9 @@ export const noOverload: Overload = { samples: [], finding: null }
 const windowSamples = 10
 /** In this many samples of the window, callers must have given up. With fewer, an overload neither begins nor lasts. */
 const losing = { begins: 8, lasts: 3 }
+
+/** A caller with less patience may give up a command that has met no queue, for example in a distant cluster. */
+const minPatienceMs = 500
 
 export const stepOverload = (before: Overload, sample: Sample): Overload => {
   const samples = [...before.samples, sample].slice(-windowSamples)
@@ -42,20 +47,24 @@ export const stepOverload = (before: Overload, sample: Sample): Overload => {
 
 /** Null if the queue is not the cause: it is short already, or the cluster has served nothing for a while. */
 const findingIn = (samples: ReadonlyArray<Sample>): Overload['finding'] => {
-  const sum = (field: keyof Sample, some = samples): number => some.reduce((total, sample) => total + sample[field], 0)
+  const sum = (field: Exclude<keyof Sample, 'isSlowed'>, some = samples): number => some.reduce((total, sample) => total + sample[field], 0)
   const half = samples.length >> 1
   const patienceMs = Math.round(sum('waitedMs') / sum('abandoned'))
   // This many commands are served in half of the time that a caller waits.
   const advised = Math.max(1, Math.floor((sum('served') * patienceMs) / (2 * samples.length * sampleEveryMs)))
   const isServing = sum('served', samples.slice(1, half)) > 0 && sum('served', samples.slice(half)) > 0
-  return isServing && samples.slice(half).every(({ pending }) => pending > advised) ? { patienceMs, advised } : null
+  if (!isServing || samples.slice(half).some(({ pending }) => pending <= advised)) return null
+  return { patienceMs, advised: patienceMs < minPatienceMs || samples.some(({ isSlowed }) => isSlowed) ? null : advised }
 }
 
 export const overloadCondition = (
   id: NodeId,
   limit: 'maxPending' | 'maxProposals',
   { patienceMs, advised }: NonNullable<Overload['finding']>,
-): Condition => ({
-  _tag: 'Overload',
-  message: `Commands wait at ${id} until their callers give up, after about ${patienceMs} ms. Set \`${limit}: ${advised}\`, so that ${id} refuses the excess at once and serves the rest in time. To serve more, make the reducers faster.`,
-})
+): Condition => {
+  const remedy =
+    advised === null
+      ? `Each command may take that long even without a queue, so a lower \`${limit}\` may not help. Mend the other conditions of ${id}, or let callers wait longer.`
+      : `Set \`${limit}: ${advised}\`, so that ${id} refuses the excess at once and serves the rest in time. To serve more, make the reducers faster.`
+  return { _tag: 'Overload', message: `Commands wait at ${id} until their callers give up, after about ${patienceMs} ms. ${remedy}` }
+}

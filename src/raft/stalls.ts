@@ -42,7 +42,7 @@ export const withStall = (stalls: Stalls, forMs: number, leads: boolean, now: nu
   const formerMs = isKnown ? 0 : leftOf(last, begunAt)
   return {
     // The work that has piled up in a long stall causes a shorter one, which must not hide it.
-    last: 2 * ms < formerMs ? last : { ms, at: now, hasLed: isKnown ? last.hasLed : leads },
+    last: 2 * ms < formerMs && isInAftermath(stalls, now) ? last : { ms, at: now, hasLed: isKnown ? last.hasLed : leads },
     recurring: higher(recurring, { ms: Math.min(ms, formerMs), at: now }),
   }
 }
@@ -50,9 +50,11 @@ export const withStall = (stalls: Stalls, forMs: number, leads: boolean, now: nu
 /** After a single stall, a replica needs at most this time to read what has arrived, and to connect again. */
 const aftermathMs = 2_000
 
+export const isInAftermath = ({ last }: Stalls, now: number): boolean => now - last.at <= Math.min(aftermathMs, 4 * last.ms)
+
 /** The lag of a replica. A single stall counts only for its aftermath, so one pause slows no later failover. */
-export const lagOf = ({ last, recurring }: Stalls, now: number): number =>
-  Math.max(leftOf(recurring, now), now - last.at <= Math.min(aftermathMs, 4 * last.ms) ? last.ms : 0)
+export const lagOf = (stalls: Stalls, now: number): number =>
+  Math.max(leftOf(stalls.recurring, now), isInAftermath(stalls, now) ? stalls.last.ms : 0)
 
 /** The stalls of a replica fill a bucket, which a tenth of its free time drains. It is busy from full until empty. */
 export interface Busyness {
@@ -64,7 +66,7 @@ export interface Busyness {
 export const notBusy: Busyness = { stalledMs: 0, stallMs: null }
 
 /** One stall does not fill the bucket, however long it is. */
-const bucket = { minStallMs: 2 * lagStepMs, maxStallMs: 600, fullMs: 1_000, drainsIn: 10 }
+const bucket = { minStallMs: 2 * lagStepMs, maxStallMs: 900, fullMs: 1_000, drainsIn: 10 }
 
 /** After a stall, which may have no length, and the free time before it. */
 export const stepBusyness = (before: Busyness, stallMs: number, freeMs: number): Busyness => {

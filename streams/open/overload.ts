@@ -5,13 +5,15 @@ import type { CommandQueue, QueueWatch } from '../raft/server/wiring.js'
 import type { Part } from './part.js'
 import type { Site } from './site.js'
 
+const slownesses = ['BusyEventLoop', 'SlowDisk', 'BusyThreadPool'] as const
+
 /** Reports and logs the condition `Overload`. The server or the store that gets this part tells it of its commands. */
-export const overloadAt = ({ id, scheduler, wiring: { warn } }: Site): QueueWatch & Part<unknown> => {
+export const overloadAt = ({ id, scheduler, wiring: { conditions, warn } }: Site): QueueWatch & Part<unknown> => {
   const queue$ = new ReplaySubject<CommandQueue>(1)
   let since = { served: 0, abandoned: 0, waitedMs: 0 }
   const sample = ({ counts }: CommandQueue): Sample => {
     const { served, pending } = counts()
-    const taken = { ...since, served: served - since.served, pending }
+    const taken = { ...since, served: served - since.served, pending, isSlowed: slownesses.some((tag) => conditions.has(tag)) }
     since = { served, abandoned: 0, waitedMs: 0 }
     return taken
   }

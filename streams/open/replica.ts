@@ -91,10 +91,8 @@ interface Service<S extends Startable, Internals> extends Pick<Piloted, 'readInd
 /** Starts a server on its site, and makes it a replica. Resolves when its disk is read and its port is open. */
 export const openReplica = async <S extends Startable, Internals>(site: Site, service: Service<S, Internals>): Promise<S & Replica> => {
   const { server, internals, raft, parts, readIndex, missingSlices } = service
-  const health = (): ReplicaHealth => {
-    site.wiring.lags.look()
-    return parts.reduce((all, part) => ({ ...all, ...part.health?.(server, internals) }), healthOf(site.autopilot, raft, server.stopped$))
-  }
+  const health = (): ReplicaHealth =>
+    parts.reduce((all, part) => ({ ...all, ...part.health?.(server, internals) }), healthOf(site.autopilot, raft, server.stopped$))
   const backups = countedBackups((how) => backupStream(withOrigin(site, service.contents), signalIn(how)))
   const families = (): ReadonlyArray<MetricFamily> => [
     backups.family(),
@@ -104,7 +102,7 @@ export const openReplica = async <S extends Startable, Internals>(site: Site, se
   const admin = adminOf(site, service, { health, metrics: () => probes.metrics(), backup: backups.uncounted, countBackup: backups.count })
 
   attachParts(site, service)
-  site.autopilot.steer({ ...raft, readIndex, missingSlices })
+  site.autopilot.steer({ ...raft, readIndex, missingSlices, lookAtLoop: site.wiring.lags.look })
   site.admin$.next(admin)
   logEvents(site, service)
   await start(site, service)

@@ -3,13 +3,14 @@ import { NEVER, startWith } from 'rxjs'
 import type { RaftEvent } from '../../src/raft/event.js'
 import { immerStep } from '../../src/raft/immerStep.js'
 import { stretchedDraw, timeoutsOf } from '../../src/raft/lag.js'
+import { hearsLeader } from '../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { step } from '../../src/raft/step.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { timeLimit } from '../../streams/raft/network/timeLimit.js'
 import { electionTimer } from '../../streams/raft/sinks/electionTimer.js'
 import { checkpointOf, stateIn } from '../../streams/recorder/checkpoint.js'
-import { after, armElectionTimer, follower, heartbeatDue, leader, n2, on, transferRequested } from './servers.js'
+import { after, appendEntries, armElectionTimer, follower, heartbeatDue, leader, n2, on, received, transferRequested } from './servers.js'
 
 const lag = (lagMs: number): RaftEvent => ({ _tag: 'Paused', forMs: 0, lagMs })
 
@@ -35,6 +36,21 @@ describe('a lag', () => {
       return on(waited, transferRequested(n2)).effects[0]!._tag === 'TransferStarted'
     }
     expect([startsTransfer(4, 0), startsTransfer(4, 100), startsTransfer(6, 100)]).toEqual([false, true, false])
+  })
+
+  it('takes the place of a new election timer after a pause, which could come again and again', () => {
+    const effectsWith = (lagMs: number) => on(follower(), lag(lagMs), { _tag: 'Paused', forMs: 300 }).effects
+    expect([effectsWith(0), effectsWith(300)]).toEqual([[armElectionTimer(2)], []])
+  })
+
+  it('does not lengthen the lease of a leader whose process has ended', () => {
+    const lagging = after(
+      follower({ settings: { preVote: true, leases: { maxClockDrift: 0.1 } } }),
+      received(appendEntries({ term: 1 })),
+      lag(1_000),
+    )
+    const ended = after(lagging, { _tag: 'Ended', peer: n2 })
+    expect([hearsLeader(lagging, 300), hearsLeader(ended, 299), hearsLeader(ended, 300)]).toEqual([true, true, false])
   })
 
   it('is part of the checkpoint of a recording', () => {

@@ -2,15 +2,19 @@ import { describe, expect, it } from '@jest/globals'
 import { noOverload, type Sample, stepOverload } from '../../src/raft/overload.js'
 
 const times = (count: number, sample: Sample): Sample[] => Array<Sample>(count).fill(sample)
-const calm: Sample = { served: 100, abandoned: 0, waitedMs: 0, pending: 3 }
+const calm: Sample = { served: 100, abandoned: 0, waitedMs: 0, pending: 3, isSlowed: false }
 /** The cluster serves 100 commands a second, and 200 callers give up after two seconds. */
-const excess: Sample = { served: 100, abandoned: 200, waitedMs: 400_000, pending: 400 }
+const excess: Sample = { served: 100, abandoned: 200, waitedMs: 400_000, pending: 400, isSlowed: false }
 const findingAfter = (...samples: Sample[]) => samples.reduce(stepOverload, noOverload).finding
 
 describe('an overload', () => {
   it('begins after eight seconds, and advises what is served in half of the time of a caller', () => {
     expect(findingAfter(...times(3, calm), ...times(7, excess))).toBeNull()
     expect(findingAfter(...times(3, calm), ...times(8, excess))).toEqual({ patienceMs: 2_000, advised: 100 })
+  })
+
+  it.each([{ isSlowed: true }, { waitedMs: 20_000 }])('advises no limit if a command alone may be too slow: %j', (other) => {
+    expect(findingAfter(...times(10, { ...excess, ...other }))).toMatchObject({ advised: null })
   })
 
   it('ends eight seconds after its cause', () => {

@@ -1,6 +1,6 @@
 import type { Condition } from '../conditions.js'
 import type { Term } from '../ids.js'
-import { slackOfCall } from '../lag.js'
+import { slackOfCall, timeoutsOf } from '../lag.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
 import { leaderOf, type Server } from '../state/server.js'
@@ -33,9 +33,18 @@ export const isPrompt = (pace: Pace, server: Server, now: number): boolean => wa
 const waitedMs = (pace: Pace, now: number): number =>
   pace._tag === 'Prompt' ? now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) : Infinity
 
-/** True while the leader still counts on a learner. The leader may not know its lag, so that time has a fixed limit. */
-export const isCountedOn = (pace: Pace, server: Server, now: number): boolean =>
-  isPrompt(pace, server, now) && waitedMs(pace, now) <= staysReadyMs - 2 * readEveryMs
+/**
+ * True while the leader still counts on a learner. The leader may not know its lag, so that time does not stretch. A
+ * learner whose reads are slow shows by the leader's messages, which it answers, that it was heard in time.
+ */
+export const isCountedOn = (pace: Pace, server: Server, now: number): boolean => {
+  const withinMs = staysReadyMs - 2 * readEveryMs
+  const isInTouch = timeoutsOf(server).min <= staysReadyMs && hearsLeader(server, now)
+  return isPrompt(pace, server, now) && (waitedMs(pace, now) <= withinMs || isInTouch)
+}
+
+/** A lag may keep a replica ready. But a later stall must not make it ready again. */
+export const expired = (pace: Pace, server: Server, now: number): Pace => (isPrompt(pace, server, now) ? pace : slow)
 
 /** The pace after a read was served. */
 export const served = (pace: Pace, server: Server, askedAt: number, now: number): Pace =>

@@ -8,7 +8,7 @@ import { awaitVote, doDuties, wakeBy } from './duties.js'
 import { type AutopilotEvent, type Decision, inOrder, report, type Rule, warn } from './events.js'
 import { expelledText, recordsRemovals, removedBetween, unrecorded, unrecordedText } from './expulsion.js'
 import type { Repair } from './healing.js'
-import { isCountedOn, notDue, readEveryMs, served, toldVote } from './readiness.js'
+import { expired, isCountedOn, notDue, readEveryMs, served, toldVote } from './readiness.js'
 import { type AutopilotState, hasData, heals, type Phase, type Sample } from './state.js'
 import { isOfCopy, type Status } from './status.js'
 import { gatherMs, retryMs } from './timing.js'
@@ -21,7 +21,8 @@ import { gatherMs, retryMs } from './timing.js'
 export const step = (state: AutopilotState, [event, sample]: readonly [AutopilotEvent, Sample]): Decision => {
   if (state.phase._tag === 'Expelled') return [state, []]
   const { server: before } = state
-  return inOrder({ ...state, ...sample }, spreadRemovals(before), forgetRecorded, enterPhase, noteLeader(before), (next) =>
+  const pace = expired(state.pace, sample.server, sample.now)
+  return inOrder({ ...state, ...sample, pace }, spreadRemovals(before), forgetRecorded, enterPhase, noteLeader(before), (next) =>
     handle(next, event),
   )
 }

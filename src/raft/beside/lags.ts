@@ -8,6 +8,7 @@ import {
   faded,
   type Fading,
   higher,
+  isInAftermath,
   lagOf,
   lagStepMs,
   leftOf,
@@ -19,7 +20,7 @@ import {
   withStall,
 } from '../stalls.js'
 import { members, versionOf, voterSets } from '../state/configuration.js'
-import { type LeaderDraft, leaderOf, leads } from '../state/server.js'
+import { type LeaderDraft, leaderOf, leads, type Server } from '../state/server.js'
 import { allows } from '../state/version.js'
 import { calmerTimes, calmSuccessors, noRelief, type Relief, stepRelief } from './busyLeader.js'
 import type { BesideOf } from './messages.js'
@@ -134,14 +135,18 @@ const tellOthers = (lags: Lags, { server, now }: Moment): Transition<Lags, Tell>
   return [{ ...lags, toldAt: now }, members(configuration).flatMap((id) => (id === server.id ? [] : tell(id, notice)))]
 }
 
-/** Time in which a server has stood still itself is no evidence against others, so its own lag always counts. */
+/**
+ * Time in which a server has stood still itself is no evidence against others. It sees each of its stalls before the
+ * next verdict, so its own lag counts only for the aftermath of the last one.
+ */
 const lagToAllow = (lags: Lags, moment: Moment): number => {
   const { server, now } = moment
-  const lag = (id: NodeId): number => lagOf(stallsOf(lags, id), now)
-  if (leads(server)) return Math.max(lag(server.id), lagOfFollowers(server, lag))
-  // A server without a leader may need the answer of any voter, except of the leader that it has given up.
-  const needed = leaderOf(server) === null ? voterSets(server.log.configuration).flat() : []
-  return Math.max(lag(server.id), sharedLag(lags, moment), ...needed.filter((id) => id !== lags.lastLeader).map(lag))
+  const ownMs = isInAftermath(stallsOf(lags, server.id), now) ? lagOf(stallsOf(lags, server.id), now) : 0
+  const lag = (id: NodeId): number => (id === server.id ? ownMs : lagOf(stallsOf(lags, id), now))
+  if (leads(server)) return Math.max(ownMs, lagOfFollowers(server, lag))
+  // A server without a leader needs the answers of a majority, and cannot count on the leader that it has given up.
+  const neededMs = leaderOf(server) === null ? ofCalmestMajority(server, lag, (id) => id !== (lags.lastLeader ?? server.id)) : 0
+  return Math.max(ownMs, sharedLag(lags, moment), neededMs)
 }
 
 /**
@@ -160,12 +165,14 @@ const lagOfFollowers = (leader: LeaderDraft, lag: (id: NodeId) => number): numbe
   const voters = role.followers.filter(({ id }) => voterSets(log.configuration).flat().includes(id))
   const lastAnswerAt = Math.max(...voters.map(({ heardAt }) => heardAt))
   const answering = voters.filter(({ id, heardAt }) => lastAnswerAt - heardAt <= timeoutsOf({ settings, lagMs: lag(own) + lag(id) }).max)
-  const lagMs = ofCalmestMajority(leader, (id) => (id === own || answering.some((voter) => voter.id === id) ? lag(id) : Infinity))
-  return lagMs === Infinity ? 0 : lagMs
+  return ofCalmestMajority(leader, lag, (id) => id === own || answering.some((voter) => voter.id === id))
 }
 
-const ofCalmestMajority = ({ log }: Moment['server'], lag: (id: NodeId) => number): number =>
-  Math.abs(quorumValue(voterSets(log.configuration), (id) => -lag(id)))
+/** The lag of the calmest majority among the voters that count. 0 if those are no majority. */
+const ofCalmestMajority = ({ log }: Server, lag: (id: NodeId) => number, counts: (id: NodeId) => boolean = () => true): number => {
+  const lagMs = Math.abs(quorumValue(voterSets(log.configuration), (id) => (counts(id) ? -lag(id) : -Infinity)))
+  return lagMs === Infinity ? 0 : lagMs
+}
 
 /** A connection may lead to any member, so it allows for the highest lag. */
 export const highestLag = ({ replicas }: Lags, now: number): number =>

@@ -28,7 +28,7 @@ export const hearsLeader = (server: ServerDraft, at: number): boolean => {
   if (leads(server)) return at - quorumHeardAt(server, at) < min
   const { heardLeaderAt, leaderEndedAt } = server.counters
   if (leaderEndedAt !== null && server.settings.leases === null) return false
-  return heardLeaderAt !== null && at - heardLeaderAt < min
+  return heardLeaderAt !== null && at - heardLeaderAt < (leaderEndedAt === null ? min : server.settings.electionTimeoutMs.min)
 }
 
 /**

@@ -40,6 +40,7 @@ export const leaseIndex = (server: Server, at: number): LogIndex | null => {
 /**
  * The process was paused, and its clock may have stopped too. So no answer to an earlier message counts for a lease,
  * and the reads in flight are refused. The timers begin again, because messages that have already arrived come first.
+ * But a lag has stretched the election timer for that, and stalls that recur would put off the election for ever.
  */
 export const paused = (server: ServerDraft): Decisions => {
   if (leads(server)) {
@@ -48,9 +49,10 @@ export const paused = (server: ServerDraft): Decisions => {
     return [armHeartbeat(server), ...lost]
   }
   const { role } = server
-  if (role._tag !== 'Follower' || role.question === undefined) return [armElectionTimer(server)]
+  const armed = server.lagMs === undefined ? [armElectionTimer(server)] : []
+  if (role._tag !== 'Follower' || role.question === undefined) return armed
   server.role = role.asking()
-  return [armElectionTimer(server), ...refuseQuestions(questionsOf(role), null)]
+  return [...armed, ...refuseQuestions(questionsOf(role), null)]
 }
 
 const dropLease = (leader: LeaderDraft, leaseAfter: number): void => {

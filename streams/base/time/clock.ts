@@ -42,7 +42,8 @@ interface FakeableHost extends ClockHost {
  *    schedule run in the same task, for at most `maxTimeSliceMs`. Then other work gets a turn.
  *  - In Node, the clock takes a fair share of a long turn: half of the time for which other work has kept it waiting.
  *    Within that share it goes on after the callbacks of promises. Otherwise a busy application would leave it 4 ms of
- *    each turn, and each step of a command would cost a turn.
+ *    each turn, and each step of a command would cost a turn. A single stall gives no share, because that would
+ *    hold back the next heartbeat.
  *  - Time stands still while an action runs. So everything in it happens at the same time, and reading the clock is
  *    cheap.
  *  - A timer lets one phase of input pass before it acts. After a stall the host runs timers before sockets, but an
@@ -62,6 +63,8 @@ class Clock extends HeapScheduler {
   /** The times at which the clock has asked for this turn, and has last acted. */
   private askedAt = -Infinity
   private actedAt = -Infinity
+  /** The last wait that was long enough for a share, and its end. */
+  private longWait = { ms: 0, at: -Infinity }
 
   constructor(private readonly host: FakeableHost) {
     super()
@@ -129,7 +132,9 @@ class Clock extends HeapScheduler {
   private readonly runTimeSlice = (): void => {
     const now = this.host.now()
     const waitedMs = now - Math.max(this.actedAt, Math.min(this.askedAt, this.nextDue()))
-    const shareMs = Math.min(waitedMs / 2, maxShareMs)
+    const { ms, at } = this.longWait
+    const shareMs = now - waitedMs - at > 8 * ms ? 0 : Math.min(waitedMs / 2, ms / 2, maxShareMs)
+    if (waitedMs > 2 * maxTimeSliceMs) this.longWait = { ms: waitedMs, at: now }
     if (shareMs > maxTimeSliceMs && this.host.takesShare?.() === true) this.takeShare(now + shareMs)
     else this.act(now, now + maxTimeSliceMs, () => this.endTurn())
   }

@@ -43,6 +43,8 @@ export interface AutopilotOptions extends AutopilotSettings {
 export type Piloted = Drivers['raft'] & {
   readonly state$: Observable<Server>
   readonly missingSlices?: (() => ReadonlyArray<string>) | undefined
+  /** Brings the lag in its state up to date. */
+  readonly lookAtLoop?: () => void
 }
 
 /**
@@ -72,14 +74,17 @@ export class Autopilot {
     combineLatest([this.raft$, this.start$]).pipe(
       switchMap(([raft, start]) => {
         const { port, record, conditions, scheduler } = this.options
-        const sample = (): Sample => ({
-          now: scheduler.now(),
-          server: present(raft.state$) ?? state$.value.server, // A server that has stopped has no state.
-          address: port.address(),
-          run: user?.run?.(),
-          missingSlices: raft.missingSlices?.(),
-          conditions: conditions.all,
-        })
+        const sample = (): Sample => {
+          raft.lookAtLoop?.()
+          return {
+            now: scheduler.now(),
+            server: present(raft.state$) ?? state$.value.server, // A server that has stopped has no state.
+            address: port.address(),
+            run: user?.run?.(),
+            missingSlices: raft.missingSlices?.(),
+            conditions: conditions.all,
+          }
+        }
         const state$: BehaviorSubject<AutopilotState> = new BehaviorSubject(initialState(start, sample()))
         this.current = () => ({ ...state$.value, ...sample() })
         conditions.follow(state$.pipe(map(missingSlicesAt)))

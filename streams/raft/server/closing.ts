@@ -13,7 +13,7 @@ import {
   timer,
 } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
-import { timeoutsOf } from '../../../src/raft/lag.js'
+import { slackOfCall } from '../../../src/raft/lag.js'
 import { leads } from '../../../src/raft/state/server.js'
 import { isMachineClock, runsOnFakeTimers } from '../../base/time/defaultClock.js'
 import { whenTimeStandsStill } from '../../base/time/standstill.js'
@@ -100,7 +100,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, l
   const timeout = (stages: number): Observable<unknown> =>
     defer(() => {
       const shareMs = (work.deadline + 2 * calmMs - scheduler.now()) / stages
-      return timer(Math.max(calmMs, Math.min(state$.value === null ? 0 : timeoutsOf(state$.value).max, shareMs)), scheduler)
+      return timer(Math.max(calmMs, Math.min(calmMs + slackOfCall(state$.value ?? {}), shareMs)), scheduler)
     })
   const enter = (next: Phase, begin: () => Observable<unknown>): Observable<unknown> =>
     defer(() => {

@@ -45,8 +45,9 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
    * Stops in good order. It refuses new calls, and waits for the proposals and reads in flight. Then a leader hands
    * over (thesis §3.10). After twice `electionTimeoutMs.max` at most, the write in flight finishes, and the files are
    * closed. A write that waits for disk space or a file descriptor is given up. Proposals that have not ended are
-   * `Indeterminate`. Work in `whileLeading` that listens to `closing$` first gets up to five seconds. Returns
-   * `stopped$`, which emits when all is closed.
+   * `Indeterminate`. Work in `whileLeading` that listens to `closing$` first gets up to five seconds. While
+   * replicas lag, the other stages may use the rest of that time. Returns `stopped$`,
+   * which emits when all is closed.
    */
   close(): Observable<StopReason>
   /** Stops at once, as a crash would. */

@@ -249,7 +249,7 @@ describe('an action', () => {
 
 describe('the share of a long turn', () => {
   /** The actions of 1 ms that run in the turn after this wait. Each one comes from the promise of the one before. */
-  const actionsAfter = (waitMs: number, takesShare = true): number => {
+  const actionsAfter = (waitMs: number, { takesShare = true, formerMs = waitMs } = {}): number => {
     const { clock, pass, turn, promised } = eventLoop({ takesShare })
     let count = 0
     const next = (): unknown =>
@@ -258,6 +258,9 @@ describe('the share of a long turn', () => {
         pass(1)
         promised(next)
       })
+    clock.schedule(() => undefined)
+    pass(formerMs)
+    turn()
     next()
     pass(waitMs)
     turn()
@@ -269,6 +272,10 @@ describe('the share of a long turn', () => {
   })
 
   it('is not taken by other hosts than Node', () => {
-    expect(actionsAfter(200, false)).toBe(1)
+    expect(actionsAfter(200, { takesShare: false })).toBe(1)
+  })
+
+  it('is not taken after a single stall', () => {
+    expect([actionsAfter(200, { formerMs: 0 }), actionsAfter(200, { formerMs: 20 })]).toEqual([1, 10])
   })
 })

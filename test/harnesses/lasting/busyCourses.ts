@@ -220,19 +220,40 @@ const deployment: Course = async (stage) => {
   return { violations: [...violations, ...(await calmDown(stage))] }
 }
 
-/** The callers at one follower give up after 100 ms, and a command takes longer there. */
+/** The links carry 50 commands a second, and 100 arrive at the leader. Their callers give up after a second. */
 const overload: Course = async (stage) => {
   const { cluster, hosts, scene } = stage
   const order = (): unknown =>
-    hosts.lower.use((shop) => shop.sell({ ticket: -cluster.now, padding: '' }, AbortSignal.timeout(100)).catch(noop))
-  for (const host of cluster.hosts) host.setSyncMs(80)
-  const sending = setInterval(order, 20)
-  await cluster.operator.sleep(11_000)
-  const said = hosts.lower.use(({ replica }) => replica.health().conditions!.find(({ _tag }) => _tag === 'Overload')?.message) ?? ''
+    hosts.leader.use((shop) => shop.sell({ ticket: -cluster.now, padding: '.'.repeat(2_500) }, AbortSignal.timeout(1_000)).catch(noop))
+  for (const host of cluster.hosts) host.megabitsPerSecond = 1
+  const sending = setInterval(order, 10)
+  await cluster.operator.sleep(14_000)
+  const said = hosts.leader.use(({ replica }) => replica.health().conditions!.find(({ _tag }) => _tag === 'Overload')?.message) ?? ''
   clearInterval(sending)
-  for (const host of cluster.hosts) host.setSyncMs(null)
-  const isAdvised = new RegExp(`${scene.kind === 'store' ? 'maxPending' : 'maxProposals'}: [12]\\b`).test(said)
-  return { violations: [...unless(isAdvised, 'names the cause', `The follower says: ${said}`), ...(await recover(stage))] }
+  for (const host of cluster.hosts) host.megabitsPerSecond = Infinity
+  const advised = Number(new RegExp(`${scene.kind === 'store' ? 'maxPending' : 'maxProposals'}: (\\d+)`).exec(said)?.[1])
+  return {
+    violations: [...unless(advised >= 12 && advised <= 25, 'names the cause', `The leader says: ${said}`), ...(await recover(stage))],
+  }
+}
+
+/** A stall must not make a replica ready that has been cut off for long. */
+const cutOffAndPaused: Course = async ({ cluster, hosts }) => {
+  cluster.network.isolate(hosts.lower.id)
+  await cluster.operator.sleep(8_000)
+  hosts.lower.block(2_500)
+  const isReady = await cluster.operator.until(() => hosts.lower.use(({ replica }) => replica.health().isReady)!, 5_000)
+  return { violations: unless(!isReady, 'stays ready', 'A replica that is cut off says that it is ready.') }
+}
+
+/** A follower has paused twice, and is calm again. */
+const blockedAfterPauses: Course = async (stage) => {
+  for (let pauses = 0; pauses < 2; pauses++) {
+    stage.hosts.lower.block(3_000)
+    await stage.cluster.operator.sleep(3_500)
+  }
+  await stage.cluster.operator.sleep(2_500)
+  return blockedLeader(stage)
 }
 
 export const busyCourses: Readonly<Record<Busyness, Course>> = {
@@ -256,4 +277,6 @@ export const busyCourses: Readonly<Record<Busyness, Course>> = {
   lostWhileBusy,
   deployment,
   overload,
+  cutOffAndPaused,
+  blockedAfterPauses,
 }

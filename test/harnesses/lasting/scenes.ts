@@ -73,6 +73,8 @@ const busynesses = [
   'lostWhileBusy',
   'deployment',
   'overload',
+  'cutOffAndPaused',
+  'blockedAfterPauses',
 ] as const
 export type Busyness = (typeof busynesses)[number]
 

@@ -57,28 +57,37 @@ describe('a replica', () => {
       0,
     ],
     [
-      'only the short stall that follows a long one',
+      'no long stall that a short one has followed',
       [
         [turned(6_000), 6_000],
         [turned(400), 6_450],
         [turned(0), 8_050],
       ],
-      200,
+      0,
     ],
     [
       'stalls that recur, while they fade',
       [
         [turned(2_000), 2_000],
         [turned(2_000), 4_050],
-        [turned(0), 8_000],
+        [turned(100), 8_000],
       ],
       1_500,
+    ],
+    [
+      'no recurring stalls after their aftermath',
+      [
+        [turned(2_000), 2_000],
+        [turned(2_000), 4_050],
+        [turned(0), 8_000],
+      ],
+      0,
     ],
   ] as const)('allows for %s', (_, events, lagMs) => {
     expect(allowed(at(following, ...events))).toBe(lagMs)
   })
 
-  it('is busy after stalls of a second in all, of which one counts as 600 ms at most', () => {
+  it('is busy after stalls of a second in all, of which one counts as 900 ms at most', () => {
     const stallMs = (...stalls: number[]) =>
       play(lagProtocol, at(following, ...stalls.map((ms) => [turned(ms), 0] as const)))[0].busyness.stallMs
     const free = (looks: number) => Array<number>(looks).fill(0)
@@ -153,9 +162,11 @@ describe('a calm follower allows for', () => {
     expect(allowed(at(following, ...events))).toBe(lagMs)
   })
 
-  it('any voter when it has no leader, except the one that it has given up', () => {
+  it('the calmest majority when it has no leader, without the one that it has given up', () => {
     const afterLoss = (id: NodeId) => allowed([...at(following, [busy(id), 0]), ...at(leaderless, [turned(0), 0])])
     expect([afterLoss(n3), afterLoss(n2)]).toEqual([600, 0])
+    const ofFive = follower({ T: 1, of: 5 })
+    expect(allowed([...at({ ...ofFive, role: new Follower(n2) }, [busy(n3), 0]), ...at(ofFive, [turned(0), 0])])).toBe(0)
   })
 })
 
