@@ -27,6 +27,8 @@ import { afterTraffic, isKeptWaiting, noWait, starvesBeyond, starvingRate, type 
 
 /** The election may need a second attempt. */
 const timeoutsOfDesertion = 4
+/** With slow disks, the election may end this long after the desertion. */
+const slowElectionMs = 30_000
 /** A link may be thinner than the others by design, and a condition must not last for ever because of one overload. */
 const maxThinMs = 3_600_000
 
@@ -133,9 +135,9 @@ const deserting = (state: TakeOverState, bytesPerMs: number, { server, now }: Mo
   return id === null || id === server.id ? state : { ...state, trial: spent(state.trial), deserted: { id, bytesPerMs, until } }
 }
 
-/** A leader that is heard before the desertion has ended is the successor. */
-const tellReplaced = ({ id, bytesPerMs, until }: NonNullable<TakeOverState['deserted']>, { now }: Moment): ReadonlyArray<Tell> =>
-  now < until ? [tell(id, { _tag: 'Replaced', bytesPerMs })] : []
+/** The next leader that is heard is the successor, unless it is the same one, or the desertion was long ago. */
+const tellReplaced = ({ id, bytesPerMs, until }: NonNullable<TakeOverState['deserted']>, { server, now }: Moment): ReadonlyArray<Tell> =>
+  leaderOf(server) !== id && now < until + slowElectionMs ? [tell(id, { _tag: 'Replaced', bytesPerMs })] : []
 
 const replaced = (state: TakeOverState, bytesPerMs: number, { server: { id }, now }: Moment): TakeOverTransition => {
   const message = `${id} has lost the lead, because its link carried at most ${rateText(bytesPerMs)}. Check the bandwidth of ${id}.`

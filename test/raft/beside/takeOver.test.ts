@@ -139,6 +139,11 @@ describe('another follower', () => {
     expect(outcomeOf([...called(1), ...stream(500, 500, underNext)])).toEqual(['Replaced n2'])
     expect(outcomeOf([...called(1), ...stream(2_500, 2_500)])).toEqual([])
   })
+
+  it('also tells it after a slow election, but not after a much later one', () => {
+    expect(outcomeOf([...called(1), ...stream(6_000, 6_000, underNext)])).toEqual(['Replaced n2'])
+    expect(outcomeOf([...called(1), ...stream(60_000, 60_000, underNext)])).toEqual([])
+  })
 })
 
 describe('the former leader', () => {
