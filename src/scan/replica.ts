@@ -81,10 +81,13 @@ export const withNewFields = <S>(code: Code<S>, data: Uint8Array, { added }: Fie
   }
 }
 
-/** The outcome of a command for which the user's code has thrown. Before the reducer, only codecs run. */
-export const verdictOf = ({ describe }: Pick<Code, 'describe'>, thrown: unknown, hasReachedReducer = true): Verdict => {
+/**
+ * The outcome of a command for which the user's code has thrown. Before the reducer, only codecs run. A state without a
+ * codec is invalid only by the fault of the reducer.
+ */
+export const verdictOf = ({ describe, isJson }: Pick<Code, 'describe' | 'isJson'>, thrown: unknown, hasReachedReducer = true): Verdict => {
   if (thrown instanceof Declination) return { declined: { reason: thrown.reason } }
-  const isOfCodec = !hasReachedReducer || thrown instanceof InvalidState
+  const isOfCodec = !hasReachedReducer || (thrown instanceof InvalidState && !isJson)
   return { threw: { ...describe(thrown), ...(isOfCodec && { isOfCodec }) } }
 }
 

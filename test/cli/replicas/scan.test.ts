@@ -90,6 +90,13 @@ it('the error of a command says whether the reducer or a codec has thrown', asyn
   await expect(resultOf({ cents: 1 })).rejects.toThrow(/^A codec refused/)
 })
 
+it('a scan without a codec blames its reducer for a state that is not JSON', async () => {
+  const { server } = await open()
+  const pay = () => server.propose({ to: 'ann', cents: Number.MAX_VALUE }).result()
+  await pay()
+  await expect(pay()).rejects.toThrow(/^The reducer threw.*Infinity/)
+})
+
 describe('rxraft state --backup of a scan', () => {
   const payments = Array.from({ length: 7 }, (_, i) => ({ to: i % 2 === 0 ? 'Zoë' : '$bob', cents: i - 1 }))
 
