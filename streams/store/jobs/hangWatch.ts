@@ -1,10 +1,10 @@
-import { concatMap, defer, finalize, first, map, type MonoTypeOperatorFunction, type SchedulerLike, timer } from 'rxjs'
+import { defer, finalize, first, type MonoTypeOperatorFunction, type SchedulerLike, timer } from 'rxjs'
 import { wallNowOf } from '../../base/time/clock.js'
 
 /** Runs of a frequent schedule often outlast their next tick, so that alone shows no fault. */
 const minHungMs = 3_600_000
 
-/** The wall clock may jump, so it is read again after this time. */
+/** The wall clock may jump, and `next` may change its answer. So both are read again after this time. */
 const lookMs = 10_000
 
 /** Reports a run of one schedule that has outlasted both an hour and its next tick. It cuts no run off. */
@@ -30,11 +30,8 @@ export class HangWatch {
     return (run$) =>
       defer(() => {
         const begunAt = scheduler.now()
-        const looking = timer(minHungMs, scheduler)
-          .pipe(
-            map(nextAt),
-            concatMap((ms) => timer(0, lookMs, scheduler).pipe(first(() => wallNow() >= ms))),
-          )
+        const looking = timer(minHungMs, lookMs, scheduler)
+          .pipe(first(() => wallNow() >= nextAt()))
           .subscribe(() => this.#report(at, begunAt))
         return run$.pipe(
           finalize(() => {

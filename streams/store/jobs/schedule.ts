@@ -292,8 +292,11 @@ export class ScheduleRunner {
 
   /** The first own tick that waits for the run of `at`. It never throws, because an error would cut that run off. */
   #waitingAfter(at: number): number {
-    const ms = this.#changesAt ?? at
-    return plannedAfter(this.#planAfter(ms), ms) ?? Infinity
+    try {
+      return this.#ownAfter(this.#changesAt ?? at)
+    } catch {
+      return Infinity
+    }
   }
 }
 

@@ -71,6 +71,15 @@ describe('a run of a schedule', () => {
     )
   })
 
+  it('is reported if `next` adds the tick that waits for it after its first hour', () => {
+    const minutes = [1]
+    const { runUntil, warnings } = scheduled({ next: (ms) => minutes.map((one) => one * minuteMs).find((at) => at > ms) ?? null })
+    runUntil(65)
+    minutes.push(70)
+    runUntil(71)
+    expect(warnings).toEqual([expect.stringContaining('"sync" hangs')])
+  })
+
   it.each([null, undefined])('is neither reported nor cut off if `next` then gives %s', (end) => {
     let later: number | null | undefined = 2 * minuteMs
     const { runUntil, warnings, ticks } = scheduled({ next: (ms) => (ms < minuteMs ? minuteMs : (later as number)) })
