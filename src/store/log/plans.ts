@@ -8,8 +8,14 @@ import * as shape from '../format/shape.js'
 /** A function cannot be stored, so the log gets this many of its ticks. It is part of the log's format. */
 export const maxPlannedTicks = 8
 
-/** The ticks after a claim. A list of fewer than `maxPlannedTicks` says that the plan ends there. */
-export const Plan = shape.union([shape.type({ everyMs: shape.number }), shape.type({ ticks: shape.readonlyArray(shape.number) })])
+/** The ticks after a claim. */
+export const Plan = shape.union([
+  shape.type({ everyMs: shape.number }),
+  /** A list of fewer than `maxPlannedTicks` says that the plan ends there. */
+  shape.type({ ticks: shape.readonlyArray(shape.number) }),
+  /** The function has changed its answer while it ran, as one that reads the state does. Any list could be outdated. */
+  shape.literal('Varies'),
+])
 export type Plan = shape.TypeOf<typeof Plan>
 
 /** The first tick after a time. Infinity if there is none. */
@@ -34,7 +40,7 @@ export const listedPlan = (after: TickAfter, ms: number): Plan => {
 
 /** The first tick of a plan after a time. Infinity if there is none, and null if the record does not tell. */
 export const plannedAfter = (plan: Plan | null, ms: number): number | null => {
-  if (plan === null) return null
+  if (plan === null || plan === 'Varies') return null
   if ('everyMs' in plan) return multipleAfter(plan.everyMs, ms)
   return plan.ticks.find((at) => at > ms) ?? (plan.ticks.length < maxPlannedTicks ? Infinity : null)
 }

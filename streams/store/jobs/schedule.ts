@@ -8,7 +8,6 @@ import {
   from,
   ignoreElements,
   map,
-  merge,
   type Observable,
   of,
   repeat,
@@ -186,7 +185,8 @@ export class ScheduleRunner {
     }
     let at = this.#after(this.#cursor)
     if (at === Infinity && this.#changesAt !== null) return this.#changePlan(this.#changesAt)
-    if (at > now) return this.#wait(at, now)
+    if ((plannedAfter(this.#recorded, this.#cursor) ?? at) !== at) return this.#recordVarying()
+    if (at > now) return timer(Math.min(Math.ceil(at - now), maxWaitMs), this.context.scheduler).pipe(ignoreElements())
     let count = 0
     for (let later = this.#after(at); missed !== 'all' && later <= now && count < maxSteps; later = this.#after(at)) {
       this.#cursor = at
@@ -208,11 +208,10 @@ export class ScheduleRunner {
     )
   }
 
-  /** A `next` that reads the state may add or drop a tick meanwhile. The next holder must find that in the log. */
-  #wait(at: number, now: number): Observable<never> {
-    const isRecorded = this.#changesAt !== null || plannedAfter(this.#recorded, this.#cursor) === at
-    const waiting$ = timer(Math.min(Math.ceil(at - now), maxWaitMs), this.context.scheduler).pipe(ignoreElements())
-    return isRecorded ? waiting$ : merge(this.#recordPlan(this.#cursor + 1), waiting$)
+  /** The next holder would take a further change of the answer for new code, and pass over its ticks. */
+  #recordVarying(): Observable<never> {
+    this.#recorded = 'Varies'
+    return this.#recordPlan(this.#cursor + 1)
   }
 
   /**
@@ -245,7 +244,8 @@ export class ScheduleRunner {
 
   #planAfter(ms: number): Plan {
     const { everyMs } = this.options
-    return everyMs === undefined ? listedPlan((afterMs) => this.#ownAfter(afterMs), ms) : { everyMs }
+    if (everyMs !== undefined) return { everyMs }
+    return this.#recorded === 'Varies' ? 'Varies' : listedPlan((afterMs) => this.#ownAfter(afterMs), ms)
   }
 
   #ownAfter(ms: number): number {

@@ -143,6 +143,48 @@ describe('a schedule whose plan changes', () => {
   })
 })
 
+describe('a schedule whose `next` has changed its answer once', () => {
+  const listed = (minutes: () => ReadonlyArray<number>): ScheduleOptions => ({
+    missed: 'all',
+    next: (ms) => Math.min(...minutes().filter((minute) => minute * minuteMs > ms)) * minuteMs,
+  })
+
+  it.each([
+    ['added', [5], [5, 7]],
+    ['dropped', [5, 7], [5]],
+  ])('knows after an outage that a tick was %s just before it, also under a later holder', (_, before, after) => {
+    const { deploy, runUntil, runs } = deployments()
+    let minutes: ReadonlyArray<number> = []
+    const plan = listed(() => [...minutes, 99])
+    deploy(plan, 0)
+    minutes = before
+    runUntil(2)
+    deploy(plan, 3)
+    minutes = after
+    deploy(plan, 8)
+    expect(runs).toEqual(after)
+  })
+
+  it('goes on if each run plans the next one, and an outage begins during a run', () => {
+    let planned = 1
+    const { deploy, runs } = deployments((minute) => ((planned = minute + 2), minute === 3 ? NEVER : undefined))
+    const plan = listed(() => [planned, 99])
+    deploy(plan, 0, 3)
+    deploy(plan, 6, 7)
+    expect(runs).toEqual([1, 3, 5, 7])
+  })
+
+  it('writes nothing while it waits, although each answer is another one', () => {
+    const { cluster, deploy, runUntil } = deployments()
+    const claims = () => internalsOfStore(cluster.leader()).replica$.value.jobs.ticks
+    let jitterMs = 0
+    deploy({ next: (ms) => every(10).next!(ms)! + jitterMs++ }, 0, 1)
+    const before = claims()
+    runUntil(3)
+    expect(claims()).toEqual(before)
+  })
+})
+
 it.each([{ everyMs: 5 * minuteMs }, every(5)])('a holder with the same plan claims nothing: %j', (plan) => {
   const { cluster, deploy } = deployments()
   const claims = () => internalsOfStore(cluster.leader()).replica$.value.jobs.ticks
