@@ -66,7 +66,7 @@ const hungRunsOf = ({ samples }: Surveyed): ReadonlyArray<string> =>
     .filter(({ name, value }) => name === 'schedule_hung_seconds' && value > 0)
     .map(
       ({ labels: { name = '' }, value }) =>
-        `The job ${name} hangs: its run has lasted ${duration(1_000 * value)}, and later ticks wait. \`rxraft transfer\` ends that run.`,
+        `The job ${name} hangs: its run has lasted ${duration(1_000 * value)}, and later ticks wait. \`rxraft transfer\` or a restart ends that run.`,
     )
 
 const backlogsOf = ({ store, due }: Figures): ReadonlyArray<string> => {

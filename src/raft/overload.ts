@@ -64,7 +64,7 @@ export const overloadCondition = (
 ): Condition => {
   const remedy =
     advised === null
-      ? `Each command may take that long even without a queue, so a lower \`${limit}\` may not help. Mend the other conditions of ${id}, or let callers wait longer.`
+      ? `Each command may take that long even without a queue, so a lower \`${limit}\` may not help. Let callers wait longer, or mend any other condition of ${id}.`
       : `Set \`${limit}: ${advised}\`, so that ${id} refuses the excess at once and serves the rest in time. To serve more, make the reducers faster.`
   return { _tag: 'Overload', message: `Commands wait at ${id} until their callers give up, after about ${patienceMs} ms. ${remedy}` }
 }

@@ -30,8 +30,7 @@ const cpuMsNow = (): number => {
   return (user + system) / 1_000
 }
 
-/** Measures the event loop, once for all subscribers. It does not keep the process alive. */
-export const stall$: Observable<Stall> = new Observable<Stall>((subscriber) => {
+const measured$ = new Observable<Stall>((subscriber) => {
   let last = { at: realClock.now(), cpuMs: cpuMsNow() }
   /** A collection is reported after the turn in which it ran. So a stall waits for the next tick. */
   let stalled: Omit<Stall, 'gcMs'> | null = null
@@ -55,7 +54,10 @@ export const stall$: Observable<Stall> = new Observable<Stall>((subscriber) => {
   })
   observer.observe({ entryTypes: ['gc'] })
   subscriber.add(() => observer.disconnect())
-}).pipe(share())
+})
+
+/** Measures the event loop, once for all subscribers. It does not keep the process alive. */
+export const stall$: Observable<Stall> = measured$.pipe(share())
 
 const within = (collections: ReadonlyArray<PerformanceEntry>, { at, forMs }: Pick<Stall, 'at' | 'forMs'>): number =>
   Math.round(

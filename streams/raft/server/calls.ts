@@ -1,3 +1,4 @@
+import type { SchedulerLike } from 'rxjs'
 import { escapeMark } from '../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { type Aborted, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
@@ -21,7 +22,7 @@ import type { Lifecycle } from './lifecycle.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
 import type { Raft } from './raftServer.js'
-import type { CommandQueue } from './wiring.js'
+import type { CommandQueue, QueueWatch } from './wiring.js'
 
 interface CallParts<R> {
   readonly clients: ClientSinks<R>
@@ -40,19 +41,14 @@ export const callsOf = <C, R>(
 ): Calls<R, C> => {
   const { proposals, reads, membership, plannedTransfer } = clients
   queueWatch?.follow(queueOf(proposals))
-  /** Makes the function that reports this proposal as abandoned. */
-  const abandoning =
-    (begunAt = scheduler.now()) =>
-    (): void =>
-      queueWatch?.onAbandoned(scheduler.now() - begunAt)
   const hasStopped = (): boolean => lifecycle.isEnding || closer.refusesCalls()
   const call = <Failure>(
     signal: Signal | undefined,
     kind: CallKind<Failure | Aborted>,
     begin: () => CallHandle<unknown, unknown, Failure>,
   ): unknown => {
-    const handle =
-      signal === undefined ? begin() : new Abortable(signal, kind, begin, (kind as unknown) === proposalKind ? abandoning() : undefined)
+    const watch = (kind as unknown) === proposalKind ? queueWatch : undefined
+    const handle = signal === undefined ? begin() : new Abortable(signal, kind, begin, watch && abandoning(watch, scheduler))
     handle.server = lifecycle
     return handle
   }
@@ -107,6 +103,12 @@ export const callsOf = <C, R>(
       return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
     },
   } as Calls<R, C>
+}
+
+/** Makes the function that reports a proposal of this moment as abandoned. */
+const abandoning = (watch: QueueWatch, scheduler: SchedulerLike): (() => void) => {
+  const begunAt = scheduler.now()
+  return () => watch.onAbandoned(scheduler.now() - begunAt)
 }
 
 const queueOf = (proposals: Pick<ProposalsSink<never>, 'counts'>): CommandQueue => ({

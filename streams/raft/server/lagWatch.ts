@@ -81,7 +81,7 @@ export class LagWatch {
     const { id, scheduler, warn } = this.context
     const { busyness, relief, replicas } = this.#running.state()
     const [server, before] = [this.context.server(), this.condition$.value]
-    if (busyness.stallMs === null || server === null) return void (before !== null && this.condition$.next(null))
+    if (busyness.stallMs === null || server === null) return before === null ? undefined : this.condition$.next(null)
     const successors = relief.phase._tag === 'Due' ? calmSuccessors(replicas, { server, now: scheduler.now() }) : []
     if (before?.successors?.join() === successors.join()) return
     const condition = busyEventLoop(id, busyness.stallMs, successors)

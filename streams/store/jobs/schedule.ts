@@ -122,6 +122,7 @@ interface ScheduleContext {
   readonly mark: MarkRun
   readonly hangWatch: HangWatch
   readonly onCutOff: (at: number) => void
+  readonly onTrouble: (message: string) => void
 }
 
 /**
@@ -219,7 +220,13 @@ export class ScheduleRunner {
    * plan such as "an hour after the last tick" does not begin its hour anew.
    */
   #changePlan(ms: number): Observable<never> {
-    return this.#recordPlan(this.#ownAfter(this.#cursor) > ms ? this.#cursor + 1 : ms)
+    if (this.#ownAfter(this.#cursor) > ms) return this.#recordPlan(this.#cursor + 1)
+    // Nobody deploys a plan that is over. Its time comes from the state, and its run may have to set the next one.
+    if (this.#ownAfter(ms) === Infinity) return this.#recordVarying()
+    this.context.onTrouble(
+      `The plan of the schedule ${JSON.stringify(this.name)} has changed, so the past ticks of the new plan do not run.`,
+    )
+    return this.#recordPlan(ms)
   }
 
   /** Records the own plan, with the claim of a time at which nothing runs. */

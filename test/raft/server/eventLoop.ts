@@ -12,7 +12,8 @@ export const eventLoop = ({ takesShare = false } = {}) => {
   const promises: (() => void)[] = []
   const run = (due: ReadonlyArray<() => void>): void =>
     due.forEach((task) => {
-      for (task(); promises.length > 0;) promises.shift()!()
+      task()
+      while (promises.length > 0) promises.shift()!()
     })
   const promised = (task: () => void): void => void promises.push(task)
   const loop = {

@@ -174,6 +174,15 @@ describe('a schedule whose `next` has changed its answer once', () => {
     expect(runs).toEqual([1, 3, 5, 7])
   })
 
+  it('goes on if that outage begins during the very first run', () => {
+    let planned = 1
+    const { deploy, runs } = deployments((minute) => ((planned = minute + 2), minute === 1 ? NEVER : undefined))
+    const plan: ScheduleOptions = { missed: 'all', next: (ms) => (planned * minuteMs > ms ? planned * minuteMs : null) }
+    deploy(plan, 0, 1)
+    deploy(plan, 4, 5)
+    expect(runs).toEqual([1, 3, 5])
+  })
+
   it('writes nothing while it waits, although each answer is another one', () => {
     const { cluster, deploy, runUntil } = deployments()
     const claims = () => internalsOfStore(cluster.leader()).replica$.value.jobs.ticks
