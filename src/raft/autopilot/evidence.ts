@@ -29,12 +29,13 @@ export const marked = (marks: ReadonlyArray<Mark>, server: Server, now: number):
 
 /**
  * The last entry that a voter must have stored by now. If a majority stores nothing, commitIndex stands still. So an
- * entry that has waited for its commit all that time is due too.
+ * entry that has waited for its commit all that time is due too. A replica that has just started has no old mark, so
+ * the committed part of the log that it started with is due.
  */
 export const dueIndex = (marks: ReadonlyArray<Mark>, server: Server, now: number): LogIndex => {
   const { commitIndex, log } = server
   const then = newestOld(marks, server, now)
-  if (then === undefined) return logIndex(0)
+  if (then === undefined) return logIndex(Math.min(marks[0]?.lastIndex ?? 0, commitIndex))
   const hasWaited = then.commitIndex === commitIndex && commitIndex < Math.min(then.lastIndex, log.lastIndex)
   return hasWaited ? after(commitIndex) : then.commitIndex
 }
