@@ -6,7 +6,7 @@ import { Problem } from '../../streams/kv/json/problem.js'
 import { type Connector, originOf } from '../../streams/base/http/connector.js'
 import { exchange } from '../../streams/base/http/exchange.js'
 import type { CommandCall } from '../command.js'
-import { type Details, done, type Json, type Outcome, refused, unknown, usage } from '../outcome.js'
+import { type Details, done, type Json, type Outcome, refused, unknown } from '../outcome.js'
 import { decoded } from './memberLines.js'
 import { textOption } from './values.js'
 
@@ -16,16 +16,13 @@ const maxAnswerBytes = 64 << 10
 export const transferred = ({ leader, term }: t.TypeOf<typeof Transferred>): Outcome =>
   done({ leader, term }, `${leader} leads in term ${term}\n`)
 
-/** The server in `--to`. Null leaves the choice to the leader. */
-export const successorIn = (call: CommandCall): either.Either<Outcome, string | null> => {
+/** The server in `--to`. Null leaves the choice to the leader. `reason` is a server's word for a bad name. */
+export const successorIn = (call: CommandCall, reason: string): either.Either<Outcome, string | null> => {
   const to = textOption(call, 'to')
   return to === null || isNodeId(to)
     ? either.right(to)
     : either.left(
-        usage(
-          'InvalidOption',
-          `--to takes the name of a voter, such as n2, and not ${JSON.stringify(to)}. \`rxraft status\` lists the names.`,
-        ),
+        refused(reason, `--to takes the name of a voter, such as n2, and not ${JSON.stringify(to)}. \`rxraft status\` lists the names.`),
       )
 }
 

@@ -13,7 +13,7 @@ export const transfer: Command = async (call) => {
   const { settings } = call
   const { timeoutMs = defaultTimeoutMs } = settings
   const endpoints = endpointsOf(settings)
-  const to = successorIn(call)
+  const to = successorIn(call, 'BadRequest')
   if (either.isLeft(to)) return to.left
   return connecting(settings, async (connector) => {
     for (const endpoint of endpoints) {

@@ -6,7 +6,7 @@ import { withCluster } from './cluster.js'
 
 /** `rxraft transfer --replicas`. */
 export const transfer: Command = async (call) => {
-  const to = successorIn(call)
+  const to = successorIn(call, 'InvalidOption')
   if (either.isLeft(to)) return to.left
   const request = { _tag: 'Transfer', to: to.right } as const
   return withCluster(call, (cluster) => ask(cluster, { request, timeoutMs: 10_000, result: Transferred, onResult: transferred }))

@@ -239,11 +239,15 @@ it.each([
   [['lease', 'grant', '0'], 'The time to live in milliseconds is "0", not a whole number from 1 on'],
   [['lease', 'show'], 'lease show takes the id of a lease, as `rxraft lease grant` prints it'],
   [['member', 'lsit'], '`rxraft member` has no action "lsit": did you mean list?'],
-  [['transfer', '--to', 'N 2'], '--to takes the name of a voter, such as n2, and not "N 2". `rxraft status` lists the names.'],
   [['lease', 'show', 'mine'], 'The lease is "mine", not 16 hexadecimal digits, as `rxraft lease grant` prints them'],
   [['lease', 'grant', '1000', '--keep'], '--keep goes with renew'],
   [['put', 'a', 'b', '--lease', 'mine'], '--lease is "mine", not 16 hexadecimal digits, as `rxraft lease grant` prints them'],
   [['compact', 'all'], 'The revision is "all", not a whole number from 1 on'],
 ])('%j is refused with a sentence, and nothing is sent', async (args, message) => {
   expect(await rxraft(args)).toMatchObject({ _tag: 'Usage', message })
+})
+
+it('transfer refuses an invalid name with the outcome that a server would give', async () => {
+  const message = '--to takes the name of a voter, such as n2, and not "N 2". `rxraft status` lists the names.'
+  expect(await rxraft(['transfer', '--to', 'N 2'])).toMatchObject({ _tag: 'Refused', reason: 'BadRequest', message })
 })

@@ -217,7 +217,7 @@ describe('the commands that servers have too', () => {
   it('transfer and member find the leader from a follower', async () => {
     const { id } = stores.find((one) => one.health().role === 'Follower')!
     expect(await rxraft(`transfer --to ${id} ${at('Follower')}`)).toMatchObject({ code: 0, leader: id })
-    expect(await rxraft('transfer --to N9')).toMatchObject({ code: 2, reason: 'InvalidOption' })
+    expect(await rxraft('transfer --to N9')).toMatchObject({ code: 1, reason: 'InvalidOption' })
     await site.open('n4', { peers, secret, heal: false, address: `127.0.0.1:${ports[3]}` })
     expect(await rxraft('member add n4')).toMatchObject({ code: 2 })
     expect(await rxraft(`member add n4=127.0.0.1:${ports[3]} ${at('Follower')}`)).toMatchObject({ code: 0, out: saying('caught up: n4') })
