@@ -1,4 +1,4 @@
-/** The kernel accepts connections for a process that stands still. So the machine and the network are not the cause. */
+/** The kernel accepts connections for a process that stands still. So does a proxy whose target is gone. */
 export const hungSentence = (waitedMs: number): string =>
-  `Its process is hung: it accepts the connection, but gives no answer within ${waitedMs} ms. ` +
-  'It is suspended, or its event loop is blocked. Restart it if that lasts.'
+  `Its process seems hung: it accepts the connection, but gives no answer within ${waitedMs} ms. ` +
+  'It may be suspended or blocked, so restart it if that lasts. A proxy whose target is gone looks the same.'

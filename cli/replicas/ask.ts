@@ -116,7 +116,8 @@ const brokenOff = (request: Request, error: Error | null): Outcome => {
   const [reason, cause] = error instanceof Timeout ? ['Timeout', error.message] : ['Disconnected', 'the connection has ended']
   const message = `The answer of the replica is not complete: ${cause}.`
   if (isChange(request)) return unknown(reason, `${message} It may have been done, or may yet be: look before you ask again.`)
-  if (error instanceof Timeout) return refused(reason, `${message} Its process is hung, or it needs more time.`)
+  if (error instanceof Timeout)
+    return refused(reason, `${message} Its process seems hung. It may also need more time, or a proxy may have lost its target.`)
   return refused(reason, `${message} A replica also hangs up if its output is not read for a minute.`)
 }
 

@@ -15,6 +15,6 @@ afterAll(() => {
 it.each(['--replicas', '--endpoints'])('rxraft status %s tells a hung process from one that does not run', async (flag) => {
   const statusAt = async (port: number): Promise<string> =>
     JSON.stringify(await start({}, `status ${flag} 127.0.0.1:${port} --timeout-ms 1000`).ended)
-  expect(await statusAt((hung.address() as AddressInfo).port)).toContain('Its process is hung')
+  expect(await statusAt((hung.address() as AddressInfo).port)).toMatch(/Its process seems hung.*A proxy/s)
   expect(await statusAt((await freePorts(1))[0]!)).not.toContain('hung')
 })
