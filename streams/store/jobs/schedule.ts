@@ -21,6 +21,7 @@ import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { within } from '../../base/asyncContext.js'
+import { duration } from '../../base/text/duration.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { warn, warnOfMisspelling } from '../../base/warn.js'
 import { maxClockSkewMs } from '../../../src/store/lead/clockVerdict.js'
@@ -106,9 +107,8 @@ const maxSteps = 10_000
 /** True, with a warning, if the last claim keeps the schedule from running. */
 export const isAhead = (last: Pick<TickClaim, 'name' | 'at'> | null, nowMs: number): boolean => {
   if (last === null || last.at <= nowMs + maxClockSkewMs) return false
-  const seconds = Math.round((last.at - nowMs) / 1_000)
   warn(
-    `The schedule ${JSON.stringify(last.name)} does not run for ${seconds} s, because a tick then is claimed already. Check the clocks. Under a new name it runs at once.`,
+    `The schedule ${JSON.stringify(last.name)} does not run for ${duration(last.at - nowMs)}, because a tick then is claimed already. Check the clocks. Under a new name it runs at once.`,
   )
   return true
 }

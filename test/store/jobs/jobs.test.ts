@@ -166,6 +166,15 @@ describe('a schedule', () => {
     expect(warned).toEqual([[expect.stringContaining('Check the clocks')]])
   })
 
+  it('says in hours how long a far claim silences it', () => {
+    const warned = warnings()
+    const { cluster } = scheduled({ everyMs: 1_000 })
+    cluster.run(1_500)
+    void cluster.leader().claimTick('job', 7_530_000)
+    cluster.run(2_000)
+    expect(warned).toEqual([[expect.stringContaining('does not run for 2 h 05 min')]])
+  })
+
   it('says once that its clock was set back, and goes on when the time has come again', () => {
     const warned = warnings()
     const { cluster, events, times, setBack } = scheduled({ everyMs: 10_000 })
