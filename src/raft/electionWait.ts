@@ -48,3 +48,6 @@ export const afterGraces = (wait: ElectionWait, graces: ReadonlyArray<Grace>, no
 /** A leader that asks for votes has stepped down, which ends its grace. */
 export const afterPreVote = (wait: ElectionWait, from: NodeId, server: Server, now: number): ElectionWait =>
   from === leaderOf(server) && isInGrace(wait, server, now) ? { ...wait, graces: [] } : wait
+
+/** The known graces have run out. They stay known, so that they do not begin again. */
+export const withoutGraces = (wait: ElectionWait): ElectionWait => ({ ...wait, graces: wait.graces.map((grace) => ({ ...grace, ms: 0 })) })

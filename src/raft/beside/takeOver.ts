@@ -3,9 +3,10 @@ import type { Transition } from '../../transition.js'
 import { type Condition, type Meaning, meaningOf, ranks, withStalledDisk } from '../conditions.js'
 import type { NodeId } from '../ids.js'
 import { timeoutsOf } from '../lag.js'
+import type { Message } from '../messages.js'
 import { isQuorum } from '../quorum.js'
 import { isVoter, versionOf, voterSets } from '../state/configuration.js'
-import { leaderOf, type Server } from '../state/server.js'
+import { leaderOf, leads, type Server } from '../state/server.js'
 import { allows } from '../state/version.js'
 import { afterRound, beginTrial, isTrialDue, maxBytesPerMs, noTrial, spent, type Trial } from './linkTrial.js'
 import type { BesideOf } from './messages.js'
@@ -18,7 +19,8 @@ import { afterTraffic, isKeptWaiting, noWait, starvesBeyond, starvingRate, type 
  *
  * A follower that starves tries its links to the other followers. If those of a majority are much faster, and these
  * followers wait too, they desert the leader: they ignore it until they have elected another. To Raft that is a cut,
- * so no vote, commit or lease rests on it. If all links are thin, no trial passes, and the lead stays.
+ * so no vote, commit or lease rests on it. If all links are thin, no trial passes, and the lead stays. A link that
+ * is shaped by a token bucket can pass on its credit, so a server rests longer after each take-over.
  *
  *   n2  ---s-t-t-t--d---L--------     s: starves, t: a round of the trial, d: deserts, L: leads
  *   n3  -------------d----r------     r: tells n1 that it was replaced
@@ -31,10 +33,18 @@ const timeoutsOfDesertion = 4
 const slowElectionMs = 30_000
 /** A link may be thinner than the others by design, and a condition must not last for ever because of one overload. */
 const maxThinMs = 3_600_000
+/** The rest after a take-over doubles within these limits. It begins anew after a calm of the longest rest. */
+const restsMs = { min: 300_000, max: 3_600_000 }
 
 /** A link that was too thin, with its rate. It is held against its server until that time. */
 interface ThinLink {
   readonly bytesPerMs: number
+  readonly until: number
+}
+
+/** Until that time, a server neither begins a take-over nor agrees to one. */
+interface Rest {
+  readonly ms: number
   readonly until: number
 }
 
@@ -46,12 +56,18 @@ export interface TakeOverState {
   readonly deserted: (ThinLink & { readonly id: NodeId }) | null
   /** Set after this server has lost the lead because of its own link. */
   readonly own: ThinLink | null
+  /** It follows the last take-over that this server has joined or suffered. */
+  readonly rest: Rest
 }
 
-export type TakeOverEvent = Traffic | BesideOf<'LinkTried' | 'LinkAnswered' | 'Desert' | 'Replaced'>
+/** `Led` is a step of a leader whose own link is held against it. That server hears no leader. */
+export type TakeOverEvent = Traffic | { readonly _tag: 'Led' } | BesideOf<'LinkTried' | 'LinkAnswered' | 'Desert' | 'Replaced'>
 
 export type TakeOverEffect =
-  { readonly _tag: 'SetCondition'; readonly condition: Condition | null } | { readonly _tag: 'Warn'; readonly message: string }
+  | { readonly _tag: 'SetCondition'; readonly condition: Condition | null }
+  /** A grace for the leader's slow work would put off the election until the desertion is over. */
+  | { readonly _tag: 'EndGraces' }
+  | { readonly _tag: 'Warn'; readonly message: string }
 
 type TakeOverTransition = Transition<TakeOverState, Tell | TakeOverEffect>
 
@@ -60,7 +76,8 @@ export const takeOverProtocol = (
   conditions: () => ReadonlyArray<Condition>,
 ): PureProtocol<TakeOverState, TakeOverEvent, TakeOverEffect> => ({
   owns: ['LinkTried', 'LinkAnswered', 'Desert', 'Replaced'],
-  initial: { wait: noWait, trial: noTrial, deserted: null, own: null },
+  initial: { wait: noWait, trial: noTrial, deserted: null, own: null, rest: { ms: 0, until: -Infinity } },
+  eventAt: ({ own }, server) => (own !== null && leads(server) ? { _tag: 'Led' } : null),
   step: (state, event, moment) => {
     const { server, now } = moment
     const meaning = (): Meaning => meaningOf(withStalledDisk(conditions(), server, now))
@@ -69,8 +86,10 @@ export const takeOverProtocol = (
         return [{ ...state, wait: afterTraffic(state.wait, event, moment) }, []]
       case 'Heard':
         return leaderHeard({ ...state, wait: afterTraffic(state.wait, event, moment) }, event, moment)
+      case 'Led':
+        return state.own === null ? [state, []] : awaitRecovery(state, state.own, moment)
       case 'LinkTried': {
-        const wouldDesert = isKeptWaiting(state.wait, moment) && meaning().stores
+        const wouldDesert = isKeptWaiting(state.wait, moment) && now >= state.rest.until && meaning().stores
         return [state, [tell(event.from, { _tag: 'LinkAnswered', round: event.round, sentAt: event.sentAt, wouldDesert })]]
       }
       case 'LinkAnswered': {
@@ -79,7 +98,7 @@ export const takeOverProtocol = (
         return counts ? withTrial(state, afterRound(state.trial, event, now)) : [state, []]
       }
       case 'Desert':
-        return [event.term === server.currentTerm ? deserting(state, event.bytesPerMs, moment) : state, []]
+        return event.term === server.currentTerm ? deserting(state, event.bytesPerMs, moment) : [state, []]
       case 'Replaced':
         return state.own === null ? replaced(state, event.bytesPerMs, moment) : [state, []]
       default:
@@ -88,9 +107,21 @@ export const takeOverProtocol = (
   },
 })
 
-/** True while this server must not hear that one. */
-export const isIgnored = ({ deserted }: TakeOverState, id: NodeId, { server, now }: Moment): boolean =>
-  deserted?.id === id && now < deserted.until && (leaderOf(server) ?? id) === id
+/**
+ * True while this server must not hear that one. The deserted leader has the longest log, and would win a slow
+ * election. So its requests for votes are ignored for longer. That time has a bound, because it may be the only
+ * voter that can win.
+ */
+export const isIgnored = ({ deserted }: TakeOverState, id: NodeId, tag: Message['_tag'] | null, { server, now }: Moment): boolean => {
+  const longerMs = tag === 'PreVote' || tag === 'RequestVote' ? slowElectionMs : 0
+  return deserted?.id === id && now < deserted.until + longerMs && (leaderOf(server) ?? id) === id
+}
+
+/** No rest follows the first take-over, because the successor's link may be thin too. */
+const restAfter = ({ ms, until }: Rest, now: number): Rest => {
+  const nextMs = now - until > restsMs.max ? 0 : Math.min(Math.max(2 * ms, restsMs.min), restsMs.max)
+  return { ms: nextMs, until: now + nextMs }
+}
 
 const otherVoters = ({ id, log }: Server): ReadonlyArray<NodeId> =>
   [...new Set(voterSets(log.configuration).flat())].filter((voter) => voter !== id)
@@ -113,7 +144,7 @@ const leaderHeard = (state: TakeOverState, { bytes }: Traffic, moment: Moment): 
 const tryIfStarving = (state: TakeOverState, moment: Moment): TakeOverTransition => {
   const { server, now } = moment
   const bytesPerMs = starvingRate(state.wait, moment)
-  if (bytesPerMs === null || bytesPerMs > maxBytesPerMs) return [state, []]
+  if (bytesPerMs === null || bytesPerMs > maxBytesPerMs || now < state.rest.until) return [state, []]
   const { configuration } = server.log
   const followers = otherVoters(server).filter((id) => id !== leaderOf(server))
   const mayTakeOver = isVoter(configuration, server) && isMajorityWith(server, followers) && allows(versionOf(configuration), 'notices')
@@ -126,13 +157,17 @@ const takeOver = (state: TakeOverState, moment: Moment): TakeOverTransition => {
     `The followers elect another leader than ${leaderOf(moment.server)!}, because its link carries at most ${rateText(bytesPerMs)}, ` +
     'which is too little for the load. Their own links are faster.'
   const calls = passed.map((id) => tell(id, { _tag: 'Desert', bytesPerMs }))
-  return [deserting(state, bytesPerMs, moment), [...calls, { _tag: 'Warn', message }]]
+  const [next, effects] = deserting(state, bytesPerMs, moment)
+  return [next, [...effects, ...calls, { _tag: 'Warn', message }]]
 }
 
-const deserting = (state: TakeOverState, bytesPerMs: number, { server, now }: Moment): TakeOverState => {
+const deserting = (state: TakeOverState, bytesPerMs: number, { server, now }: Moment): TakeOverTransition => {
   const id = leaderOf(server)
+  // Two followers may call each other, and that is one take-over.
+  if (id === null || id === server.id || state.deserted !== null) return [state, []]
   const until = now + timeoutsOfDesertion * timeoutsOf(server).max
-  return id === null || id === server.id ? state : { ...state, trial: spent(state.trial), deserted: { id, bytesPerMs, until } }
+  const deserted = { id, bytesPerMs, until }
+  return [{ ...state, trial: spent(state.trial), deserted, rest: restAfter(state.rest, now) }, [{ _tag: 'EndGraces' }]]
 }
 
 /** The next leader that is heard is the successor, unless it is the same one, or the desertion was long ago. */
@@ -142,7 +177,7 @@ const tellReplaced = ({ id, bytesPerMs, until }: NonNullable<TakeOverState['dese
 const replaced = (state: TakeOverState, bytesPerMs: number, { server: { id }, now }: Moment): TakeOverTransition => {
   const message = `${id} has lost the lead, because its link carried at most ${rateText(bytesPerMs)}. Check the bandwidth of ${id}.`
   return [
-    { ...state, trial: spent(state.trial), own: { bytesPerMs, until: now + maxThinMs } },
+    { ...state, trial: spent(state.trial), own: { bytesPerMs, until: now + maxThinMs }, rest: restAfter(state.rest, now) },
     [
       { _tag: 'SetCondition', condition: { _tag: 'ThinLink', message } },
       { _tag: 'Warn', message },

@@ -7,6 +7,7 @@ import {
   isInGrace,
   noElectionWait,
   waitsWithElection,
+  withoutGraces,
 } from '../../../src/raft/electionWait.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Protocol, Screens } from '../loop/router.js'
@@ -49,6 +50,10 @@ export class ElectionWaiting implements Protocol {
   /** Takes all graces that the leader asks for at present. */
   grant(graces: ReadonlyArray<Grace>): void {
     this.#wait = afterGraces(this.#wait, graces, this.scheduler.now())
+  }
+
+  endGraces(): void {
+    this.#wait = withoutGraces(this.#wait)
   }
 
   /** Takes each step. If the settings forbid waiting for slow votes, it warns after ten late elections in a row. */

@@ -13,11 +13,12 @@ export type TakeOverOf = (context: ServerContext, conditions: Conditions) => Pro
 
 /** Shows `takeOverProtocol` the traffic between this server and its leader, and hides a deserted leader from Raft. */
 export const takingOver: TakeOverOf = (context, conditions) => {
-  const { state$, scheduler, warn } = context
+  const { state$, scheduler, warn, wiring } = context
   const condition$ = new Subject<Condition | null>()
   const protocol = takeOverProtocol(() => conditions.all)
   const takeOver = runProtocol(protocol, context, (effect) => {
     if (effect._tag === 'SetCondition') condition$.next(effect.condition)
+    else if (effect._tag === 'EndGraces') wiring.electionWaiting?.endGraces()
     else warn(effect.message)
   })
   conditions.follow(condition$)
@@ -32,7 +33,8 @@ export const takingOver: TakeOverOf = (context, conditions) => {
     },
     ignores: (event) => {
       const sender = takeOver.state().deserted && senderOf(event)
-      return sender !== null && isIgnored(takeOver.state(), sender, { server: state$.value!, now: scheduler.now() })
+      const tag = event._tag === 'Received' ? event.message._tag : null
+      return sender !== null && isIgnored(takeOver.state(), sender, tag, { server: state$.value!, now: scheduler.now() })
     },
   }
 }

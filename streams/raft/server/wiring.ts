@@ -89,6 +89,7 @@ export interface ServerContext {
   readonly tuning: Tuning
   readonly scheduler: SchedulerLike
   readonly warn: Warn
+  readonly wiring: Pick<Wiring, 'electionWaiting'>
 }
 
 export type Transfer = TransfersSink['transfer']

@@ -40,5 +40,6 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan smallMtu',
   'store longCatchUp',
   'scan floodedUplink',
+  'store twoThinUplinks',
   'store allLinksThin',
 ].map(sceneNamed)

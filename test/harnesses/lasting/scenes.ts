@@ -46,6 +46,8 @@ const slownesses = [
   'thinUplink',
   'floodedUplink',
   'thinDownlink',
+  'thinUplinkSlowDisks',
+  'twoThinUplinks',
   'allLinksThin',
   'oneLargeCommand',
 ] as const

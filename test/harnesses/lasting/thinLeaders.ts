@@ -58,6 +58,32 @@ const thinLeader =
     return { violations: [...violations, ...(await recover(stage))] }
   }
 
+/** The election outlasts the desertion. The former leader has the longest log, and still must not win. */
+const thinUplinkSlowDisks: Course = async (stage) => {
+  const { cluster, hosts } = stage
+  for (const host of cluster.hosts) host.setSyncMs(3_000)
+  await stage.watch(5_000)
+  const since = cluster.now
+  const end = overload(stage, uplinks(stage), 50_000)
+  await stage.watch(3 * replacedInMs, () => cluster.electionsSince(since) > 0)
+  end()
+  const isReplaced = [hosts.lower, hosts.higher].some((host) => host === cluster.leader())
+  return { violations: unless(isReplaced, 'lead rests', 'No follower has won the first election.') }
+}
+
+/** The successor is thin too. In a store it has a grace, because it marks the commands that are sent again. */
+const twoThinUplinks: Course = async (stage) => {
+  const { cluster, hosts } = stage
+  const end = overload(stage, uplinks(stage), 50_000)
+  await cluster.operator.until(() => ![null, hosts.leader].includes(cluster.leader()), replacedInMs, 1)
+  const successor = cluster.leader()!
+  for (const host of cluster.hosts) host.megabitsFrom.set(successor.id, 1)
+  const isLedByThird = (): boolean => ![null, hosts.leader, successor].includes(cluster.leader())
+  await stage.watch(2 * replacedInMs, isLedByThird)
+  end()
+  return { violations: unless(isLedByThird(), 'lead rests', 'The replica with the fast uplinks does not lead.') }
+}
+
 /** No other replica would lead better, so the leader stays. The cluster recovers when the load ends. */
 const allLinksThin: Course = async (stage) => {
   const { cluster, hosts } = stage
@@ -86,6 +112,8 @@ export const thinLeaderCourses = {
   thinUplink: thinLeader(uplinks, 50_000),
   floodedUplink: thinLeader(uplinks, 400_000),
   thinDownlink: thinLeader(downlinks, 100_000),
+  thinUplinkSlowDisks,
+  twoThinUplinks,
   allLinksThin,
   oneLargeCommand,
 } satisfies Record<string, Course>

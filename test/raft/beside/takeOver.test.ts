@@ -4,8 +4,9 @@ import { tell } from '../../../src/raft/beside/protocol.js'
 import { isIgnored, type TakeOverEvent, takeOverProtocol } from '../../../src/raft/beside/takeOver.js'
 import type { ConditionTag } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { after, appendEntries, follower, type Given, n2, n3, n4, n5, readRequested, received } from '../servers.js'
+import { after, appendEntries, follower, type Given, leader, n2, n3, n4, n5, readRequested, received } from '../servers.js'
 import { from, type Happening, play, withoutNotices } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<TakeOverEvent>>
@@ -102,8 +103,8 @@ describe('a follower takes over', () => {
   ]
 
   it.each<[string, Happenings, ReadonlyArray<string>]>([
-    ['if it still starves a second after a trial has passed', tookOver, ['Desert n3', 'Warn']],
-    ['with a majority of five', amongFive(n4, n5), ['Desert n4', 'Desert n5', 'Warn']],
+    ['if it still starves a second after a trial has passed', tookOver, ['EndGraces', 'Desert n3', 'Warn']],
+    ['with a majority of five', amongFive(n4, n5), ['EndGraces', 'Desert n4', 'Desert n5', 'Warn']],
     ['not with a minority', amongFive(n4, n4), []],
     ['not if the link to its leader has recovered', [...starving, ...passes(n3), ...stream(4_250, 5_000, following())], []],
     ['not if its own link is thin too', withLastAnswer({ afterMs: 251 }), []],
@@ -133,7 +134,19 @@ describe('another follower', () => {
     ['for four election timeouts at most', called(1), n2, asking, 2_400, false],
     ['and only until it has another leader', called(1), n2, underNext, 0, false],
     ['does not follow a call of another term', called(0), n2, asking, 0, false],
-  ])('%s', (_, happenings, id, server, now, expected) => expect(isIgnored(played(happenings)[0], id, { server, now })).toBe(expected))
+  ])('%s', (_, happenings, id, server, now, expected) =>
+    expect(isIgnored(played(happenings)[0], id, 'AppendEntries', { server, now })).toBe(expected),
+  )
+
+  it.each<[Message['_tag'], number, boolean]>([
+    ['PreVote', 32_399, true],
+    ['RequestVote', 32_399, true],
+    ['RequestVoteReply', 2_400, false],
+    ['PreVote', 32_400, false],
+    ['RequestVote', 32_400, false],
+  ])('amid a slow election ignores a %s of the former leader at %d ms: %s', (tag, now, expected) => {
+    expect(isIgnored(played(called(1))[0], n2, tag, { server: follower({ T: 2 }), now })).toBe(expected)
+  })
 
   it('tells the former leader when it hears the next one, and not if the desertion has failed', () => {
     expect(outcomeOf([...called(1), ...stream(500, 500, underNext)])).toEqual(['Replaced n2'])
@@ -161,4 +174,41 @@ describe('the former leader', () => {
   it('is well when they pass', () => expect(played([replaced, ...heard(0), ...passes(n2, 0), ...heard(50)])[1]).toEqual(recovery))
 
   it('is well after an hour', () => expect(played([replaced, ...heard(3_600_000)])[1]).toEqual(recovery))
+
+  it('also recovers while it leads again', () => {
+    const leading = leader()
+    const { eventAt, initial } = takeOverProtocol(() => [])
+    const led = (now: number): Happening<TakeOverEvent> => [eventAt!(played([replaced])[0], leading)!, leading, now]
+    expect(played([replaced, led(0), ...passes(n2, 0), led(50)])[1]).toEqual(recovery)
+    expect(played([replaced, led(3_600_000)])[1]).toEqual(recovery)
+    expect(eventAt!(initial, leading)).toBeNull()
+  })
+})
+
+describe('the lead comes to rest, although each trial passes', () => {
+  const minuteMs = 60_000
+  const call = (now: number): Happening<TakeOverEvent> => [from(n3, { _tag: 'Desert', bytesPerMs: 125 }), asking, now]
+  const joined = (...minutes: ReadonlyArray<number>): Happenings =>
+    minutes.map((minute) => minute * minuteMs).flatMap((now) => [call(now), ...stream(now + 500, now + 500, underNext)])
+  const askingAnew = after(following({ firstMessage: 10 }), readRequested(1))
+  const starvingAt = (minute: number): Happenings => stream(minute * minuteMs, minute * minuteMs + 4_000, askingAnew)
+  const answerAt = (minute: number, before: Happenings) => played([...before, ...starvingAt(minute), asked(minute * minuteMs + 4_000)])[1]
+
+  it.each<[string, Happenings, number, boolean]>([
+    ['the second take-over is free', joined(0), 1, true],
+    ['also if two followers have called for the first', [call(0), ...joined(0)], 1, true],
+    ['the third waits', joined(0, 1), 5.9, false],
+    ['for five minutes', joined(0, 1), 6, true],
+    ['the fourth waits for longer', joined(0, 1, 6), 15.9, false],
+    ['none waits for over an hour', joined(0, 1, 6, 16, 36, 76, 136), 196, true],
+    ['a calm hour makes two free again', joined(0, 1, 67), 68, true],
+  ])('%s', (_, before, minute, isFree) => {
+    expect(outcomeOf([...before, ...starvingAt(minute)])).toEqual(isFree ? ['LinkTried n3'] : [])
+    expect(answerAt(minute, before)).toMatchObject([{ content: { wouldDesert: isFree } }])
+  })
+
+  it('a take-over that a server has suffered counts too', () => {
+    const suffered: Happening<TakeOverEvent> = [from(n3, { _tag: 'Replaced', bytesPerMs: 125 }), following(), 0]
+    expect(answerAt(2, [suffered, ...joined(1)])).toMatchObject([{ content: { wouldDesert: false } }])
+  })
 })
