@@ -15,7 +15,7 @@ import { staysReadyMs } from './timing.js'
 
 /** A replica becomes ready by a read that takes so long at most. It stays ready until one takes twice as long. */
 const promptMs = (server: Server): number => 1_000 + roundsOfRead(server) * slackOfCall(server)
-/** A voter's own question counts towards the majority that confirms its read. For a learner, the leader needs a round. */
+/** A voter's own question helps to confirm its read. For a learner's read, the leader needs a further round. */
 const roundsOfRead = (server: Server): number => (isVoter(server.log.configuration, server) ? 1 : 2)
 /** The time between two reads, while they are prompt. */
 export const readEveryMs = 500
