@@ -1,4 +1,4 @@
-import { defer, Observable, type ObservableInput, type Subscriber, type Subscription } from 'rxjs'
+import { defer, Observable, type ObservableInput, type Subscriber, Subscription } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
 import { admit } from '../raft/network/inbound.js'
@@ -19,8 +19,8 @@ type Reply = Extract<Message, { readonly re: unknown }>
 
 interface Peer {
   readonly end: PeerEnd
-  /** Calls without an answer, by the `seq` of their requests, oldest first. */
-  readonly calls: Map<number, Subscription>
+  /** Calls without an answer, oldest first. Several can have one `seq`, because a leader may repeat a heartbeat. */
+  readonly calls: Set<Subscription>
   /** Requests of this peer that wait for our reply, oldest first. */
   readonly asked: Map<number, Subscriber<Uint8Array>>
   /** The latest request that this peer answered. */
@@ -51,7 +51,7 @@ export class RequestResponse {
       if (peer === id) return
       this.peers.set(peer, {
         end: ends[position]!,
-        calls: new Map(),
+        calls: new Set(),
         asked: new Map(),
         answered: 0,
       })
@@ -88,7 +88,7 @@ export class RequestResponse {
         return this.events.next({ _tag: 'Rejected', from: null, kind: 'message', reason })
       }
       const { seq } = event.message
-      // An older request with the same number came before the peer restarted. Its caller is gone.
+      // An older request with the same number came before the peer restarted, or is repeated. One reply is enough.
       peer.asked.get(seq)?.complete()
       if (peer.asked.size === maxInFlight) peer.asked.values().next().value?.complete()
       peer.asked.set(seq, caller)
@@ -102,26 +102,16 @@ export class RequestResponse {
   private call(peer: Peer, request: Request): void {
     const { to, seq } = request
     const { calls } = peer
-    if (calls.size === maxInFlight) {
-      const [oldest, call] = calls.entries().next().value!
-      calls.delete(oldest)
-      call.unsubscribe()
-    }
-    let over = false
+    if (calls.size === maxInFlight) calls.values().next().value?.unsubscribe()
+    const call: Subscription = new Subscription(() => calls.delete(call))
+    calls.add(call)
     const end = (bytes: Uint8Array | null): void => {
-      if (over) return
-      over = true
-      calls.delete(seq)
+      if (!calls.delete(call)) return
       if (bytes !== null) this.events?.next(this.replyOf(peer, request, bytes))
       // Ignore the loss of a request if a later one was answered.
       else if (seq > peer.answered) this.events?.next({ _tag: 'Unreachable', peer: to })
     }
-    const call = defer(() => peer.end.call(encodeMessage(request))).subscribe({
-      next: end,
-      error: () => end(null),
-      complete: () => end(null),
-    })
-    if (!over) calls.set(seq, call)
+    call.add(defer(() => peer.end.call(encodeMessage(request))).subscribe({ next: end, error: () => end(null), complete: () => end(null) }))
   }
 
   private replyOf(peer: Peer, { to, seq }: Request, bytes: Uint8Array): NetworkEvent {
@@ -136,8 +126,7 @@ export class RequestResponse {
   private abandon(): void {
     this.events = null
     for (const { calls, asked } of this.peers.values()) {
-      for (const call of calls.values()) call.unsubscribe()
-      calls.clear()
+      for (const call of calls) call.unsubscribe()
       for (const caller of [...asked.values()]) caller.complete()
     }
   }
