@@ -1,4 +1,5 @@
 import { createHook } from 'node:async_hooks'
+import { clearTimeout } from 'node:timers'
 import { setImmediate } from 'node:timers/promises'
 import Environment from './jestEnvironment.js'
 
