@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { diagramOf } from './diagram.js'
 import type { PlayedFile } from './files.js'
 import type { Row } from '../streams/testing/scenario/file.js'
@@ -33,8 +34,13 @@ repository has all.
   machine applies.
 
 The [vocabulary](../marbles/vocabulary.md) explains the rows of the text, and [Testing](testing.md) how to write your
-own. \`npm run harness -- marbles draw\` creates this guide.
+own. \`npm run harness -- marbles draw\` creates the chapters with pictures. In [the playground](#the-playground) you can cause such
+faults yourself.
 `
+
+/** The last section of the page is not drawn. It is edited in the page itself, and each drawing keeps it. */
+const playgroundSection = (): string =>
+  /^## The playground\n.*/ms.exec(readFileSync(new URL('../docs/raft-in-marbles.md', import.meta.url), 'utf8'))![0]
 
 const detailsOf = (rows: ReadonlyArray<Row>): string => {
   const width = Math.max(...rows.map((row) => row.name.length)) + 2
@@ -60,6 +66,7 @@ const pageOf = (files: ReadonlyArray<PlayedFile>): string =>
         ),
       ]
     }),
+    playgroundSection(),
   ].join('\n')
 
 /** The page, its pictures and those of docs/composing.md, by their paths in docs/. */

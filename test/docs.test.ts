@@ -6,7 +6,7 @@ import { typeErrors } from './examples/typeErrors.js'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const pages = ['README.md', ...readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`)]
 
-/** Each block of a page as a file, `docs/kv.md.12.ts`. Its lines keep their numbers from the page. */
+/** Each block of a page as a file, `docs/kv/kv.md.12.ts`. Its lines keep their numbers from the page. */
 const blocksOf = (page: string): ReadonlyArray<readonly [string, string]> => {
   const text = readFileSync(root + page, 'utf8')
   return [...text.matchAll(/^```ts\n([\s\S]*?)^```/gm)].map(({ index, 1: code }) => {

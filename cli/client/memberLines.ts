@@ -7,7 +7,7 @@ import { stepText } from '../view/stepText.js'
 import { columns } from '../view/columns.js'
 import { count, size } from '../view/format.js'
 
-/* The members, and the stages of a change, in the form that servers send them (docs/http.md). */
+/* The members, and the stages of a change, in the form that servers send them (docs/kv/http.md). */
 
 const Address = t.readonly(t.type({ host: t.string, port: t.number }))
 const Member = t.readonly(

@@ -7,7 +7,7 @@ import { asking, failed } from './asking.js'
 import { decoded } from './memberLines.js'
 import { printable } from '../../streams/base/text/printable.js'
 
-/* The users and roles in the store, as servers report them (docs/http.md). */
+/* The users and roles in the store, as servers report them (docs/kv/http.md). */
 
 const askMs = 10_000
 

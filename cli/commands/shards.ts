@@ -40,7 +40,7 @@ export const shards: Command = (call) => {
 
 const unlessUnsharded = (outcome: Outcome): Outcome =>
   outcome._tag === 'Refused' && outcome.reason === 'NoSuchPath'
-    ? { ...outcome, message: 'This store has no shards. Start each of its servers again with --shards PREFIX (docs/shards.md).' }
+    ? { ...outcome, message: 'This store has no shards. Start each of its servers again with --shards PREFIX (docs/kv/shards.md).' }
     : outcome
 
 const isAction = (action: string): action is Action => actions.some((one) => one === action)

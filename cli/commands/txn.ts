@@ -13,7 +13,7 @@ import { type Details, done, usage } from '../outcome.js'
 /** As many keys as `rxraft get --prefix --json` shows. */
 const rangeLimit = 10_000
 
-/** `rxraft txn JSON`, with the JSON of `POST /v1/txn` (docs/http.md). */
+/** `rxraft txn JSON`, with the JSON of `POST /v1/txn` (docs/kv/http.md). */
 export const txn: Command = async ({ args: [argument = ''], settings, io }) => {
   const bytes = await valueOf(argument, io)
   if (either.isLeft(bytes)) return bytes.left

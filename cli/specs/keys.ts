@@ -79,7 +79,7 @@ export const keys: ReadonlyArray<CommandSpec> = [
     notes: [
       'If all conditions in "if" hold, it executes "then", otherwise "else", in one revision.',
       'A condition has a key, and one of exists, text, value, version, modRevision, createRevision and lease.',
-      'An operation has a type: put, append, delete, deleteRange, get or range. docs/http.md has all fields.',
+      'An operation has a type: put, append, delete, deleteRange, get or range. docs/kv/http.md has all fields.',
     ],
     examples: [
       `rxraft txn '{ "if": [{ "key": "a", "text": "1" }], "then": [{ "type": "put", "key": "a", "text": "2" }] }'`,

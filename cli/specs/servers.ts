@@ -49,7 +49,7 @@ export const servers: ReadonlyArray<CommandSpec> = [
     summary: 'run one server of a cluster',
     notes: [
       'It needs a directory that `init` created. With --autopilot it needs none: it bootstraps or joins the cluster, and the',
-      'leader replaces lost volumes by itself (docs/service.md).',
+      'leader replaces lost volumes by itself (docs/kv/service.md).',
       'If other machines can connect, it needs certificates for both ports. `rxraft cert` creates them.',
       'Between servers, a shared secret can replace them: --secret-file or RXRAFT_SECRET.',
       'It loads new certificates from the same files without a restart.',

@@ -1,4 +1,4 @@
-# Three servers of `rxraft serve` on one machine (docs/service.md):
+# Three servers of `rxraft serve` on one machine (docs/kv/service.md):
 #   echo SECRET=$(openssl rand -hex 32) > .env && docker compose up
 name: rxraft
 

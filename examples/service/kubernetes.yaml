@@ -1,4 +1,4 @@
-# Three servers of `rxraft serve` that bootstrap and heal their cluster (docs/service.md). First:
+# Three servers of `rxraft serve` that bootstrap and heal their cluster (docs/kv/service.md). First:
 #   kubectl create secret generic rxraft --from-literal secret=$(openssl rand -hex 32)
 #   rxraft cert certs --peers rxraft=rxraft:7501/7401 --host-names rxraft-0.rxraft-peers,rxraft-1.rxraft-peers,rxraft-2.rxraft-peers,rxraft-3.rxraft-peers,rxraft-4.rxraft-peers
 #   kubectl create secret generic rxraft-tls --from-file certs/ca.pem --from-file certs/rxraft.pem --from-file certs/rxraft.key

@@ -38,8 +38,8 @@ const retryMs = 1_000
 const progressMs = 1_000
 
 /**
- * The leader of a group gives keys to the new groups in the map, one after another (docs/dividing.md). It finds each
- * step in the store and the map, so a new leader goes on where the former one has stopped. Emits nothing.
+ * The leader of a group gives keys to the new groups in the map, one after another (docs/kv/shards.md#divide-a-store).
+ * It finds each step in the store and the map, so a new leader goes on where the former one has stopped. Emits nothing.
  */
 export const dividing = (options: DividingOptions): Observable<never> => {
   const { group, server, map$, report, mapRaft, maxCommandBytes, scheduler } = options

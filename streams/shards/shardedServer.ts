@@ -59,7 +59,7 @@ export interface ShardedServer extends Disposing {
   readonly map$: IterableObservable<ShardMap>
   /** Every step of every group, from now on. */
   readonly steps$: IterableObservable<ShardStep>
-  /** The hash alarm of the map (docs/hash-checks.md); replays the last. Each server has that of its keys. */
+  /** The hash alarm of the map (docs/conditions.md#hash-checks); replays the last. Each server has that of its keys. */
   readonly mapAlarm$: Store<unknown>['hashAlarm$']
   /** The servers here, by group; replays the last. */
   readonly servers$: IterableObservable<ReadonlyMap<number, KvServer>>
@@ -68,7 +68,8 @@ export interface ShardedServer extends Disposing {
   /** The server of a group, if this machine has one. */
   server(group: number): KvServer | undefined
   /**
-   * Moves the keys with a prefix to a group of their own, while clients work (docs/dividing.md). Text counts as UTF-8.
+   * Moves the keys with a prefix to a group of their own, while clients work (docs/kv/shards.md#divide-a-store). Text
+   * counts as UTF-8.
    */
   divide(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
   /** The same as a callback of `map` or `concatMap`. */

@@ -51,8 +51,8 @@ export interface Store<S, Type extends string = string>
   /** Emits why the server has stopped, and completes; replays. */
   readonly stopped$: Observable<StopReason>
   /**
-   * Emits an alarm when the states of the servers differ, and null when it ends (docs/hash-checks.md); replays the
-   * last. Without a subscriber, an alarm is shown on the console.
+   * Emits an alarm when the states of the servers differ, and null when it ends (docs/conditions.md#hash-checks);
+   * replays the last. Without a subscriber, an alarm is shown on the console.
    */
   readonly hashAlarm$: IterableObservable<HashAlarm | null>
   /**

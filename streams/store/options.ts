@@ -68,8 +68,8 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    */
   readonly forgetAfterMs?: number
   /**
-   * The interval at which the servers compare hashes of their states, if these have changed (docs/hash-checks.md).
-   * Null: they do not. Default 60,000.
+   * The interval at which the servers compare hashes of their states, if these have changed
+   * (docs/conditions.md#hash-checks). Null: they do not. Default 60,000.
    */
   readonly hashCheckMs?: number | null
   /**

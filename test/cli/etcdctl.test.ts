@@ -4,7 +4,7 @@ import { nameHere } from '../../cli/etcdctl.js'
 import { run } from '../../cli/program.js'
 import { specs } from '../../cli/specs/all.js'
 
-const page = readFileSync(new URL('../../docs/etcd.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../docs/kv/etcd.md', import.meta.url), 'utf8')
 const rowsUnder = (heading: string): ReadonlyArray<readonly [etcdctl: string, rxraft: string]> => {
   const section = page.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`))!
   return [...section.matchAll(/^\| `([^`]+)` \| (.+) \|$/gm)].map(([, theirs, ours]) => [theirs!, ours!] as const)

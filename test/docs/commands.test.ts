@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { CommandSpec } from '../../cli/command.js'
 import { described, flagOf, settingNames, variableOf } from '../../cli/config/names.js'
 import { specs } from '../../cli/specs/all.js'
-import { pages } from './pages.js'
+import { manualPages, pages } from './pages.js'
 
 const nameOf = ({ usage }: CommandSpec): string => usage.split(' ')[0]!
 const flagsIn = (text: string): ReadonlyArray<string> => text.match(/(?<=^|[\s[])--[a-z][\w-]*/g) ?? []
@@ -33,7 +33,7 @@ const mistakesIn = (line: string): ReadonlyArray<string> => {
   return flagsIn(line).filter((flag) => !flagsOf(spec).includes(flag))
 }
 
-const manual = pages().filter(({ path }) => path === 'README.md' || /^docs\/[\w-]+\.md$/.test(path))
+const manual = [...pages().filter(({ path }) => path === 'README.md'), ...manualPages()]
 
 describe('command lines on the pages', () => {
   it('use commands and flags that exist', () => {
@@ -54,8 +54,8 @@ describe('command lines on the pages', () => {
   })
 })
 
-describe('docs/cli.md', () => {
-  const page = readFileSync(new URL('../../docs/cli.md', import.meta.url), 'utf8')
+describe('docs/kv/cli.md', () => {
+  const page = readFileSync(new URL('../../docs/kv/cli.md', import.meta.url), 'utf8')
 
   it('has a row for every setting, with its name in the file, its variable and its flag', () => {
     const isOn = (name: keyof typeof described): boolean => 'isOn' in described[name]

@@ -3,7 +3,7 @@ import { expect, it } from '@jest/globals'
 import { conditionTags, meanings, ranks } from '../../src/raft/conditions.js'
 
 it('the manual shows the table of conditions that the code has', () => {
-  const rows = readFileSync('docs/healing.md', 'utf8').matchAll(/^\| `(\w+)` \| (yes|no) \| (yes|no) \| (yes|no) \| (\w+) \|/gm)
+  const rows = readFileSync('docs/conditions.md', 'utf8').matchAll(/^\| `(\w+)` \| (yes|no) \| (yes|no) \| (yes|no) \| (\w+) \|/gm)
   const shown = Array.from(rows, ([, tag, isReady, reduces, stores, rank]) => [
     tag,
     { isReady: isReady === 'yes', reduces: reduces === 'yes', stores: stores === 'yes', rank: ranks[rank as keyof typeof ranks] },

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, normalize } from 'node:path'
+import { basename, dirname, join, normalize, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from '@jest/globals'
-import { linesOutsideCode, type Page, pages } from './pages.js'
+import { linesOutsideCode, manualPages, type Page, pages } from './pages.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -19,6 +19,29 @@ const anchorsIn = (path: string): ReadonlyArray<string> =>
     [...line.matchAll(/^#+ (.*)$/g)].map(([, heading = '']) => anchorOf(heading)),
   )
 
+/** A page, or a section of it. */
+interface Place {
+  readonly path: string
+  readonly anchor: string | undefined
+}
+
+const exists = ({ path, anchor }: Place): boolean =>
+  existsSync(join(root, path)) && (anchor === undefined || anchorsIn(path).includes(anchor))
+
+/**
+ * The places that code names: `docs/a.md`, `docs/a.md#b`, `docs/a.md, "B"`, `"B" in docs/a.md`, and the links of the
+ * playground.
+ */
+const placesIn = (code: string): ReadonlyArray<Place> => [
+  ...[...code.matchAll(/(?:"([^"\n]+)" in )?\b(docs\/(?:decisions|[\w/-]+\.md))(?:#([\w-]+)|, "([^"\n]+)")?/g)].map(
+    ([, before, path = '', anchor, heading = before]) => ({ path, anchor: heading === undefined ? anchor : anchorOf(heading) }),
+  ),
+  ...[...code.matchAll(/<Page\s+name="([^"]+)"(?:\s+anchor="([^"]+)")?/g)].map(([, name = '', anchor]) => ({
+    path: `docs/${name}.md`,
+    anchor,
+  })),
+]
+
 /** `path:line target` of each link to a file or heading that does not exist. */
 const brokenLinks = (page: Page): ReadonlyArray<string> =>
   linesOutsideCode(page).flatMap(({ line, number }) =>
@@ -28,7 +51,7 @@ const brokenLinks = (page: Page): ReadonlyArray<string> =>
       .filter((target) => {
         const [file = '', anchor] = target.split('#')
         const path = file === '' ? page.path : normalize(join(dirname(page.path), file))
-        return !existsSync(join(root, path)) || (anchor !== undefined && !anchorsIn(path).includes(anchor))
+        return !exists({ path, anchor })
       })
       .map((target) => `${page.path}:${number} ${target}`),
   )
@@ -43,10 +66,16 @@ describe('links between pages', () => {
     expect(brokenLinks({ path: 'docs/a.md', text })).toEqual(['docs/a.md:1 none.md', 'docs/a.md:1 storage.md#none', 'docs/a.md:3 #none'])
   })
 
-  it('reach every page from the table of contents', () => {
-    const contents = pages().find(({ path }) => path === 'docs/README.md')!.text
-    const pagesOfDocs = pages().flatMap(({ path }) => [...path.matchAll(/^docs\/([\w-]+\.md)$/g)].map(([, name]) => name!))
-    expect(pagesOfDocs.filter((name) => name !== 'README.md' && !contents.includes(`(${name})`))).toEqual([])
+  it('reach every page from the table of contents of its folder, and that table from the one above', () => {
+    const isListed = (path: string): boolean => {
+      const folder = basename(path) === 'README.md' ? dirname(dirname(path)) : dirname(path)
+      return readFileSync(join(root, folder, 'README.md'), 'utf8').includes(`(${relative(folder, path)})`)
+    }
+    expect(
+      manualPages()
+        .map(({ path }) => path)
+        .filter((path) => !isListed(path)),
+    ).toEqual([])
   })
 
   it('reach every page about the inside from its own table', () => {
@@ -56,19 +85,28 @@ describe('links between pages', () => {
   })
 
   it('do not lead from the manual to the inside, which is not in the package', () => {
-    const packed = pages().filter(({ path }) => /^(README|CHANGELOG|docs\/[\w-]+)\.md$/.test(path))
-    expect(packed.filter(({ text }) => /\]\((docs\/)?inside\//.test(text)).map(({ path }) => path)).toEqual([])
+    const packed = [...pages().filter(({ path }) => /^(README|CHANGELOG)\.md$/.test(path)), ...manualPages()]
+    expect(packed.filter(({ text }) => /\]\((docs\/|\.\.\/)?inside\//.test(text)).map(({ path }) => path)).toEqual([])
   })
 
-  it('every page that a comment or a message names exists', () => {
-    const files = ['src', 'streams', 'cli', 'web', 'bench', 'tools', 'examples'].flatMap((folder) =>
-      readdirSync(join(root, folder), { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile()),
-    )
-    const named = files.flatMap(({ parentPath, name }) =>
-      [...readFileSync(join(parentPath, name), 'utf8').matchAll(/\bdocs\/(?:decisions|[\w/-]+\.md)/g)].map(([page]) => ({ name, page })),
+  it('every page and section that a comment, a message or an alert names exists', () => {
+    const files = ['src', 'streams', 'cli', 'web', 'bench', 'tools', 'examples']
+      .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
+      .filter((entry) => entry.isFile())
+      .map(({ parentPath, name }) => join(parentPath, name))
+    const named = [...files, join(root, 'docs/openapi.json')].flatMap((file) =>
+      placesIn(readFileSync(file, 'utf8')).map((place) => ({ file: relative(root, file), ...place })),
     )
     expect(named.length).toBeGreaterThan(50)
-    expect(named.filter(({ page }) => !existsSync(join(root, page)))).toEqual([])
+    expect(named.filter((place) => !exists(place))).toEqual([])
+  })
+
+  it('a wrong name of a page or a section is noticed', () => {
+    const textWith = (page: string, anchor: string, heading: string): string =>
+      `(docs/${page}.md), docs/storage.md#${anchor}. See docs/storage.md, "${heading}", or "${heading}" in docs/storage.md.
+      <Page name="${page}"> <Page name="storage" anchor="${anchor}">`
+    expect(placesIn(textWith('kv/cli', 'the-lock', 'The lock')).filter(exists)).toHaveLength(6)
+    expect(placesIn(textWith('cli', 'the-key', 'The key')).filter((place) => !exists(place))).toHaveLength(6)
   })
 
   it('every file that a page names exists', () => {

@@ -20,6 +20,9 @@ export const pages = (): ReadonlyArray<Page> =>
     .sort()
     .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }))
 
+/** The pages in docs that the package has, also those in its folders. */
+export const manualPages = (): ReadonlyArray<Page> => pages().filter(({ path }) => /^docs\/(?!inside\/)/.test(path))
+
 /** The lines of a page outside of its code blocks, each with its number. */
 export const linesOutsideCode = ({ text }: Page): ReadonlyArray<{ readonly line: string; readonly number: number }> => {
   let inCode = false

@@ -11,7 +11,7 @@ const described = Object.entries(paths).flatMap(([path, methods]) =>
     .map((method) => `${method.toUpperCase()} ${path.replaceAll(/\{(\w+)\}/g, (_, name: string) => name.toUpperCase())}`),
 )
 
-it('docs/http.md has every route of docs/openapi.json, and no other', () => {
-  const named = [...read('docs/http.md').matchAll(/`((?:GET|PUT|POST|DELETE) \/\w[^`?]*)/g)].map(([, route]) => route!)
+it('docs/kv/http.md has every route of docs/openapi.json, and no other', () => {
+  const named = [...read('docs/kv/http.md').matchAll(/`((?:GET|PUT|POST|DELETE) \/\w[^`?]*)/g)].map(([, route]) => route!)
   expect([...new Set(named)].sort()).toEqual([...described].sort())
 })

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { manualPages } from './pages.js'
 
 // The gate builds the whole site, and tries it in a browser. These are the parts that need no generator.
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -40,10 +41,10 @@ describe('the site', () => {
   })
 
   it('has every page of the manual in its sidebar', () => {
-    const groups = sidebarOf(readFileSync(join(root, 'docs/README.md'), 'utf8'), 'docs')
+    const groups = ['docs', 'docs/kv'].flatMap((folder) => sidebarOf(readFileSync(join(root, folder, 'README.md'), 'utf8'), folder))
     const links = groups.flatMap(({ items }) => items.map(({ link }) => link))
-    const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md')
-    expect(pages.filter((name) => !links.includes(`/docs/${name}`))).toEqual([])
+    const pages = manualPages().map(({ path }) => `/${path}`)
+    expect(pages.filter((page) => !links.includes(page))).toEqual(['/docs/README.md'])
   })
 
   it('has what links reach, and a README as the index of its folder', () => {

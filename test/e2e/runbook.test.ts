@@ -6,14 +6,14 @@ import { Machine } from './runbook/machine.js'
 import { createSite } from './runbook/site.js'
 
 /*
- * The life of one cluster, by the blocks of docs/service.md and of the guides for its operators. The test itself
+ * The life of one cluster, by the blocks of docs/kv/service.md and of the guides for its operators. The test itself
  * causes the faults, and does what the pages say in prose: it copies files between machines, and fills in names.
  * Each test continues the one before, so read the first failure.
  */
 
 jest.setTimeout(120_000)
 
-const { block, unusedBlocks } = runbookOf('service', 'timeouts', 'membership', 'kv-operations', 'operations')
+const { block, unusedBlocks } = runbookOf('kv/service', 'troubleshooting#Timeouts', 'membership', 'lost-data')
 const site = await createSite()
 const machine = (id: string): Machine => new Machine(site, id, 'rxraft')
 const [desk, n1, n2, n3, n4] = [machine('desk'), machine('n1'), machine('n2'), machine('n3'), machine('n4')]

@@ -5,7 +5,7 @@ import { defaultsIn } from '../docs/defaults.js'
 import { seen } from './example.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, `file://${process.cwd()}/test/kv/`), 'utf8')
-const page = read('docs/kv.md')
+const page = read('docs/kv/kv.md')
 
 it('the page shows test/kv/example.ts', () => {
   expect(page).toContain(`\`\`\`ts\n${read('test/kv/example.ts')}\`\`\``)

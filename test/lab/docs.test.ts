@@ -5,7 +5,7 @@ import { labSpec } from '../../cli/specs/lab.js'
 import * as traps from './traps.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
-const page = read('docs/lab.md') + read('docs/inside/lab.md')
+const page = read('docs/lab/README.md') + read('docs/inside/lab.md')
 
 it('the page shows examples/lab.ts', () => {
   expect(/```ts\n([\s\S]*?)```/.exec(page)?.[1]).toBe(read('examples/lab.ts'))

@@ -22,7 +22,7 @@ const removeDeprecated = ({ project }) => {
 
 /** The names that the code in the manual imports from rxraft. */
 const namesInGuides = (root) => {
-  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
+  const pages = readdirSync(join(root, 'docs'), { recursive: true }).filter((name) => name.endsWith('.md') && !name.startsWith('inside'))
   const manual = pages.map((name) => readFileSync(join(root, 'docs', name), 'utf8')).join('')
   return new Set([...manual.matchAll(/^import \{([^}]*)\} from 'rxraft/gm)].flatMap(([, names]) => names.match(/\w+/g)))
 }

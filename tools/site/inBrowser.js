@@ -50,7 +50,7 @@ export const checkInBrowser = async (origin) => {
     await page.locator('.VPSidebar a[href$="replicas.html"]').click()
     await page.locator('.VPDocAsideOutline a').first().waitFor()
     await page.locator('.VPNavBar').getByRole('link', { name: 'Playground' }).click()
-    await page.locator('a[href$="/docs/playground.html"]').first().waitFor({ state: 'attached' })
+    await page.locator('a[href$="/docs/raft-in-marbles.html#the-playground"]').first().waitFor({ state: 'attached' })
     assert.deepEqual(faults, [])
   } finally {
     await browser.close()

@@ -34,5 +34,5 @@ export const copyPages = (root, first, to) => {
 export const writePlayground = async (to) => {
   await bundlePage('playground', to)
   const index = join(to, 'index.html')
-  writeFileSync(index, readFileSync(index, 'utf8').replace('</head>', '<link rel="help" href="../docs/playground.html" /></head>'))
+  writeFileSync(index, readFileSync(index, 'utf8').replace('</head>', '<link rel="help" href="../docs/raft-in-marbles.html" /></head>'))
 }

@@ -16,7 +16,9 @@ export const Help = () => (
       <li>Drop a run, a scenario, a trace or an incident on the page to open it.</li>
     </ul>
     <p class="row">
-      <Page name="playground">The manual</Page>
+      <Page name="raft-in-marbles" anchor="the-playground">
+        The manual
+      </Page>
       <Page name="raft-in-marbles">Raft in pictures</Page>
       <Page name="inside/figure-2">Raft&apos;s rules</Page>
     </p>

@@ -60,7 +60,7 @@ export const presets: ReadonlyArray<Preset> = [
   {
     title: 'Three groups on five machines',
     says: 'Each group is a Raft cluster of three machines, as in a store with shards. n3 is in all of them and crashes. Only group 2, which it led, elects another leader.',
-    page: 'shards',
+    page: 'kv/shards',
     run: 'seed=6&groups=3&until=380&400.crash.n3&1000.restart.n3',
   },
 ]

@@ -5,8 +5,8 @@ import type { KeyChange } from '../keyValue.js'
 import type { Part } from '../part.js'
 
 /**
- * A division moves the keys with a prefix from an old group to a new one, while clients work (docs/dividing.md). The
- * number of the new group names the attempt. Guarantees:
+ * A division moves the keys with a prefix from an old group to a new one, while clients work
+ * (docs/kv/shards.md#divide-a-store). The number of the new group names the attempt. Guarantees:
  *
  *  1. the old group serves the keys until its log has the switch, and the new one only after that;
  *  2. an attempt ends with the switch or with its call-off, and never with both;

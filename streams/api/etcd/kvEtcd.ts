@@ -63,7 +63,7 @@ export interface EtcdListening extends Disposing {
 }
 
 /**
- * Serves the store to clients of etcd (docs/etcd.md), over gRPC. Subscribing starts to listen and emits the address;
+ * Serves the store to clients of etcd (docs/kv/etcd.md), over gRPC. Subscribing starts to listen and emits the address;
  * unsubscribing breaks every connection. Fails with a `KvHttpError` if it cannot listen. Throws `InvalidOption`.
  *
  * @example

@@ -62,8 +62,8 @@ const checkMs = 1_000
 const maxHeaderBytes = 20 << 10
 
 /**
- * Serves the store over HTTP (docs/http.md). Subscribing starts to listen and emits the address; unsubscribing breaks
- * every connection. Fails with a `KvHttpError`; throws `InvalidOption` if an option cannot work.
+ * Serves the store over HTTP (docs/kv/http.md). Subscribing starts to listen and emits the address; unsubscribing
+ * breaks every connection. Fails with a `KvHttpError`; throws `InvalidOption` if an option cannot work.
  *
  * @example
  * const peers = { n1: 'http://127.0.0.1:7401', n2: 'http://127.0.0.1:7402', n3: 'http://127.0.0.1:7403' }

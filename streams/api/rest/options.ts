@@ -26,7 +26,7 @@ export interface KvHttpOptions extends Partial<KvHttpTuning> {
 }
 
 /**
- * The bounds of the HTTP server, with their defaults. docs/http.md says what happens at each bound.
+ * The bounds of the HTTP server, with their defaults. docs/kv/http.md says what happens at each bound.
  *
  * @example
  * const tuning: Partial<KvHttpTuning> = {

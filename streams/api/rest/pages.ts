@@ -63,7 +63,7 @@ const answerWith = (file: PageFile, body: Uint8Array): HttpAnswer => ({
 const noPages = problem(
   404,
   'NoSuchPath',
-  'This program was built without the files of the dashboard: use the package as it is published, or ask another path of docs/http.md.',
+  'This program was built without the files of the dashboard: use the package as it is published, or ask another path of docs/kv/http.md.',
 )
 
 /**

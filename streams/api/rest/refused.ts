@@ -58,7 +58,7 @@ export const outcomeUnknown = (): HttpAnswer => problem(504, indeterminate._tag,
 /** In the answer to a client without a certificate, which may be another machine (groups.ts). */
 export const uncertifiedHeader = 'rxraft-uncertified'
 
-export const noSuchPath = problem(404, 'NoSuchPath', 'There is no such path: docs/http.md lists those there are.')
+export const noSuchPath = problem(404, 'NoSuchPath', 'There is no such path: docs/kv/http.md lists those there are.')
 
 export const noSuchGroup = (group: number): HttpAnswer =>
   problem(404, 'NoSuchPath', `There is no group ${group}: \`rxraft shards\` lists those there are.`)

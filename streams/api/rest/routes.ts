@@ -18,7 +18,7 @@ import { onTxn } from './txn.js'
 import { authStatus, listAuth, onChangeAuth, onLogIn } from './users.js'
 import { onWatch } from './watch.js'
 
-/** Everything that a client may ask over HTTP (docs/http.md). */
+/** Everything that a client may ask over HTTP (docs/kv/http.md). */
 export const routes: ReadonlyArray<Route> = [
   { method: 'GET', path: '/v1/kv/*', right: 'read', isLastCheck: 'stale', answer: onGet },
   { method: 'PUT', path: '/v1/kv/*', right: 'write', answer: onPut },
@@ -48,7 +48,7 @@ export const routes: ReadonlyArray<Route> = [
   { method: 'GET', path: '/v1/users', right: 'Identity', answer: answerWith(listAuth('users')) },
   { method: 'GET', path: '/v1/roles', right: 'Identity', answer: answerWith(listAuth('roles')) },
 
-  // A machine of a sharded store alone has these (docs/shards.md).
+  // A machine of a sharded store alone has these (docs/kv/shards.md).
   { method: 'GET', path: '/v1/parts', right: 'Identity', isLocal: true, answer: answerWith(partsNow) },
   { method: 'GET', path: '/v1/shards', right: 'read', isLastCheck: true, answer: answerWith(shardsNow) },
   { method: 'POST', path: '/v1/shards', right: 'operate', isLastCheck: true, answer: onRearrange },

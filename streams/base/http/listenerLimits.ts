@@ -1,7 +1,7 @@
 import type { BehaviorSubject, SchedulerLike } from 'rxjs'
 import type { ByteBudget } from './byteBudget.js'
 
-/** The limits that all HTTP APIs share, for connections, bodies and answers. docs/http.md explains each. */
+/** The limits that all HTTP APIs share, for connections, bodies and answers. docs/kv/http.md explains each. */
 export interface ListenerLimitsOptions {
   readonly scheduler: SchedulerLike
   readonly maxRequests: number

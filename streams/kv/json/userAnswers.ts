@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 
-/* Answers about users and roles, as servers give them (docs/http.md). */
+/* Answers about users and roles, as servers give them (docs/kv/http.md). */
 
 export const Permission = t.intersection([
   t.type({ may: t.keyof({ read: null, write: null, readwrite: null }) }),

@@ -82,8 +82,8 @@ export interface KvServerOptions extends Omit<
   /** Gives the bytes of other files that count for the quota, such as those of a flight recorder. Default: none. */
   readonly otherBytes?: () => number
   /**
-   * The interval at which the replicas compare hashes of their keys, if these have changed (docs/hash-checks.md). Null:
-   * they do not. Default 60,000.
+   * The interval at which the replicas compare hashes of their keys, if these have changed
+   * (docs/conditions.md#hash-checks). Null: they do not. Default 60,000.
    */
   readonly hashCheckMs?: number | null
   /**

@@ -1,6 +1,6 @@
 import { type HashCheck, isSameReplica, type ReplicaName } from '../../../src/service/hashCheck/hashCheck.js'
 
-/** Replicas that have applied the same log have different states (docs/hash-checks.md). */
+/** Replicas that have applied the same log have different states (docs/conditions.md#hash-checks). */
 export interface HashAlarm {
   /** The servers whose states may be wrong. */
   readonly servers: ReadonlyArray<string>

@@ -32,7 +32,7 @@ export const rankByHash = ({ store$, state$, stopIfOutvoted }: Verdicts, id: Nod
   return stopIfOutvoted ? meanings.Outvoted.rank : meanings.OutvotedServing.rank
 }
 
-const advice = 'See docs/hash-checks.md, "End an alarm".'
+const advice = 'See docs/conditions.md, "End an alarm".'
 
 /** The condition of a replica while it is outvoted. */
 export const outvotedCondition = (id: string, stopIfOutvoted: boolean): Condition =>

@@ -67,7 +67,7 @@ export interface RecoveredCluster extends Identity {
 /**
  * Begins a *new* cluster with the data of one server of an old cluster: the snapshot and the log of each group,
  * including entries that were not committed. Use it if a cluster lost the disks of a majority, or if a stranger used up
- * the terms (docs/operations.md). The server keeps its name and is the only member. So it leads as soon as it starts,
+ * the terms (docs/lost-data.md). The server keeps its name and is the only member. So it leads as soon as it starts,
  * and other servers are added as to any cluster. With an autopilot (`openStore`), they join when they start empty.
  *
  * It makes a new directory, and the old one does not change. The cluster has a new name, so it lets no server of the

@@ -138,7 +138,9 @@ const newestFormatAt = (clusterVersion: number): number => {
 
 const awaitsHashes = (members: ReadonlyArray<string>): string =>
   'The replicas still reduce their log with their own code, so deploy no other reducers yet. The log of changes waits ' +
-  (members.length > 0 ? `for the hash of ${members.join(', ')}: start it.` : 'until their states agree (docs/hash-checks.md).')
+  (members.length > 0
+    ? `for the hash of ${members.join(', ')}: start it.`
+    : 'until their states agree (docs/conditions.md, "Hash checks").')
 
 const awaitsTables = 'The store has tables, and waits until every member runs a release of rxraft that knows them.'
 

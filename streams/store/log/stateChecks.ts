@@ -36,7 +36,8 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
   return { ...checks, served$: stopIfOutvoted ? pauseWhileOutvoted(store$, checks) : store$ }
 }
 
-const advice = 'A program may have written to bytes of the state, or replicas differed before their upgrade (docs/hash-checks.md).'
+const advice =
+  'A program may have written to bytes of the state, or replicas differed before their upgrade (docs/conditions.md, "Hash checks").'
 
 /** A replica that has left a change out agrees with no other, so the check raises the alarm. */
 function* hashCheckedState(id: string, { checkedState, mismatch }: ReplicaState): TimeSliced<number | null> {

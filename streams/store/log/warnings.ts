@@ -51,7 +51,7 @@ export const sizeWarnings = (
     filter((mismatch) => mismatch !== null),
     map(
       ({ type, index }) =>
-        `A change of ${type} (entry ${index}) does not fit the state of this server, and is left out (docs/hash-checks.md).`,
+        `A change of ${type} (entry ${index}) does not fit the state of this server, and is left out (docs/conditions.md, "Hash checks").`,
     ),
   )
   return merge(

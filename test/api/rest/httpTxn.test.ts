@@ -96,8 +96,8 @@ describe('POST /v1/txn', () => {
     expect(await succeeded({ key: 'c', exists: true }, { keyBase64: 'Yw==', exists: false })).toBe(false)
   })
 
-  it('takes the example of docs/http.md, which shows each type of operation with its fields', async () => {
-    const page = readFileSync(new URL('../../../docs/http.md', import.meta.url), 'utf8')
+  it('takes the example of docs/kv/http.md, which shows each type of operation with its fields', async () => {
+    const page = readFileSync(new URL('../../../docs/kv/http.md', import.meta.url), 'utf8')
     const example = /v1\/txn --data '([^']+)'/.exec(page)![1]!
     await cluster.ask(leader, { method: 'DELETE', path: '/v1/kv/lock' })
     expect(json(await send(example))).toMatchObject({ succeeded: true, answers: [{}] })

@@ -14,6 +14,7 @@ import { HangWatch } from '../../../streams/store/jobs/hangWatch.js'
 import { scheduleFamilies } from '../../../streams/store/jobs/metrics.js'
 import { pageFamilies } from '../../../streams/store/serve/metrics.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
+import { manualPages } from '../../docs/pages.js'
 
 let cluster: HttpCluster
 /** The metrics that a leader and a replica of an application report, by name, with the help text of each. */
@@ -74,9 +75,7 @@ describe('the metrics of /metrics', () => {
   })
 
   it('are the only ones that pages name', () => {
-    const names = readdirSync('docs')
-      .filter((name) => name.endsWith('.md'))
-      .flatMap((name) => namesIn(`docs/${name}`))
+    const names = manualPages().flatMap(({ path }) => namesIn(path))
     expect(names.length).toBeGreaterThan(60)
     expect(names.filter((name) => !reported.has(name))).toEqual([])
   })

@@ -6,9 +6,16 @@ interface Block {
   readonly text: string
 }
 
+/** The text of a page such as `membership`, or of one of its main sections, such as `troubleshooting#Timeouts`. */
+const textOf = (page: string): string => {
+  const [name, heading] = page.split('#')
+  const text = readFileSync(`docs/${name!}.md`, 'utf8')
+  return heading === undefined ? text : text.split(/^(?=## )/m).find((section) => section.startsWith(`## ${heading}\n`))!
+}
+
 /** A block of `text` is output. One of `typescript` is a file of a program, and one of `ts` compiles alone. */
 const blocksOf = (page: string): ReadonlyArray<Block> =>
-  readFileSync(`docs/${page}.md`, 'utf8')
+  textOf(page)
     .split(/^(?=##+ )/m)
     .flatMap((section) => {
       const heading = /^#+ (.*)/.exec(section)![1]!

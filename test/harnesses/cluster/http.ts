@@ -46,7 +46,7 @@ const replyOf = (status: number, body: string): Reply => {
   return { _tag: status === 504 ? 'Unknown' : 'NotDone' }
 }
 
-/** HTTP, as docs/http.md has it. */
+/** HTTP, as docs/kv/http.md has it. */
 export const overHttp: Protocol = {
   hasAppends: true,
   read: (url, key) => ask(url, 'GET', `/v1/kv/${key}`),

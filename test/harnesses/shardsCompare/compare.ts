@@ -8,7 +8,7 @@ import { plainStore, shardedStore } from './stores.js'
 
 /*
  * Sends the same random operations to a store without shards and to one that gets shards meanwhile, through all three
- * doors, while replicas move and machines are killed. The answers must be equal, but for what docs/shards.md lists:
+ * doors, while replicas move and machines are killed. The answers must be equal, but for what docs/kv/shards.md lists:
  *
  *  - revisions differ, a merged page names its `parts`, and a watch keeps the order of each key only;
  *  - a transaction over several shards is refused;

@@ -40,7 +40,7 @@ const ofCluster = async (page: Page, playground: string): Promise<void> => {
     await page.getByRole('button', { name: 'Read' }).click()
     await page.getByText('keys at revision').waitFor()
     await verdictOn(page, /^Healthy/)
-    await shoot(page, 'dashboard')
+    await shoot(page, 'kv/dashboard')
     const leader = await leaderOn(page).innerText()
     const others = ids.filter((id) => id !== leader)
     await page.goto(servers.urlOf(others[0]!))
@@ -69,7 +69,7 @@ const ofShards = async (page: Page): Promise<void> => {
     await writing(servers.urlOf('n1'), ['/users/', '/events/', 'config/'])
     await page.getByRole('button', { name: 'Read' }).click()
     await verdictOn(page, /^Healthy/)
-    await shoot(page, 'shards')
+    await shoot(page, 'kv/shards')
   } finally {
     await close()
   }

@@ -141,7 +141,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await page.goto(url)
     await page.getByLabel('Watch').selectOption({ index: 2 })
     assert.equal(await page.locator('a:not([download]), link[rel=help]').count(), 0)
-    await page.evaluate(`document.head.insertAdjacentHTML('beforeend', '<link rel="help" href="../docs/playground.html">')`)
+    await page.evaluate(`document.head.insertAdjacentHTML('beforeend', '<link rel="help" href="../docs/raft-in-marbles.html">')`)
     await page.getByLabel('Watch').selectOption('The leader crashes')
     assert.match((await page.getByRole('link', { name: 'More about it' }).getAttribute('href'))!, /\/docs\/raft-in-marbles\.html$/)
     await page.getByLabel('Speed').selectOption('1')

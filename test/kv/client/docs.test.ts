@@ -12,8 +12,8 @@ import { seen, told } from './example.js'
 
 const root = new URL('../../../', import.meta.url)
 const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
-const clientPage = read('docs/client.md')
-const httpPage = read('docs/http.md')
+const clientPage = read('docs/kv/client.md')
+const httpPage = read('docs/kv/http.md')
 
 it('the page on the client shows test/kv/client/example.ts, but for what it exports', () => {
   const example = read('test/kv/client/example.ts')
@@ -44,7 +44,7 @@ it('the page on HTTP names every bound with its default', () => {
 })
 
 it('the page on the store names every bound of its server with its default', () => {
-  expect(defaultsIn(read('docs/kv.md').split('## In a program')[1]!)).toEqual(numbersIn(kvServerDefaults))
+  expect(defaultsIn(read('docs/kv/kv.md').split('## In a program')[1]!)).toEqual(numbersIn(kvServerDefaults))
 })
 
 it('the page on errors lists every tag of HTTP under its status, and no other', () => {

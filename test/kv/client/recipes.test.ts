@@ -19,7 +19,7 @@ afterAll(() => {
 })
 
 it('the page shows examples/recipes.ts', () => {
-  expect(/```ts\n([\s\S]*?)```/.exec(read('docs/recipes.md'))?.[1]).toBe(read('examples/recipes.ts'))
+  expect(read('docs/kv/client.md')).toContain(`\`\`\`ts\n${read('examples/recipes.ts')}\`\`\``)
 })
 
 it('a queue gives each job to one client, in order, and lets clients wait', async () => {
@@ -45,7 +45,7 @@ it('a barrier holds until its key is deleted', async () => {
 })
 
 it('the page shows examples/scheduler.ts, of which one program at a time gets the runs', async () => {
-  expect(read('docs/recipes.md')).toContain(`\`\`\`ts\n${read('examples/scheduler.ts')}\`\`\``)
+  expect(read('docs/kv/client.md')).toContain(`\`\`\`ts\n${read('examples/scheduler.ts')}\`\`\``)
   const log = jest.spyOn(console, 'log').mockImplementation(() => undefined)
   await import('../../../examples/scheduler.js')
   const lines = log.mock.calls.map(([line]) => String(line))

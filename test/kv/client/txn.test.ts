@@ -224,7 +224,7 @@ describe('a transaction of a client', () => {
 describe('the example on the page on the client', () => {
   it('is test/kv/client/txnExample.ts', () => {
     const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
-    expect(read('docs/client.md')).toContain(`\`\`\`ts\n${read('test/kv/client/txnExample.ts').replace('export const', 'const')}\`\`\``)
+    expect(read('docs/kv/client.md')).toContain(`\`\`\`ts\n${read('test/kv/client/txnExample.ts').replace('export const', 'const')}\`\`\``)
   })
 
   it('lets one worker have a task', async () => {

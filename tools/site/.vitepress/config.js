@@ -29,6 +29,7 @@ export default {
     ],
     sidebar: {
       '/': contentsOf('docs'),
+      '/docs/kv/': contentsOf('docs/kv'),
       '/docs/inside/': contentsOf('docs/inside'),
       '/api/': contentsOf('api'),
     },

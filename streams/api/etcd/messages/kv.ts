@@ -1,8 +1,8 @@
 import { bytes, choice, field, flag, int64, message, type MessageOf, optional, repeated, uint64, whole } from '../protobuf.js'
 
 /*
- * The messages of etcd's service KV. Their names are etcd's own, in the spelling of this code. docs/etcd.md says what
- * each field does here.
+ * The messages of etcd's service KV. Their names are etcd's own, in the spelling of this code. docs/kv/etcd.md says
+ * what each field does here.
  */
 
 export const header = message({

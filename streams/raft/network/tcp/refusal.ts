@@ -80,7 +80,7 @@ export const advice = (code: RefusalCode | null, id: NodeId, peer: NodeId): stri
     case 'version':
       return `${peer} speaks another version of the protocol: run versions of rxraft that understand each other.`
     case 'cluster':
-      return `${peer} belongs to another cluster: correct its address. If your cluster was recovered under a new name, ${id} needs a new data directory: see docs/operations.md.`
+      return `${peer} belongs to another cluster: correct its address. If your cluster was recovered under a new name, ${id} needs a new data directory: see docs/lost-data.md.`
     case 'name':
       return `${peer} is not the server that was called, or does not know ${id}: compare names and addresses in the lists of peers of both.`
     case 'constants':
