@@ -20,7 +20,7 @@ export const following = (feed: Feed, survey$: Observable<Survey>): Observable<u
     switchMap((survey) => {
       const replica = readersOf(survey).find(({ status }) => status?.store !== null || status.isScan === true)
       return replica === undefined
-        ? of('No ready replica shows its commands. That needs a store, or a scan with a release of rxraft after 0.7.0.')
+        ? of('No ready replica shows its commands. That needs a store, or a scan with rxraft 0.8.0 or later.')
         : race(followOne(feed, survey.cluster, replica), silenceOf(replica, survey$))
     }),
     tap((problem) => (feed.problem = problem)),

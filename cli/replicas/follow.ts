@@ -62,7 +62,7 @@ export const follow: Command = async (call) => {
 }
 
 const noOutcomes =
-  'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with a release of rxraft after 0.7.0.'
+  'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
 const hasLostReplica = (outcome: Outcome, { timeoutMs }: Cluster): boolean =>
