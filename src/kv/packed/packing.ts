@@ -17,8 +17,8 @@ import { lastRevisionOf, packingSegment, type Segment } from './segment.js'
 import { isLong } from './summed.js'
 
 /**
- * Commands wait while changes are packed, and few changes are packed before the collector has moved them. But each
- * packing copies the index and the list of blocks, so a large store gathers more.
+ * Commands wait while changes are packed, at all servers at about the same time. And few changes are packed before the
+ * collector has moved them. But each packing copies the index and the list of blocks, so a large store gathers more.
  */
 const changesPerPacking = (records: Records | undefined): number =>
   Math.min(8_192, Math.max(1_024, (records?.index.length ?? 0) / 64, (records?.blocks.size ?? 0) / 4))

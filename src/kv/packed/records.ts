@@ -18,7 +18,10 @@ export class Records {
     /** The numbers of all blocks are between these two. */
     readonly below = -1,
     readonly above = 0,
-    /** The last position of a key, by its hash. Each is checked before its use, so later records share them. */
+    /**
+     * The last position of a key, by its hash, because each step of a binary search reads another block. Each position
+     * is checked before its use, so later records share them.
+     */
     readonly hints: Uint32Array = new Uint32Array(32_768),
   ) {}
 

@@ -20,7 +20,10 @@ export class BloomFilter {
   }
 }
 
-/** A filter for the keys of a snapshot of this size. Its 64 MiB at most are enough for some thirty million. */
+/**
+ * A filter for the keys of a snapshot of this size. Without it, searches for absent keys are about a third of the work
+ * of filling a database. Its 64 MiB at most are enough for some thirty million keys.
+ */
 export const filterFor = (snapshotBytes: number): BloomFilter => new BloomFilter(Math.min(snapshotBytes / 32, 64 << 20))
 
 /** Three bits of one word, so that a key costs one access to the memory. */

@@ -67,7 +67,10 @@ const replayMs = 5_000
 /** A larger state waits longer, so that its snapshots cost a fixed part of the work. */
 const bytesPerReplayMs = 36_000
 
-/** A change is applied in less than half of the time that its reducer took. */
+/**
+ * A leader applies its own entries without work, so the time of its reducers counts towards its next snapshot. A replay
+ * applies a change in less than half of the time that its reducer took.
+ */
 const replayPerReducerMs = 0.5
 
 /** Between two tries of a snapshot that must be taken. */
