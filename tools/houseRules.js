@@ -26,7 +26,7 @@ const noDrafts = {
   regex: '^immer$',
   importNames: ['produce', 'produceWithPatches', 'createDraft', 'finishDraft', 'Immer'],
   allowTypeImports: true,
-  message: 'src makes drafts in two places: immerStep.ts for the rules of Raft, and reducing.ts for a reducer.',
+  message: 'src makes drafts in two places: immerStep.ts for the rules of Raft, and rootReducer.ts for a reducer.',
 }
 
 const noSchedulers = {
