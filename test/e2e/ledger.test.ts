@@ -18,7 +18,7 @@ const cwd = mkdtempSync(join(tmpdir(), 'rxraft-ledger-'))
 beforeAll(() => {
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(resolve('.'), join(cwd, 'node_modules/rxraft'))
-  for (const name of ['io-ts', 'fp-ts', 'rxjs', '@swc']) symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name))
+  for (const name of ['io-ts', 'fp-ts', 'rxjs', 'zod', '@swc']) symlinkSync(resolve('node_modules', name), join(cwd, 'node_modules', name))
 })
 
 afterAll(async () => {
@@ -63,10 +63,12 @@ it('the ledger of docs/streams.md is equal on three processes after kills, snaps
   const first = startAll()
   expect(await readAll()).toEqual(Array(3).fill({ accounts: {} }))
   for (let n = 0; n < 25; n++) await ask(n % 3, { method: 'POST', body: '{"to":"ann@example.com","cents":1}' })
+  const repeated = { method: 'POST', headers: { 'idempotency-key': 'a' }, body: '{"to":"ann@example.com","cents":5}' }
+  expect([await ask(0, repeated), await ask(1, repeated)]).toEqual([30, 30])
   await killEach(first)
   rmSync(join(cwd, 'data/n2'), { recursive: true })
   startAll()
-  expect(await readAll()).toEqual(Array(3).fill({ accounts: { 'ann@example.com': 25 } }))
+  expect(await readAll()).toEqual(Array(3).fill({ accounts: { 'ann@example.com': 30 } }))
 }, 120_000)
 
 it('the SQLite projection of that ledger equals its state, without declined commands and across restarts', () => {
@@ -82,6 +84,48 @@ it('the SQLite projection of that ledger equals its state, without declined comm
       process.exit()
     }`
   expect([printedBy(program), printedBy(program)]).toEqual(['7 zoë@example.com 7', '14 zoë@example.com 14'])
+}, 120_000)
+
+it('the recipe of docs/choosing.md moves a scan beyond 4 MiB into a store, although it is killed and repeated', () => {
+  const machine = `
+    import { scanMachine } from 'rxraft'
+    export const ledger = scanMachine(({ accounts }, from) => {
+      for (let n = from; n < from + 1000; n++) accounts[String(n).padEnd(1000, '@')] = n
+    }, { accounts: {} })`
+  writeFileSync(join(cwd, 'machine.mjs'), machine)
+  printedBy(`
+    import { openRaft } from 'rxraft/node'
+    import { ledger } from './machine.mjs'
+    const scan = await openRaft({ id: 'moved', peers: 'local', data: 'data/moved', stateMachine: ledger })
+    for (let from = 0; from < 5000; from += 1000) await scan.propose(from).result()
+    scan.close()`)
+  const move = `Object.assign(process.env, { ID: 'moved', PEERS: 'local', STORE_PEERS: 'local' })
+    ${programsOf('docs/choosing.md', 'js')[0]!}`
+
+  const killInTheMiddle = `
+    store.select((state) => state.bank.accounts.size).subscribe(async (size) => {
+      if (size !== 1000) return
+      const { reason } = await store.dispatch(bank.booked({ to: 'ann', cents: 1 })).outcome()
+      process.stdout.write(reason, () => process.kill(process.pid, 'SIGKILL'))
+    })`
+  expect(() => printedBy(move.replace('store.whileLeading', `${killInTheMiddle}\n$&`))).toThrow(
+    expect.objectContaining({ signal: 'SIGKILL', stdout: 'moving' }) as unknown as Error,
+  )
+
+  const bookAndImportLate = `${move}
+    const to = '7'.padEnd(1000, '@')
+    await store.dispatch(bank.booked({ to, cents: 1 })).result()
+    await move()
+    const { reason } = await store.dispatch(bank.imported([[to, 7]])).outcome()
+    const { accounts } = await scan.readValue().result()
+    const changed = [...store.getState().bank.accounts].filter(([name, { cents }]) => cents !== accounts[name])
+    console.log(reason, ...changed.map(([, { cents }]) => String(cents)))
+    scan.close()
+    store.close()`
+  expect([printedBy(bookAndImportLate), printedBy(bookAndImportLate)]).toEqual([
+    'The store has 5000 accounts.\nmoved 8',
+    'The store has 5000 accounts.\nmoved 9',
+  ])
 }, 120_000)
 
 it('a replica whose codec cannot decode the state is not ready, and says why', () => {
