@@ -41,9 +41,10 @@ export interface Step {
 }
 
 /**
- * The whole protocol: one event in, the next state and its effects out. `at` is the time of the event, in whole
+ * The rules of Raft: one event in, the next state and its effects out. `at` is the time of the event, in whole
  * milliseconds of the server's monotonic clock. It is deterministic, and reads no clock, no randomness and no network.
- * A part that an event leaves unchanged stays identical (`===`).
+ * A part that an event leaves unchanged stays identical (`===`). The waits for slow disks and slow reducers stand
+ * beside this function: they restart the election timer, and drop pre-votes before they get here.
  *
  * @example
  * const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) })

@@ -30,7 +30,8 @@ export const heartbeatsPerCheck = 40
 const heartbeatsBeforeRenewal = heartbeatsPerCheck - 2
 /**
  * A follower cannot announce slow work. If it blocked for long, a leader that needs its answers would step down. So the
- * check of this many bytes must take far less than an election timeout (docs/scan-reference.md).
+ * check of this many bytes must take far less than an election timeout. If a zod schema adds or strips a field in every
+ * small row, the check takes about a millisecond for each KiB.
  */
 const maxSmallBytes = 128 * 1024
 
