@@ -34,15 +34,22 @@ export const noOverload: Overload = { samples: [], finding: null }
 const windowSamples = 10
 /** In this many samples of the window, callers must have given up. With fewer, an overload neither begins nor lasts. */
 const losing = { begins: 8, lasts: 3 }
+/** A store answers a whole batch at once, which may take longer than the window. So the samples of a loss are kept. */
+const maxSamples = 60
 
 /** A caller with less patience may give up a command that has met no queue, for example in a distant cluster. */
 const minPatienceMs = 500
 
+const isLosing = ({ abandoned, served }: Sample): boolean => 10 * abandoned > served
+
 export const stepOverload = (before: Overload, sample: Sample): Overload => {
-  const samples = [...before.samples, sample].slice(-windowSamples)
-  const losingSamples = samples.filter(({ abandoned, served }) => 10 * abandoned > served).length
-  if (before.finding !== null) return { samples, finding: losingSamples >= losing.lasts ? before.finding : null }
-  return { samples, finding: losingSamples >= losing.begins ? findingIn(samples) : null }
+  // What a slowed replica has served says nothing about the limit that it needs afterwards.
+  if (before.samples.at(-1)?.isSlowed === true && !sample.isSlowed) return noOverload
+  const samples = [...before.samples, sample].slice(-maxSamples)
+  const window = samples.slice(-windowSamples)
+  const losingSamples = window.filter(isLosing).length
+  if (losingSamples >= losing.begins) return { samples, finding: before.finding ?? findingIn(samples) }
+  return { samples: window, finding: losingSamples >= losing.lasts ? before.finding : null }
 }
 
 /** Null if the queue is not the cause: it is short already, or the cluster has served nothing for a while. */
@@ -52,7 +59,8 @@ const findingIn = (samples: ReadonlyArray<Sample>): Overload['finding'] => {
   const patienceMs = Math.round(sum('waitedMs') / sum('abandoned'))
   // This many commands are served in half of the time that a caller waits.
   const advised = Math.max(1, Math.floor((sum('served') * patienceMs) / (2 * samples.length * sampleEveryMs)))
-  const isServing = sum('served', samples.slice(1, half)) > 0 && sum('served', samples.slice(half)) > 0
+  const lossBegins = samples.findIndex(isLosing)
+  const isServing = sum('served', samples.slice(lossBegins + 1, half)) > 0 && sum('served', samples.slice(half)) > 0
   if (!isServing || samples.slice(half).some(({ pending }) => pending <= advised)) return null
   return { patienceMs, advised: patienceMs < minPatienceMs || samples.some(({ isSlowed }) => isSlowed) ? null : advised }
 }

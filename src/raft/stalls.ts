@@ -59,7 +59,7 @@ export const lagOf = (stalls: Stalls, now: number): number =>
 /** The stalls of a replica fill a bucket, which a tenth of its free time drains. It is busy from full until empty. */
 export interface Busyness {
   readonly stalledMs: number
-  /** The stall that has filled the bucket. Null unless the replica is busy. */
+  /** About the length of the stalls that fill the bucket. Null unless the replica is busy. */
   readonly stallMs: number | null
 }
 
@@ -72,8 +72,13 @@ const bucket = { minStallMs: 2 * lagStepMs, maxStallMs: 900, fullMs: 1_000, drai
 export const stepBusyness = (before: Busyness, stallMs: number, freeMs: number): Busyness => {
   const moreMs = stallMs < bucket.minStallMs ? -freeMs / bucket.drainsIn : Math.min(stallMs, bucket.maxStallMs)
   const stalledMs = Math.min(before.stalledMs + moreMs, bucket.fullMs)
-  return stalledMs <= 0 ? notBusy : { stalledMs, stallMs: before.stallMs ?? (stalledMs === bucket.fullMs ? stallMs : null) }
+  if (stalledMs <= 0) return notBusy
+  const isNews = moreMs > 0 && stalledMs === bucket.fullMs && !isAbout(stallMs, before.stallMs ?? 0)
+  return { stalledMs, stallMs: isNews ? stallMs : before.stallMs }
 }
+
+/** The sentence of the condition should not change with each stall. */
+const isAbout = (a: number, b: number): boolean => a <= 2 * b && b <= 2 * a
 
 /** A busy leader hands over only if the condition names `successors`, because the other replicas run the same code. */
 export const busyEventLoop = (id: NodeId, stallMs: number, successors: ReadonlyArray<NodeId>): Condition => ({

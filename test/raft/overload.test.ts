@@ -17,6 +17,16 @@ describe('an overload', () => {
     expect(findingAfter(...times(10, { ...excess, ...other }))).toMatchObject({ advised: null })
   })
 
+  it('is found anew, with its advice, once the replica is no longer slowed', () => {
+    const slowed = times(20, { ...excess, served: 10, isSlowed: true })
+    expect(findingAfter(...slowed, ...times(9, excess))).toEqual({ patienceMs: 2_000, advised: 100 })
+  })
+
+  it.each([6, 11, 25])('is found if a batch is answered only every %d seconds', (seconds) => {
+    const batch = [...times(seconds - 1, { ...excess, served: 0 }), { ...excess, served: 20 * seconds }]
+    expect(findingAfter(calm, ...batch, ...batch, ...batch)).toEqual({ patienceMs: 2_000, advised: expect.closeTo(20, -1.4) })
+  })
+
   it('ends eight seconds after its cause', () => {
     expect([7, 8].map((seconds) => findingAfter(...times(10, excess), ...times(seconds, calm)) === null)).toEqual([false, true])
   })
@@ -25,6 +35,7 @@ describe('an overload', () => {
     ['a few callers cancel', times(20, { ...excess, abandoned: 5, waitedMs: 500 })],
     ['the queue is short already', times(20, { ...excess, pending: 50 })],
     ['the cluster is out', [...times(5, calm), ...times(20, { ...excess, served: 0 })]],
+    ['a long outage ends with a backlog', [...times(5, calm), ...times(40, { ...excess, served: 0 }), excess, ...times(3, calm)]],
     ['an outage has ended', [calm, ...times(8, { ...excess, served: 0 }), { ...calm, served: 500 }]],
   ])('is never found if %s', (_, samples) => {
     expect(samples.map((_, i) => findingAfter(...samples.slice(0, i + 1))).filter(Boolean)).toEqual([])

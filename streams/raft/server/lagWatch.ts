@@ -45,7 +45,7 @@ export class LagWatch {
       }),
   )
 
-  /** Emits `BusyEventLoop` when it begins and when its successors change, and null when it ends. */
+  /** Emits `BusyEventLoop` when it begins and when its figure or its successors change, and null when it ends. */
   readonly condition$ = new BehaviorSubject<Condition | null>(null)
 
   constructor(private readonly context: LagContext) {
@@ -83,8 +83,8 @@ export class LagWatch {
     const [server, before] = [this.context.server(), this.condition$.value]
     if (busyness.stallMs === null || server === null) return before === null ? undefined : this.condition$.next(null)
     const successors = relief.phase._tag === 'Due' ? calmSuccessors(replicas, { server, now: scheduler.now() }) : []
-    if (before?.successors?.join() === successors.join()) return
     const condition = busyEventLoop(id, busyness.stallMs, successors)
+    if (before?.message === condition.message && before.successors?.join() === successors.join()) return
     this.condition$.next(condition)
     if (before === null) warn(condition.message)
   }
