@@ -87,18 +87,18 @@ class Replay {
   readonly ofState = (state: Checkpoint | Snapshot, position: string): Step<AnyOutcome> => {
     const { index } = state
     this.#replica = 'replica' in state ? state.replica : this.#restore(state)
-    return index < this.first ? 'skipped' : this.#stateAt(position, index)
+    return index < this.first ? 'skipped' : this.#stateAt(position, index, true)
   }
 
   readonly ofEntry = (index: LogIndex, entry: Entry): Step<AnyOutcome> => {
     const { before, after, verdict, patches } = this.history.applicationAt(index) ?? this.#apply(index, entry)
     this.#replica = after
     if (index < this.first) return 'skipped'
-    if (kindIn(entry.command) === Kind.State) return this.#stateAt(statePosition(index, entry.term), index)
+    if (kindIn(entry.command) === Kind.State) return this.#stateAt(statePosition(index, entry.term), index, false)
     if (!hasCommand(entry.command)) return 'skipped'
     const position = entryPosition(index, entry)
     // The reader has resumed behind a state that the codec refuses, so it lacks the state before this command.
-    if (either.isLeft(before.value) || either.isLeft(after.value)) return this.#stateAt(position, index)
+    if (either.isLeft(before.value) || either.isLeft(after.value)) return this.#stateAt(position, index, true)
     const outcome: AnyOutcome = {
       _tag: 'Command',
       position,
@@ -114,10 +114,10 @@ class Replay {
     return { value: outcome }
   }
 
-  #stateAt(position: string, index: LogIndex): Step<AnyOutcome> {
+  #stateAt(position: string, index: LogIndex, isGap: boolean): Step<AnyOutcome> {
     const { value } = this.#replica
     if (either.isLeft(value)) throw refusedState(index, position, value.left)
-    return { value: { _tag: 'State', position, index, state: value.right } }
+    return { value: { _tag: 'State', position, index, state: value.right, isGap } }
   }
 
   #restore({ index, data }: Snapshot): Replica {

@@ -67,7 +67,12 @@ export type ScanOutcome<C, S, R = unknown, E = never> = {
   /** The state after this change, frozen. */
   readonly state: S
 } & (
-  | { readonly _tag: 'State'; readonly outcome?: undefined }
+  | {
+      readonly _tag: 'State'
+      readonly outcome?: undefined
+      /** True if the stream may have left out commands before this state. False if the leader has only written the state anew. */
+      readonly isGap: boolean
+    }
   | ({
       readonly _tag: 'Command'
       readonly command: C

@@ -59,8 +59,9 @@ export class OutcomeChecks {
     if (read.index <= lastIndex) return `goes back from ${lastIndex}`
     const applied = this.commands.at(read.index)
     if (applied !== undefined && !sameValue(either.toUnion(applied.replica.value), read.state)) return 'has another state'
-    if (read._tag === 'State') return null
+    if (read._tag === 'State' && read.isGap) return null
     for (let index = lastIndex + 1; index < read.index; index++) if (this.commands.at(index) !== undefined) return `has skipped ${index}`
+    if (read._tag === 'State') return applied === undefined ? null : 'has a state in place of a command'
     if (read.index < this.commands.lowest) return null
     if (applied === undefined) return 'has a command that was not applied'
     if (!sameValue(either.toUnion(applied.before.value), read.previous)) return 'has another previous state'

@@ -51,7 +51,7 @@ describe.each([
     const live = read(0, { fromNow: true })
     send(1, [1, -1, 0, 2])
     const [first, ...commands] = live as [Read, ...Command[]]
-    expect(first).toEqual({ _tag: 'State', position: expect.any(String), index: 0, state: { drawn: 0, list: [] } })
+    expect(first).toEqual({ _tag: 'State', position: expect.any(String), index: 0, state: { drawn: 0, list: [] }, isGap: true })
     expect(commands).toMatchObject([
       { command: 1, outcome: 'Applied', answer: { drawn: (commands[0]!.state as { drawn: number }).drawn }, state: { list: [1] } },
       { command: -1, outcome: 'Declined', reason: { n: -1 }, patches: [] },
@@ -99,6 +99,16 @@ describe('outcomes()', () => {
       ['S37', '37>38'],
     ])
     expect(read(1, { after: live[1]!.position }).map(print)).toEqual(['37>38'])
+    expect(live[1]).toMatchObject({ isGap: true })
+  })
+
+  it('says that no command is missing before the state that a new field of the seed brings', () => {
+    const counter = (seed: { n: number }) => ({ stateMachine: scanMachine((draft, n: number) => void (draft.n += n), seed) })
+    const { read, send, deploy } = readingCluster(counter({ n: 0 }))
+    send(0, [1])
+    deploy(counter({ n: 0, fees: 0 } as { n: number }))
+    send(0, [2])
+    expect(read(1)).toMatchObject([{ command: 1 }, { _tag: 'State', state: { n: 1, fees: 0 }, isGap: false }, { command: 2 }])
   })
 
   it('resumes although the last entry holds no command', () => {
