@@ -120,7 +120,7 @@ export function* playScenario(scenario: Scenario, testedOf: () => Tested): Runs<
     const lines = [
       ...(problem === undefined ? [] : [problem.message.replace(/^/gm, '  ')]),
       ...differences,
-      ...(differences.length === 0 || lists.text === '' ? [] : [`  where ${lists.text}`]),
+      ...(differences.length === 0 || lists.text === '' ? [] : [`  where  ${lists.text}`]),
     ]
     if (differences.length > 0 && problem === undefined && gotCommand(happenings) && !answeredCommand(happenings))
       lines.push(`  ${noAnswer}`)

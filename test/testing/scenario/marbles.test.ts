@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { delay, map } from 'rxjs'
+import { delay, map, mergeMap } from 'rxjs'
 import { type GivenRows, marbles } from 'rxraft/testing'
 
 const later = { run: ({ hot, scheduler }: GivenRows) => ({ later: hot('given').pipe(delay(2, scheduler)) }) }
@@ -73,4 +73,11 @@ describe('marbles of rxraft/testing', () => {
     const twice = { run: ({ cold }: GivenRows) => ({ late: cold<string>('given').pipe(map((letter) => letter.toUpperCase())) }) }
     marbles('given  ab--|------\nlives  --^--------\nlate   --AB--|----\ngiven subscribed  --^---!', twice)
   })
+})
+
+it('prints the rows `value` and `where` so that they can be pasted', () => {
+  const twice = { run: ({ hot }: GivenRows) => ({ mine: hot('given').pipe(mergeMap(() => [{ n: 1 }, { n: 2 }])) }) }
+  const rows = 'value A   {"n":1}\n    value B   {"n":2}\n  where  α = AB'
+  expect(() => marbles('given  a-\nmine  --', twice)).toThrow(rows)
+  marbles(`given  a-\nmine  α-\n${rows}`, twice)
 })
