@@ -4,8 +4,8 @@ import type { Activity } from '../../streams/open/admin/dashboard.js'
 import type { Status } from '../../streams/open/admin/protocol.js'
 import type { Command } from '../command.js'
 import { activitiesOf, emptyMinute, stepMinute } from '../dashboard/activity.js'
-import { failuresSinceStart } from '../dashboard/failures.js'
-import { withMetrics } from '../dashboard/survey.js'
+import { failuresSinceStart, hungRunsOf } from '../dashboard/failures.js'
+import { type Surveyed, withMetrics } from '../dashboard/survey.js'
 import { type Details, done, refused } from '../outcome.js'
 import { print } from '../print.js'
 import { adviceOn, whyNoLeader } from '../replicas/advice.js'
@@ -24,10 +24,12 @@ export const status: Command = (call) =>
     // Replicas that were cut off may name an old leader.
     const leader = answers.find((one) => one.leader !== null)?.leader ?? null
     const advice = adviceOn(answers)
-    const failing = failuresSinceStart(await activitiesAt(cluster, asked))
-    const details = { leader, servers: asked.map(detailsOf), advice, failing }
+    const members = await Promise.all(asked.map((one) => withMetrics(cluster, one)))
+    const hanging = [...new Set(members.flatMap(hungRunsOf))]
+    const failing = failuresSinceStart(activitiesAt(members))
+    const details = { leader, servers: asked.map(detailsOf), advice, failing, hanging }
     const notes = new Set([...asked.flatMap(notesOf), ...answers.flatMap(consequenceNotes)])
-    const text = columns([titles, ...asked.map(cellsOf)]) + [...notes, ...failing, ...advice].map((note) => `${printable(note)}\n`).join('')
+    const text = columns([titles, ...asked.map(cellsOf)]) + [...notes, ...hanging, ...failing, ...advice].map((note) => `${printable(note)}\n`).join('')
     if (leader !== null) return done(details, text)
     const failures = asked.filter((one) => one.status === null)
     if (failures.length === asked.length)
@@ -37,10 +39,8 @@ export const status: Command = (call) =>
   })
 
 /** The application's code, as the first poll of a dashboard sees it. A replica with two addresses counts once. */
-const activitiesAt = async (cluster: Cluster, asked: ReadonlyArray<Asked>): Promise<ReadonlyArray<Activity>> => {
-  const members = await Promise.all(asked.map((one) => withMetrics(cluster, one)))
-  return activitiesOf(stepMinute(emptyMinute, { at: 0, members: members.filter(({ samples }) => samples !== null) }, []))
-}
+const activitiesAt = (members: ReadonlyArray<Surveyed>): ReadonlyArray<Activity> =>
+  activitiesOf(stepMinute(emptyMinute, { at: 0, members: members.filter(({ samples }) => samples !== null) }, []))
 
 const detailsOf = (one: Asked): Details => ({ endpoint: addressText(one.address), ...(one.status ?? { error: one.message }) })
 

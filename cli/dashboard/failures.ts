@@ -1,8 +1,9 @@
 import { type Activity, scanReducer, unknownReducer } from '../../streams/open/admin/dashboard.js'
-import { count, counted } from '../view/format.js'
+import { count, counted, duration } from '../view/format.js'
 import { sum } from './samples.js'
+import type { Surveyed } from './survey.js'
 
-/* The sentences about reducers, queries and jobs that fail. */
+/* The sentences about reducers, queries and jobs that fail or hang. */
 
 const maxNamedActivities = 3
 
@@ -27,6 +28,14 @@ export const failuresSinceStart = (activities: ReadonlyArray<Activity>): Readonl
       .sort((a, b) => b.failuresSinceStart - a.failuresSinceStart)
       .map((one) => sentenceOn(one, one.failuresSinceStart, `${counted(one.runsSinceStart, 'run')} since the replicas started`)),
   )
+
+export const hungRunsOf = ({ samples }: Surveyed): ReadonlyArray<string> =>
+  (samples ?? [])
+    .filter(({ name, value }) => name === 'schedule_hung_seconds' && value > 0)
+    .map(
+      ({ labels: { name = '' }, value }) =>
+        `The job ${name} hangs: its run has lasted ${duration(1_000 * value)}, and later ticks wait. \`rxraft transfer\` or a restart ends that run.`,
+    )
 
 const sentenceOn = ({ kind, name }: Activity, failures: number, runs: string): string => {
   const figures = `failed in ${count(failures)} of ${runs}`

@@ -5,7 +5,7 @@ import { twoClusters, whyNoLeader } from '../replicas/advice.js'
 import { causeNotes, consequenceNotes } from '../replicas/conditionNotes.js'
 import { newestFirst } from '../replicas/status.js'
 import { counted, duration, size } from '../view/format.js'
-import { recentFailures } from './failures.js'
+import { hungRunsOf, recentFailures } from './failures.js'
 import type { Surveyed } from './survey.js'
 
 const nearlyFull = 0.8
@@ -60,14 +60,6 @@ const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
   const noMetrics = samples === null && !isFormer ? `${name} has not sent its metrics, so failures may be missing here.` : null
   return [store?.hashAlarm, ...causeNotes(member.status), archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
 }
-
-const hungRunsOf = ({ samples }: Surveyed): ReadonlyArray<string> =>
-  (samples ?? [])
-    .filter(({ name, value }) => name === 'schedule_hung_seconds' && value > 0)
-    .map(
-      ({ labels: { name = '' }, value }) =>
-        `The job ${name} hangs: its run has lasted ${duration(1_000 * value)}, and later ticks wait. \`rxraft transfer\` or a restart ends that run.`,
-    )
 
 const backlogsOf = ({ store, due }: Figures): ReadonlyArray<string> => {
   const { bytes = 0, maxBytes = null } = store ?? {}
