@@ -11,6 +11,7 @@ import { type Details, type Failure, type Outcome, refused, unknown, usage } fro
 import { counted, size } from '../view/format.js'
 import type { Cluster } from './cluster.js'
 import { connect, type Connection, type KeptConnection } from './connection.js'
+import type { Patience } from './patience.js'
 
 /** A replica sends a keep-alive each second, unless its application blocks it. */
 const silenceMs = 30_000
@@ -22,7 +23,7 @@ const maxReplicas = 32
 
 export interface Question<A> {
   readonly request: Request
-  /** The time limit for the answer, unless the settings have one. Null: it may take any time. */
+  /** The time limit for the answer in a calm cluster, unless the settings have one. Null: it may take any time. */
   readonly timeoutMs: number | null
   readonly onWelcome?: (welcome: Welcome) => void
   /** Takes each piece of output. The replica waits meanwhile. An outcome ends the request. */
@@ -42,7 +43,8 @@ export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<O
     return usage('Usage', `This request has ${counted(length, 'byte')}, and the limit is ${size(maxRequestBytes)}: split it.`)
   const last = question.kept?.replica ?? null
   const replicas = last === null ? [...cluster.replicas] : [last, ...cluster.replicas.filter((other) => other !== last)]
-  const searching = AbortSignal.timeout(cluster.timeoutMs ?? searchMs)
+  const { patience } = cluster
+  const begunAt = performance.now()
   for (;;) {
     const passed: Passed[] = []
     for (const replica of replicas) {
@@ -53,8 +55,9 @@ export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<O
       if (leader !== null && replicas.length < maxReplicas && !replicas.some(({ address }) => isSameAddress(address, leader)))
         replicas.push({ id: null, address: leader })
     }
-    if (searching.aborted || question.signal?.aborted === true || !passed.some(({ reason }) => reason === 'NoLeader'))
-      return nowhere(passed)
+    const mayHelp = patience.assumeBusy() || passed.some(({ reason }) => reason === 'NoLeader')
+    if (!mayHelp || question.signal?.aborted === true || performance.now() - begunAt >= patience.limitMs(searchMs))
+      return nowhere(passed, patience.busyNote())
     await pause(retryMs)
   }
 }
@@ -66,9 +69,10 @@ type Passed = Elsewhere & { readonly replica: ReplicaAddress }
 export const reasonOf = (failures: ReadonlyArray<{ readonly reason: string }>): string =>
   (failures.find(({ reason }) => reason === 'NoLeader') ?? failures.find(({ reason }) => reason !== 'Unavailable'))?.reason ?? 'Unavailable'
 
-const nowhere = (passed: ReadonlyArray<Passed>): Failure<'Refused'> => {
+const nowhere = (passed: ReadonlyArray<Passed>, busyNote: string | null): Failure<'Refused'> => {
   const lines = passed.map(({ replica, message }) => `${addressText(replica.address)}: ${message}`)
-  return refused(reasonOf(passed), ['No replica takes the request, and nothing was done.', ...lines].join('\n'))
+  const notes = busyNote === null || lines.some((line) => line.endsWith(busyNote)) ? [] : [busyNote]
+  return refused(reasonOf(passed), ['No replica takes the request, and nothing was done.', ...lines, ...notes].join('\n'))
 }
 
 /** Asks one replica, and never another one instead. */
@@ -78,12 +82,13 @@ export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, quest
   if (either.isLeft(connection)) return { ...connection.left, _tag: 'Elsewhere', leader: null }
   const { socket, welcome } = connection.right
   question.onWelcome?.(welcome)
-  const timeoutMs = cluster.timeoutMs ?? question.timeoutMs
+  const { patience } = cluster
+  const timeoutMs = question.timeoutMs === null ? (patience.givenMs ?? null) : patience.limitMs(question.timeoutMs)
   const deadline = timeoutMs === null ? undefined : setTimeout(() => socket.destroy(new Timeout(`it took over ${timeoutMs} ms`)), timeoutMs)
   if (question.signal !== undefined) addAbortSignal(question.signal, socket)
   try {
     socket.write(adminFrame(question.request))
-    const answer = await answerOn(connection.right, question)
+    const answer = await answerOn(connection.right, question, patience)
     if (answer._tag !== 'Elsewhere') question.kept?.keep(replica, connection.right)
     return answer
   } finally {
@@ -94,7 +99,7 @@ export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, quest
 
 class Timeout extends Error {}
 
-const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>): Promise<Outcome | Elsewhere> => {
+const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>, patience: Patience): Promise<Outcome | Elsewhere> => {
   for (;;) {
     const silence = setTimeout(() => socket.destroy(new Timeout(`it was silent for ${silenceMs} ms`)), silenceMs)
     const frame = await frames.next().then(
@@ -104,7 +109,7 @@ const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>
     clearTimeout(silence)
     if (frame?.type !== frameType.output) {
       const ending = frame === null ? null : decodedFrame(Ending, frame)
-      if (ending === null) return brokenOff(question.request, socket.errored)
+      if (ending === null) return brokenOff(question.request, socket.errored, patience.busyNote())
       return ending._tag === 'Elsewhere' ? ending : outcomeOf(ending, question)
     }
     const outcome = frame.payload.length === 0 ? null : ((await question.onOutput?.(frame.payload)) ?? null)
@@ -112,12 +117,14 @@ const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>
   }
 }
 
-const brokenOff = (request: Request, error: Error | null): Outcome => {
+const brokenOff = (request: Request, error: Error | null, busyNote: string | null): Outcome => {
   const [reason, cause] = error instanceof Timeout ? ['Timeout', error.message] : ['Disconnected', 'the connection has ended']
   const message = `The answer of the replica is not complete: ${cause}.`
-  if (isChange(request)) return unknown(reason, `${message} It may have been done, or may yet be: look before you ask again.`)
+  const busy = error instanceof Timeout && busyNote !== null ? ` ${busyNote}` : ''
+  if (isChange(request)) return unknown(reason, `${message} It may have been done, or may yet be: look before you ask again.${busy}`)
+  if (busy !== '') return refused(reason, message + busy)
   if (error instanceof Timeout)
-    return refused(reason, `${message} Its process seems hung. It may also need more time, or a proxy may have lost its target.`)
+    return refused(reason, `${message} Its process seems hung. It may also need a longer --timeout-ms, or a proxy may have lost its target.`)
   return refused(reason, `${message} A replica also hangs up if its output is not read for a minute.`)
 }
 

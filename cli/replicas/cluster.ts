@@ -12,6 +12,7 @@ import type { CommandCall } from '../command.js'
 import type { ReplicaAddress } from '../config/peer.js'
 import { type Outcome, refused, usage } from '../outcome.js'
 import { secretIn } from '../server/secret.js'
+import { Patience } from './patience.js'
 
 /** The replicas of `openStore` or `openRaft`, and the way to call them. */
 export interface Cluster {
@@ -19,7 +20,7 @@ export interface Cluster {
   readonly sockets: Sockets
   /** If it is given, replicas with another name of their cluster get no request. */
   readonly name: string | undefined
-  readonly timeoutMs: number | undefined
+  readonly patience: Patience
 }
 
 /** Does `work` with the cluster that the settings name. */
@@ -34,11 +35,11 @@ export const clusterIn = async (call: CommandCall): Promise<either.Either<Outcom
   if (isDataFlag && call.options['replicas'] !== undefined) return either.left(usage('Usage', 'give only one of --replicas and --data'))
   if (data !== undefined && (isDataFlag || replicas === undefined)) {
     const local = await localReplicaIn(data)
-    return either.isLeft(local) ? local : either.right({ ...local.right, name, timeoutMs })
+    return either.isLeft(local) ? local : either.right({ ...local.right, name, patience: new Patience(timeoutMs, 1) })
   }
   if (replicas === undefined) return either.left(usage('Usage', unnamed))
   const sockets = await socketsFor(call)
-  return either.isLeft(sockets) ? sockets : either.right({ replicas, sockets: sockets.right, name, timeoutMs })
+  return either.isLeft(sockets) ? sockets : either.right({ replicas, sockets: sockets.right, name, patience: new Patience(timeoutMs, replicas.length) })
 }
 
 const unnamed =

@@ -6,14 +6,12 @@ import { Welcome } from '../../streams/open/admin/protocol.js'
 import { frameOf, frameType } from '../../streams/raft/network/tcp/frame.js'
 import { readClose } from '../../streams/raft/network/tcp/refusal.js'
 import { plainSockets } from '../../streams/raft/network/tcp/sockets.js'
-import { hungSentence } from '../client/hung.js'
 import type { ReplicaAddress } from '../config/peer.js'
 import { type Failure, refused } from '../outcome.js'
 import type { Cluster } from './cluster.js'
 
 /** A piece of output has whole rows, and a row may be large. */
 const maxFrameBytes = 256 << 20
-const welcomeMs = 3_000
 
 /** A connection on which a replica waits for a request. */
 export interface Connection {
@@ -59,21 +57,32 @@ export class KeptConnection {
 
 /** Calls a replica, and checks who answers. Left: why it takes no request. */
 export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promise<either.Either<Failure<'Refused'>, Connection>> => {
-  const { sockets, timeoutMs = welcomeMs } = cluster
+  const { sockets, patience } = cluster
   const socket = sockets.connect(replica.address).on('error', () => undefined)
   const connection = { socket, frames: framesOf(socket, maxFrameBytes) }
-  const patienceMs = Math.min(timeoutMs, welcomeMs)
-  const late = new Error(`no answer within ${patienceMs} ms`)
-  const deadline = setTimeout(() => socket.destroy(late), patienceMs)
+  const late = new Error()
   let isConnected = false
+  let waitedMs = 0
+  let deadline: NodeJS.Timeout | undefined
+  // Another replica may say meanwhile that the cluster is busy. The kernel connects at once even then.
+  const wait = (): void => {
+    const moreMs = waitedMs === 0 || isConnected ? patience.welcomeMs() - waitedMs : 0
+    if (moreMs <= 0) return void socket.destroy(late)
+    waitedMs += moreMs
+    deadline = setTimeout(wait, moreMs)
+  }
+  wait()
   socket.once('connect', () => (isConnected = true))
   const welcome = await greet(cluster, replica, connection).catch((error: unknown) => {
     const { code, message } = error as NodeJS.ErrnoException
-    if (!isConnected) return refused('Unavailable', `It is not reached (${code ?? message}).`)
-    return error === late ? refused('Unavailable', hungSentence(patienceMs)) : hungUp(cluster)
+    if (!isConnected) return refused('Unavailable', `It is not reached (${error === late ? `no answer within ${waitedMs} ms` : (code ?? message)}).`)
+    return error === late ? refused('Unavailable', patience.noteSilence(waitedMs)) : hungUp(cluster)
   })
   clearTimeout(deadline)
-  if ('id' in welcome) return either.right({ ...connection, welcome })
+  if ('id' in welcome) {
+    patience.hear(welcome.slackMs)
+    return either.right({ ...connection, welcome })
+  }
   socket.destroy()
   return either.left(welcome)
 }

@@ -65,9 +65,9 @@ const noOutcomes =
   'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
-const hasLostReplica = (outcome: Outcome, { timeoutMs }: Cluster): boolean =>
+const hasLostReplica = (outcome: Outcome, { patience }: Cluster): boolean =>
   outcome._tag === 'Refused' &&
-  (outcome.reason === 'Timeout' ? timeoutMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
+  (outcome.reason === 'Timeout' ? patience.givenMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
 
 const gapOf = (from: number, index: number, json: boolean): string =>
   json

@@ -22,7 +22,8 @@ export const preferFollowers = (asked: ReadonlyArray<Asked>): ReadonlyArray<Aske
 
 /** Asks the named replicas, and then the other members that they know. */
 export const askMembers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
-  const named = await askAll(cluster, cluster.replicas)
+  const first = await askAll(cluster, cluster.replicas)
+  const named = cluster.patience.assumeBusy() ? await askAll(cluster, cluster.replicas) : first
   return [...named, ...(await askAll(cluster, othersOf(named)))]
 }
 

@@ -133,12 +133,13 @@ const withOrigin =
 
 /** Answers the command line. */
 const adminOf = <S extends Startable, Internals>(
-  { id, options, autopilot, events, scheduler }: Site,
+  { id, options, autopilot, events, scheduler, wiring }: Site,
   { raft, readIndex, answers }: Service<S, Internals>,
   replica: Pick<Administered, 'health' | 'metrics' | 'backup' | 'countBackup'>,
 ): AdmitAdmin =>
   serveAdmin({
     welcome: { id, cluster: options.cluster },
+    slackMs: wiring.lags.slackMs,
     access: () => accessOf(options, replica.health()),
     answers: answers({ ...replica, raft, readIndex, isUnable: (other) => autopilot.isUnable(other), options: shown(options), scheduler }),
     events,

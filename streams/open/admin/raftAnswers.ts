@@ -1,4 +1,5 @@
-import { filter, firstValueFrom, map, merge, type Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
+import { filter, firstValueFrom, map, merge, type Observable, type SchedulerLike, switchMap, takeUntil, timer } from 'rxjs'
+import { slackOfCall } from '../../../src/raft/lag.js'
 import { membersOf } from '../../../src/raft/state/configuration.js'
 import { type WaitOptions, whenAborted } from '../../base/abort.js'
 import { iterate } from '../../base/rx/iterable.js'
@@ -78,13 +79,17 @@ const scanAnswers = (replica: Administered): Answers => {
 }
 
 const readMs = 2_000
+/** While event loops lag, a read has the time of this many further calls, as it has for the replica's readiness. */
+const callsOfRead = 2
 
 /**
  * Null as soon as the replica has all that was acknowledged before. Else the ending that sends the caller to another
  * replica, since this one may be cut off.
  */
 export const behind = async ({ raft, readIndex, health, scheduler }: Administered): Promise<Ending | null> => {
-  const read = await firstValueFrom(merge(readIndex(), timer(readMs, scheduler).pipe(map(() => null))))
+  const slack = () => timer(callsOfRead * slackOfCall(present(raft.state$) ?? {}), scheduler)
+  const late$ = timer(readMs, scheduler).pipe(switchMap(slack), map(() => null))
+  const read = await firstValueFrom(merge(readIndex(), late$))
   return read?._tag === 'Read' ? null : elsewhere('NoLeader', health().reason ?? `${raft.id} gets no answer from a leader.`)
 }
 

@@ -18,6 +18,7 @@ export const stallMs = 60_000
 
 export interface AdminOptions {
   readonly welcome: Welcome
+  readonly slackMs?: () => number
   readonly access: () => Access
   readonly answers: Answers
   readonly events: Pick<Events, 'holds'>
@@ -54,7 +55,7 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
   }
   const end = (ending: Ending): void => void (socket.writable && socket.end(adminFrame(ending)))
 
-  socket.write(adminFrame({ ...welcome, takesMore: true }))
+  socket.write(adminFrame({ ...welcome, takesMore: true, slackMs: options.slackMs?.() ?? 0 }))
   const frames = framesOf(socket, maxRequestBytes)
   let request = requestIn(await patiently(frames.next()))
 
