@@ -32,6 +32,8 @@ export interface Question<A> {
   readonly onResult: (result: A) => Outcome | Promise<Outcome>
   /** Ends the request, as if the connection broke. */
   readonly signal?: AbortSignal
+  /** The sentence about a replica that has no answer to this request. With it, the next replica is asked. */
+  readonly unsupported?: string
   /** For one `Dispatch` after another. */
   readonly kept?: KeptConnection
 }
@@ -110,6 +112,8 @@ const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>
     if (frame?.type !== frameType.output) {
       const ending = frame === null ? null : decodedFrame(Ending, frame)
       if (ending === null) return brokenOff(question.request, socket.errored, patience.busyNote())
+      if (ending._tag === 'Refused' && ending.reason === 'NoStore' && question.unsupported !== undefined)
+        return { _tag: 'Elsewhere', reason: ending.reason, message: question.unsupported, leader: null }
       return ending._tag === 'Elsewhere' ? ending : outcomeOf(ending, question)
     }
     const outcome = frame.payload.length === 0 ? null : ((await question.onOutput?.(frame.payload)) ?? null)

@@ -47,7 +47,7 @@ export const follow: Command = async (call) => {
   const { signal } = interrupting
   const listening = io.interrupt$.subscribe(() => interrupting.abort())
   const request = { _tag: 'Follow', prefix: args[0] ?? '', withPatches: options['patches'] === true } as const
-  const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult, signal }
+  const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult, signal, unsupported }
   const failingOver = async (cluster: Cluster): Promise<Outcome> => {
     for (let tries = 1; ; tries++) {
       const outcome = await ask(cluster, question)
@@ -57,11 +57,10 @@ export const follow: Command = async (call) => {
     }
   }
   const outcome = await withCluster(call, failingOver).finally(() => listening.unsubscribe())
-  if (signal.aborted) return onResult()
-  return outcome._tag === 'Refused' && outcome.reason === 'NoStore' ? { ...outcome, message: noOutcomes } : outcome
+  return signal.aborted ? onResult() : outcome
 }
 
-const noOutcomes =
+const unsupported =
   'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */

@@ -25,7 +25,7 @@ export const state: Command = async (call) => {
   const range = rangeIn(call)
   if (either.isLeft(range)) return range.left
   const request: RequestOf<'State'> = { _tag: 'State', path: call.args, range: range.right, isStale: call.options['stale'] === true }
-  const question = { request, timeoutMs: null, result: Shown, ...printing(call, range.right) }
+  const question = { request, timeoutMs: null, result: Shown, unsupported, ...printing(call, range.right) }
   const name = textOption(call, 'backup')
   if (name === null) return withCluster(call, (cluster) => ask(cluster, question))
   return withScratch(call.io, async (scratch) => {
@@ -39,6 +39,8 @@ export const state: Command = async (call) => {
     })
   })
 }
+
+const unsupported = 'This replica of `openRaft` shows no state. That needs a store, or a `scanMachine` with rxraft 0.6.0 or later.'
 
 const encodedNote = 'rxraft: this is the state as its codec has encoded it, which may differ from the value in your program\n'
 
