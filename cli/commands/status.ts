@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { afresh } from '../client/afresh.js'
 import { connecting } from '../client/connecting.js'
 import { shardsStatus, type ShardsStatus, shardsTables, withoutLeaders } from '../client/groupStatus.js'
 import { ask, type Asked, statusTable, withoutLeader } from '../client/status.js'
@@ -14,7 +15,8 @@ const denials: ReadonlySet<string> = new Set(['Unauthenticated', 'Forbidden', 'N
 export const status: Command = async ({ settings, json, io }) => {
   const { timeoutMs = 2_000 } = settings
   const { asked, sharded } = await connecting(settings, async (connector) => {
-    const all = await Promise.all(endpointsOf(settings).map((endpoint) => ask(connector, endpoint, timeoutMs)))
+    const askAt = (endpoint: string): Promise<Asked> => ask(connector, endpoint, timeoutMs)
+    const all = await afresh(() => Promise.all(endpointsOf(settings).map(askAt)), ({ answer }) => either.isRight(answer), ({ endpoint }) => askAt(endpoint))
     return { asked: all, sharded: await shardsStatus(connector, all, timeoutMs) }
   })
   if (sharded !== null) {

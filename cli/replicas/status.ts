@@ -1,5 +1,6 @@
 import { addressText, isSameAddress } from '../../src/raft/state/address.js'
 import { Status } from '../../streams/open/admin/protocol.js'
+import { afresh } from '../client/afresh.js'
 import type { ReplicaAddress } from '../config/peer.js'
 import { done } from '../outcome.js'
 import { askOne } from './ask.js'
@@ -21,21 +22,24 @@ export const preferFollowers = (asked: ReadonlyArray<Asked>): ReadonlyArray<Aske
 }
 
 /** Asks the named replicas, and then the other members that they know. */
-export const askMembers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
+export const askMembers = (cluster: Cluster): Promise<ReadonlyArray<Asked>> =>
+  afresh(() => askNamedAndOthers(cluster), ({ status }) => status !== null, ({ id, address }) => askStatus(cluster, { id, address }))
+
+const askNamedAndOthers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
   const first = await askAll(cluster, cluster.replicas)
   const named = cluster.patience.assumeBusy() ? await askAll(cluster, cluster.replicas) : first
   return [...named, ...(await askAll(cluster, othersOf(named)))]
 }
 
 const askAll = (cluster: Cluster, replicas: ReadonlyArray<ReplicaAddress>): Promise<ReadonlyArray<Asked>> =>
-  Promise.all(
-    replicas.map(async (replica): Promise<Asked> => {
-      const answer = await askOne(cluster, replica, { request: { _tag: 'Status' }, timeoutMs: 2_000, result: Status, onResult: done })
-      return answer._tag === 'Done'
-        ? { ...replica, status: answer.details as Status }
-        : { ...replica, status: null, reason: answer.reason, message: answer.message }
-    }),
-  )
+  Promise.all(replicas.map((replica) => askStatus(cluster, replica)))
+
+const askStatus = async (cluster: Cluster, replica: ReplicaAddress): Promise<Asked> => {
+  const answer = await askOne(cluster, replica, { request: { _tag: 'Status' }, timeoutMs: 2_000, result: Status, onResult: done })
+  return answer._tag === 'Done'
+    ? { ...replica, status: answer.details as Status }
+    : { ...replica, status: null, reason: answer.reason, message: answer.message }
+}
 
 export const newestFirst = (asked: ReadonlyArray<Asked>): ReadonlyArray<Status> =>
   asked.flatMap((one) => one.status ?? []).sort((a, b) => b.term - a.term || b.commitIndex - a.commitIndex)
