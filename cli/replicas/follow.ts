@@ -14,7 +14,7 @@ const Change = t.intersection([
   t.type({ index: t.number, outcome: t.string }),
   t.partial({ type: t.string, user: t.string, origin: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
 ])
-export const Line = t.union([Change, t.type({ after: t.number })])
+export const Line = t.union([Change, t.intersection([t.type({ after: t.number }), t.partial({ isScan: t.boolean })])])
 export type Line = t.TypeOf<typeof Line>
 
 /** `rxraft follow [TYPE]`: the commands of a store or a scan as they are reduced. */
@@ -26,6 +26,7 @@ export const follow: Command = async (call) => {
   let starts = 0
   /** The last entry whose commands are known to be shown. */
   let shown = Infinity
+  let isScan = false
   const onStart = async (after: number): Promise<void> => {
     starts++
     if (after > shown) await print(io.stdout, `${gapOf(shown + 1, after, json)}\n`)
@@ -36,8 +37,9 @@ export const follow: Command = async (call) => {
     for (const text of piece.toString().slice(0, -1).split('\n')) {
       const line = decoded(Line, text)
       if (line === null) return notUnderstood
+      isScan ||= 'after' in line && line.isScan === true
       if ('after' in line) await onStart(line.after)
-      else await print(io.stdout, `${json ? text : textOf(line)}\n`)
+      else await print(io.stdout, `${json ? text : textOf(line, isScan)}\n`)
       shown = 'after' in line ? line.after : line.index
       if ('type' in line && ++commands === limit.right) return onResult()
     }
@@ -73,11 +75,11 @@ const gapOf = (from: number, index: number, json: boolean): string =>
     ? JSON.stringify({ index, outcome: 'Skipped', from })
     : `${index}\tSkipped\tThe replica was lost, so commands of the entries ${from} to ${index} may be missing.`
 
-const textOf = ({ index, outcome, type, user = '–', origin, payload, problem, patches = [] }: t.TypeOf<typeof Change>): string => {
+const textOf = ({ index, outcome, type, user = '–', origin, payload, problem, patches = [] }: t.TypeOf<typeof Change>, isScan: boolean): string => {
   if (type === undefined) return `${index}\t${outcome}\tA migration or a snapshot has replaced the state. A snapshot skips commands.`
   const fields = [
     String(index),
-    outcome,
+    isScan && outcome === 'Reduced' ? 'Applied' : outcome,
     type,
     user,
     payload === undefined ? '–' : JSON.stringify(payload),

@@ -20,8 +20,8 @@ interface Followed extends Lines {
 
 /** Writes a line of JSON for each command from now on. The first line has the index after which they begin. */
 export const follow = (followed: Followed, { signal, write }: Caller): Promise<Ending> => {
-  const { after, line$, scheduler } = followed
-  let waiting = `${toJson({ after })}\n`
+  const { after, isScan, line$, scheduler } = followed
+  let waiting = `${toJson({ after, ...(isScan && { isScan }) })}\n`
   const tooSlow$ = line$.pipe(
     map((line) => (waiting += `${line}\n`).length),
     filter((length) => length > maxWaiting),

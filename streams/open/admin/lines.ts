@@ -12,6 +12,7 @@ import type { RequestOf } from './protocol.js'
 export interface Lines {
   /** The lines begin after this index, if they are subscribed to at once. */
   readonly after: number
+  readonly isScan?: true
   readonly line$: Observable<string>
 }
 
@@ -39,6 +40,7 @@ const storeLine = (change: ReplicaChange, withPatches: boolean): string => {
 
 export const scanLines = ({ index, change$ }: LiveScan, { prefix, withPatches, maxPatchBytes = Infinity }: RequestOf<'Follow'>): Lines => ({
   after: index(),
+  isScan: true,
   line$: change$.pipe(
     filter((change) => change._tag === 'Replaced' || typeOf(change.command).startsWith(prefix)),
     map((change) => scanLine(change, withPatches ? maxPatchBytes : 0)),

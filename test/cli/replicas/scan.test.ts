@@ -54,7 +54,7 @@ describe('rxraft follow at a scan', () => {
     const { code, out } = await command.ended
     expect(code).toBe(0)
     expect(out.replace(/^\d+\t/gm, '').split('\n')).toEqual([
-      'Reduced\tpaid\t–\t{"type":"paid","to":"ann","cents":5}',
+      'Applied\tpaid\t–\t{"type":"paid","to":"ann","cents":5}',
       '\t{"op":"add","path":["ann"],"value":5}',
       'Declined\t(scan)\t–\t{"to":"ann","cents":0}',
       saying('Threw\t(scan)\t–\t{"cents":"x"}\t'),
@@ -79,7 +79,7 @@ it('rxraft status counts the failed commands of a scan, and not the declined one
   expect(await rxraft('status').ended).toMatchObject({ failing: [] })
   await propose({ to: 'ann', cents: -1 })
   const sentence = 'The reducer of the scan has failed in 1 of 3 runs since the replicas started.'
-  expect(await rxraft('status').ended).toMatchObject({ code: 0, failing: [sentence], out: saying(sentence) })
+  expect(await rxraft('status').ended).toMatchObject({ code: 0, failing: [sentence], out: saying(`${sentence}\nTo see the errors, run \`rxraft follow\``) })
 })
 
 it('the error of a command says whether the reducer or a codec has thrown', async () => {
