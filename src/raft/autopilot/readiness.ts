@@ -3,7 +3,7 @@ import type { Term } from '../ids.js'
 import { slackOfCall, timeoutsOf } from '../lag.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
-import { leaderOf, type Server } from '../state/server.js'
+import { leaderOf, leads, type Server } from '../state/server.js'
 import type { Prospect } from './status.js'
 import { staysReadyMs } from './timing.js'
 
@@ -62,7 +62,7 @@ export const whyNotServing = (server: Server, pace: Pace, now: number): Conditio
   if (!(isExcused || (isHeard && leaderOf(server) !== null))) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
   if (incarnationOf(log.configuration, id) !== incarnation) return { _tag: 'Joining', message: `${id} is not a member yet.` }
   if (isExcused || (log.termAt(commitIndex) === currentTerm && isPrompt(pace, server, now))) return null
-  return { _tag: 'Lagging', message: `${id} is catching up: it cannot serve a read within a second.` }
+  return { _tag: 'Lagging', message: `${id} ${leads(server) ? 'leads, but' : 'is catching up:'} it cannot serve a read within a second.` }
 }
 
 /** A replica's wait for its vote. */

@@ -192,4 +192,5 @@ const awaitRecovery = (state: TakeOverState, { bytesPerMs, until }: ThinLink, { 
   return isTrialDue(trial, now) ? withTrial(state, beginTrial(trial, bytesPerMs, otherVoters(server), now)) : [state, []]
 }
 
-const rateText = (bytesPerMs: number): string => `${Math.ceil(bytesPerMs / 12.5) / 10} Mbit/s`
+/** A follower measures only its own share of the leader's link. */
+const rateText = (bytesPerMs: number): string => `${Math.ceil(bytesPerMs / 12.5) / 10} Mbit/s for one of its followers`

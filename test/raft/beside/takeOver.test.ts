@@ -165,7 +165,7 @@ describe('the former leader', () => {
   const recovery = [{ _tag: 'SetCondition', condition: null }]
 
   it('has a condition that names it', () => {
-    const message = 'n1 has lost the lead, because its link carried at most 1 Mbit/s. Check the bandwidth of n1.'
+    const message = 'n1 has lost the lead, because its link carried at most 1 Mbit/s for one of its followers. Check the bandwidth of n1.'
     expect(played([replaced])[1][0]).toEqual({ _tag: 'SetCondition', condition: { _tag: 'ThinLink', message } })
   })
 
