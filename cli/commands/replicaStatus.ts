@@ -30,7 +30,9 @@ export const status: Command = (call) =>
     const details = { leader, servers: asked.map(detailsOf), advice, failing, hanging }
     const notes = new Set([...asked.flatMap(notesOf), ...answers.flatMap(consequenceNotes)])
     const pointer = failing.length === 0 ? [] : [whereErrorsAre]
-    const text = columns([titles, ...asked.map(cellsOf)]) + [...notes, ...hanging, ...failing, ...pointer, ...advice].map((note) => `${printable(note)}\n`).join('')
+    const text =
+      columns([titles, ...asked.map(cellsOf)]) +
+      [...notes, ...hanging, ...failing, ...pointer, ...advice].map((note) => `${printable(note)}\n`).join('')
     if (leader !== null) return done(details, text)
     const failures = asked.filter((one) => one.status === null)
     if (failures.length === asked.length)
@@ -39,7 +41,8 @@ export const status: Command = (call) =>
     return refused('NoLeader', printable(whyNoLeader(answers)), details)
   })
 
-const whereErrorsAre = "To see the errors, run `rxraft follow` or `rxraft dashboard` while commands fail. For a store's earlier errors, read the logs of the replicas."
+const whereErrorsAre =
+  'Look for the errors in the logs of the replicas. `rxraft follow` and `rxraft dashboard` show each further error of a reducer.'
 
 /** The application's code, as the first poll of a dashboard sees it. A replica with two addresses counts once. */
 const activitiesAt = (members: ReadonlyArray<Surveyed>): ReadonlyArray<Activity> =>

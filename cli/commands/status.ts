@@ -16,7 +16,11 @@ export const status: Command = async ({ settings, json, io }) => {
   const { timeoutMs = 2_000 } = settings
   const { asked, sharded } = await connecting(settings, async (connector) => {
     const askAt = (endpoint: string): Promise<Asked> => ask(connector, endpoint, timeoutMs)
-    const all = await afresh(() => Promise.all(endpointsOf(settings).map(askAt)), ({ answer }) => either.isRight(answer), ({ endpoint }) => askAt(endpoint))
+    const all = await afresh(
+      () => Promise.all(endpointsOf(settings).map(askAt)),
+      ({ answer }) => either.isRight(answer),
+      ({ endpoint }) => askAt(endpoint),
+    )
     return { asked: all, sharded: await shardsStatus(connector, all, timeoutMs) }
   })
   if (sharded !== null) {

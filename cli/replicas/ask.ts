@@ -128,7 +128,10 @@ const brokenOff = (request: Request, error: Error | null, busyNote: string | nul
   if (isChange(request)) return unknown(reason, `${message} It may have been done, or may yet be: look before you ask again.${busy}`)
   if (busy !== '') return refused(reason, message + busy)
   if (error instanceof Timeout)
-    return refused(reason, `${message} Its process seems hung. It may also need a longer --timeout-ms, or a proxy may have lost its target.`)
+    return refused(
+      reason,
+      `${message} Its process seems hung. It may also need a longer --timeout-ms, or a proxy may have lost its target.`,
+    )
   return refused(reason, `${message} A replica also hangs up if its output is not read for a minute.`)
 }
 

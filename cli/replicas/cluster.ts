@@ -39,7 +39,9 @@ export const clusterIn = async (call: CommandCall): Promise<either.Either<Outcom
   }
   if (replicas === undefined) return either.left(usage('Usage', unnamed))
   const sockets = await socketsFor(call)
-  return either.isLeft(sockets) ? sockets : either.right({ replicas, sockets: sockets.right, name, patience: new Patience(timeoutMs, replicas.length) })
+  return either.isLeft(sockets)
+    ? sockets
+    : either.right({ replicas, sockets: sockets.right, name, patience: new Patience(timeoutMs, replicas.length) })
 }
 
 const unnamed =

@@ -75,7 +75,8 @@ export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promis
   socket.once('connect', () => (isConnected = true))
   const welcome = await greet(cluster, replica, connection).catch((error: unknown) => {
     const { code, message } = error as NodeJS.ErrnoException
-    if (!isConnected) return refused('Unavailable', `It is not reached (${error === late ? `no answer within ${waitedMs} ms` : (code ?? message)}).`)
+    if (!isConnected)
+      return refused('Unavailable', `It is not reached (${error === late ? `no answer within ${waitedMs} ms` : (code ?? message)}).`)
     return error === late ? refused('Unavailable', patience.noteSilence(waitedMs)) : hungUp(cluster)
   })
   clearTimeout(deadline)

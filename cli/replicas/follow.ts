@@ -62,8 +62,7 @@ export const follow: Command = async (call) => {
   return signal.aborted ? onResult() : outcome
 }
 
-const unsupported =
-  'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
+const unsupported = 'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
 const hasLostReplica = (outcome: Outcome, { patience }: Cluster): boolean =>
@@ -75,7 +74,10 @@ const gapOf = (from: number, index: number, json: boolean): string =>
     ? JSON.stringify({ index, outcome: 'Skipped', from })
     : `${index}\tSkipped\tThe replica was lost, so commands of the entries ${from} to ${index} may be missing.`
 
-const textOf = ({ index, outcome, type, user = '–', origin, payload, problem, patches = [] }: t.TypeOf<typeof Change>, isScan: boolean): string => {
+const textOf = (
+  { index, outcome, type, user = '–', origin, payload, problem, patches = [] }: t.TypeOf<typeof Change>,
+  isScan: boolean,
+): string => {
   if (type === undefined) return `${index}\t${outcome}\tA migration or a snapshot has replaced the state. A snapshot skips commands.`
   const fields = [
     String(index),

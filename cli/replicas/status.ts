@@ -23,7 +23,11 @@ export const preferFollowers = (asked: ReadonlyArray<Asked>): ReadonlyArray<Aske
 
 /** Asks the named replicas, and then the other members that they know. */
 export const askMembers = (cluster: Cluster): Promise<ReadonlyArray<Asked>> =>
-  afresh(() => askNamedAndOthers(cluster), ({ status }) => status !== null, ({ id, address }) => askStatus(cluster, { id, address }))
+  afresh(
+    () => askNamedAndOthers(cluster),
+    ({ status }) => status !== null,
+    ({ id, address }) => askStatus(cluster, { id, address }),
+  )
 
 const askNamedAndOthers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
   const first = await askAll(cluster, cluster.replicas)

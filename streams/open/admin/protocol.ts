@@ -23,10 +23,14 @@ export const adminFrame = (value: Welcome | Request | Ending): Uint8Array => fra
 
 const orNull = <C extends t.Mixed>(codec: C) => t.union([codec, t.null])
 
-export const Welcome = t.intersection([t.type({ id: NodeId, cluster: t.string }), t.partial({
-takesMore: t.boolean,
-/** The further time that the replica gives a connection, because event loops of the cluster lag. Since 0.8.0. */
-slackMs: t.number })])
+export const Welcome = t.intersection([
+  t.type({ id: NodeId, cluster: t.string }),
+  t.partial({
+    takesMore: t.boolean,
+    /** The further time that the replica gives a connection, because event loops of the cluster lag. Since 0.8.0. */
+    slackMs: t.number,
+  }),
+])
 export type Welcome = t.TypeOf<typeof Welcome>
 
 const Values = t.readonlyArray(t.union([t.string, t.number, t.boolean, t.null]))

@@ -88,7 +88,10 @@ const callsOfRead = 2
  */
 export const behind = async ({ raft, readIndex, health, scheduler }: Administered): Promise<Ending | null> => {
   const slack = () => timer(callsOfRead * slackOfCall(present(raft.state$) ?? {}), scheduler)
-  const late$ = timer(readMs, scheduler).pipe(switchMap(slack), map(() => null))
+  const late$ = timer(readMs, scheduler).pipe(
+    switchMap(slack),
+    map(() => null),
+  )
   const read = await firstValueFrom(merge(readIndex(), late$))
   return read?._tag === 'Read' ? null : elsewhere('NoLeader', health().reason ?? `${raft.id} gets no answer from a leader.`)
 }

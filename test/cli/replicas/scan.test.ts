@@ -79,7 +79,11 @@ it('rxraft status counts the failed commands of a scan, and not the declined one
   expect(await rxraft('status').ended).toMatchObject({ failing: [] })
   await propose({ to: 'ann', cents: -1 })
   const sentence = 'The reducer of the scan has failed in 1 of 3 runs since the replicas started.'
-  expect(await rxraft('status').ended).toMatchObject({ code: 0, failing: [sentence], out: saying(`${sentence}\nTo see the errors, run \`rxraft follow\``) })
+  expect(await rxraft('status').ended).toMatchObject({
+    code: 0,
+    failing: [sentence],
+    out: saying(`${sentence}\nLook for the errors in the logs of the replicas. \`rxraft follow\``),
+  })
 })
 
 it('the error of a command says whether the reducer or a codec has thrown', async () => {

@@ -77,7 +77,7 @@ describe('a replica with a slow state machine', () => {
     const { first } = replica()
     first.propose(400)
     const seen = looks(first, 90).map(({ why }) => why)
-    expect(new Set(seen.slice(30, 75))).toEqual(new Set(['n1 is catching up: it cannot serve a read within a second.']))
+    expect(new Set(seen.slice(30, 75))).toEqual(new Set(['n1 leads, but it cannot serve a read within a second.']))
     expect(seen.at(-1)).toBeNull()
   })
 })
