@@ -101,7 +101,7 @@ describe('in a busy cluster, the command line', () => {
     const readIndex = () => timer(readMs, scheduler).pipe(map(() => ({ _tag: 'Read' })))
     const ending = behind({ raft: { state$: of({ lagMs }) }, readIndex, health: () => ({}), scheduler } as unknown as Administered)
     scheduler.flush()
-    expect(await ending).toEqual(reason && expect.objectContaining({ reason }))
+    expect({ reason: null, ...(await ending) }).toMatchObject({ reason })
   })
 })
 

@@ -2,6 +2,7 @@ import * as t from 'io-ts'
 import { asyncScheduler, firstValueFrom, from, NEVER } from 'rxjs'
 import { done as printed } from '../../../../cli/outcome.js'
 import { ask } from '../../../../cli/replicas/ask.js'
+import { Patience } from '../../../../cli/replicas/patience.js'
 import { nodeId } from '../../../../src/raft/ids.js'
 import { secretsIn } from '../../../../streams/base/tls/secret.js'
 import { accessOf, denialOf } from '../../../../streams/open/admin/access.js'
@@ -40,7 +41,7 @@ const timesTaken = async (sockets: Sockets): Promise<number> => {
   const listening = from(network(NEVER)).subscribe()
   const replica = { id, address: await firstValueFrom(network.listening$) }
   const request = { _tag: 'Dispatch', type: 'till/paid', payload: null, user: null } as const
-  const cluster = { replicas: [replica, replica], sockets, name: undefined, timeoutMs: undefined }
+  const cluster = { replicas: [replica, replica], sockets, name: undefined, patience: new Patience(undefined, 1) }
   await ask(cluster, { request, timeoutMs: null, result: t.unknown, onResult: () => printed({}) })
   listening.unsubscribe()
   return times
