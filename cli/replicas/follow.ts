@@ -14,7 +14,7 @@ const Change = t.intersection([
   t.type({ index: t.number, outcome: t.string }),
   t.partial({ type: t.string, user: t.string, origin: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
 ])
-export const Line = t.union([Change, t.type({ after: t.number })])
+export const Line = t.union([Change, t.intersection([t.type({ after: t.number }), t.partial({ isScan: t.boolean })])])
 export type Line = t.TypeOf<typeof Line>
 
 /** `rxraft follow [TYPE]`: the commands of a store or a scan as they are reduced. */
@@ -26,6 +26,7 @@ export const follow: Command = async (call) => {
   let starts = 0
   /** The last entry whose commands are known to be shown. */
   let shown = Infinity
+  let isScan = false
   const onStart = async (after: number): Promise<void> => {
     starts++
     if (after > shown) await print(io.stdout, `${gapOf(shown + 1, after, json)}\n`)
@@ -36,8 +37,9 @@ export const follow: Command = async (call) => {
     for (const text of piece.toString().slice(0, -1).split('\n')) {
       const line = decoded(Line, text)
       if (line === null) return notUnderstood
+      isScan ||= 'after' in line && line.isScan === true
       if ('after' in line) await onStart(line.after)
-      else await print(io.stdout, `${json ? text : textOf(line)}\n`)
+      else await print(io.stdout, `${json ? text : textOf(line, isScan)}\n`)
       shown = 'after' in line ? line.after : line.index
       if ('type' in line && ++commands === limit.right) return onResult()
     }
@@ -47,7 +49,7 @@ export const follow: Command = async (call) => {
   const { signal } = interrupting
   const listening = io.interrupt$.subscribe(() => interrupting.abort())
   const request = { _tag: 'Follow', prefix: args[0] ?? '', withPatches: options['patches'] === true } as const
-  const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult, signal }
+  const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult, signal, unsupported }
   const failingOver = async (cluster: Cluster): Promise<Outcome> => {
     for (let tries = 1; ; tries++) {
       const outcome = await ask(cluster, question)
@@ -57,28 +59,29 @@ export const follow: Command = async (call) => {
     }
   }
   const outcome = await withCluster(call, failingOver).finally(() => listening.unsubscribe())
-  if (signal.aborted) return onResult()
-  return outcome._tag === 'Refused' && outcome.reason === 'NoStore' ? { ...outcome, message: noOutcomes } : outcome
+  return signal.aborted ? onResult() : outcome
 }
 
-const noOutcomes =
-  'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
+const unsupported = 'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
-const hasLostReplica = (outcome: Outcome, { timeoutMs }: Cluster): boolean =>
+const hasLostReplica = (outcome: Outcome, { patience }: Cluster): boolean =>
   outcome._tag === 'Refused' &&
-  (outcome.reason === 'Timeout' ? timeoutMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
+  (outcome.reason === 'Timeout' ? patience.givenMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
 
 const gapOf = (from: number, index: number, json: boolean): string =>
   json
     ? JSON.stringify({ index, outcome: 'Skipped', from })
     : `${index}\tSkipped\tThe replica was lost, so commands of the entries ${from} to ${index} may be missing.`
 
-const textOf = ({ index, outcome, type, user = '–', origin, payload, problem, patches = [] }: t.TypeOf<typeof Change>): string => {
+const textOf = (
+  { index, outcome, type, user = '–', origin, payload, problem, patches = [] }: t.TypeOf<typeof Change>,
+  isScan: boolean,
+): string => {
   if (type === undefined) return `${index}\t${outcome}\tA migration or a snapshot has replaced the state. A snapshot skips commands.`
   const fields = [
     String(index),
-    outcome,
+    isScan && outcome === 'Reduced' ? 'Applied' : outcome,
     type,
     user,
     payload === undefined ? '–' : JSON.stringify(payload),
