@@ -20,6 +20,8 @@ export interface Sample {
   readonly pending: number
   /** True if a busy event loop or slow writes make each command slow, however short the queue is. */
   readonly isSlowed: boolean
+  /** True if the replica knows no leader, so its callers wait for that and not for the queue. */
+  readonly isLeaderless: boolean
 }
 
 export interface Overload {
@@ -45,6 +47,7 @@ const isLosing = ({ abandoned, served }: Sample): boolean => 10 * abandoned > se
 export const stepOverload = (before: Overload, sample: Sample): Overload => {
   // What a slowed replica has served says nothing about the limit that it needs afterwards.
   if (before.samples.at(-1)?.isSlowed === true && !sample.isSlowed) return noOverload
+  if (sample.isLeaderless && before.finding === null) return noOverload
   const samples = [...before.samples, sample].slice(-maxSamples)
   const window = samples.slice(-windowSamples)
   const losingSamples = window.filter(isLosing).length
@@ -52,9 +55,10 @@ export const stepOverload = (before: Overload, sample: Sample): Overload => {
   return { samples: window, finding: losingSamples >= losing.lasts ? before.finding : null }
 }
 
-/** Null if the queue is not the cause: it is short already, or the cluster has served nothing for a while. */
+/** Null if the queue is not the cause: it is short already, or the cluster has served nothing in one half of the samples. */
 const findingIn = (samples: ReadonlyArray<Sample>): Overload['finding'] => {
-  const sum = (field: Exclude<keyof Sample, 'isSlowed'>, some = samples): number => some.reduce((total, sample) => total + sample[field], 0)
+  const sum = (field: 'served' | 'abandoned' | 'waitedMs', some = samples): number =>
+    some.reduce((total, sample) => total + sample[field], 0)
   const half = samples.length >> 1
   const patienceMs = Math.round(sum('waitedMs') / sum('abandoned'))
   // This many commands are served in half of the time that a caller waits.

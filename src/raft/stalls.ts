@@ -59,11 +59,13 @@ export const lagOf = (stalls: Stalls, now: number): number =>
 /** The stalls of a replica fill a bucket, which a tenth of its free time drains. It is busy from full until empty. */
 export interface Busyness {
   readonly stalledMs: number
+  /** A moving average of the stalls. */
+  readonly meanMs: number
   /** About the length of the stalls that fill the bucket. Null unless the replica is busy. */
   readonly stallMs: number | null
 }
 
-export const notBusy: Busyness = { stalledMs: 0, stallMs: null }
+export const notBusy: Busyness = { stalledMs: 0, meanMs: 0, stallMs: null }
 
 /** One stall does not fill the bucket, however long it is. */
 const bucket = { minStallMs: 2 * lagStepMs, maxStallMs: 900, fullMs: 1_000, drainsIn: 10 }
@@ -73,12 +75,14 @@ export const stepBusyness = (before: Busyness, stallMs: number, freeMs: number):
   const moreMs = stallMs < bucket.minStallMs ? -freeMs / bucket.drainsIn : Math.min(stallMs, bucket.maxStallMs)
   const stalledMs = Math.min(before.stalledMs + moreMs, bucket.fullMs)
   if (stalledMs <= 0) return notBusy
-  const isNews = moreMs > 0 && stalledMs === bucket.fullMs && !isAbout(stallMs, before.stallMs ?? 0)
-  return { stalledMs, stallMs: isNews ? stallMs : before.stallMs }
+  if (stallMs < bucket.minStallMs) return { ...before, stalledMs }
+  const meanMs = before.meanMs === 0 ? stallMs : Math.round((3 * before.meanMs + stallMs) / 4)
+  const isNews = stalledMs === bucket.fullMs && !isAbout(meanMs, before.stallMs ?? 0)
+  return { stalledMs, meanMs, stallMs: isNews ? meanMs : before.stallMs }
 }
 
 /** The sentence of the condition should not change with each stall. */
-const isAbout = (a: number, b: number): boolean => a <= 2 * b && b <= 2 * a
+const isAbout = (a: number, b: number): boolean => a <= 1.5 * b && b <= 1.5 * a
 
 /** A busy leader hands over only if the condition names `successors`, because the other replicas run the same code. */
 export const busyEventLoop = (id: NodeId, stallMs: number, successors: ReadonlyArray<NodeId>): Condition => ({

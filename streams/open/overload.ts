@@ -13,7 +13,8 @@ export const overloadAt = ({ id, scheduler, wiring: { conditions, warn } }: Site
   let since = { served: 0, abandoned: 0, waitedMs: 0 }
   const sample = ({ counts }: CommandQueue): Sample => {
     const { served, pending } = counts()
-    const taken = { ...since, served: served - since.served, pending, isSlowed: slownesses.some((tag) => conditions.has(tag)) }
+    const isSlowed = slownesses.some((tag) => conditions.has(tag))
+    const taken = { ...since, served: served - since.served, pending, isSlowed, isLeaderless: conditions.has('Leaderless') }
     since = { served, abandoned: 0, waitedMs: 0 }
     return taken
   }

@@ -2,9 +2,10 @@ import { describe, expect, it } from '@jest/globals'
 import { noOverload, type Sample, stepOverload } from '../../src/raft/overload.js'
 
 const times = (count: number, sample: Sample): Sample[] => Array<Sample>(count).fill(sample)
-const calm: Sample = { served: 100, abandoned: 0, waitedMs: 0, pending: 3, isSlowed: false }
+const calm: Sample = { served: 100, abandoned: 0, waitedMs: 0, pending: 3, isSlowed: false, isLeaderless: false }
 /** The cluster serves 100 commands a second, and 200 callers give up after two seconds. */
-const excess: Sample = { served: 100, abandoned: 200, waitedMs: 400_000, pending: 400, isSlowed: false }
+const excess: Sample = { served: 100, abandoned: 200, waitedMs: 400_000, pending: 400, isSlowed: false, isLeaderless: false }
+const out: Sample = { ...excess, served: 0, isLeaderless: true }
 const findingAfter = (...samples: Sample[]) => samples.reduce(stepOverload, noOverload).finding
 
 describe('an overload', () => {
@@ -36,6 +37,7 @@ describe('an overload', () => {
     ['the queue is short already', times(20, { ...excess, pending: 50 })],
     ['the cluster is out', [...times(5, calm), ...times(20, { ...excess, served: 0 })]],
     ['a long outage ends with a backlog', [...times(5, calm), ...times(40, { ...excess, served: 0 }), excess, ...times(3, calm)]],
+    ['one outage follows another', [calm, ...times(4, out), { ...excess, served: 20 }, ...times(15, out), excess, calm]],
     ['an outage has ended', [calm, ...times(8, { ...excess, served: 0 }), { ...calm, served: 500 }]],
   ])('is never found if %s', (_, samples) => {
     expect(samples.map((_, i) => findingAfter(...samples.slice(0, i + 1))).filter(Boolean)).toEqual([])

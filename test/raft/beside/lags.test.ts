@@ -91,9 +91,9 @@ describe('a replica', () => {
     const stallMs = (...stalls: number[]) =>
       play(lagProtocol, at(following, ...stalls.map((ms) => [turned(ms), 0] as const)))[0].busyness.stallMs
     const free = (looks: number) => Array<number>(looks).fill(0)
-    expect([stallMs(9_000), stallMs(300, 300, 300), stallMs(300, 300, 300, 310)]).toEqual([null, null, 310])
+    expect([stallMs(9_000), stallMs(300, 300, 300), stallMs(300, 300, 300, 310)]).toEqual([null, null, 303])
     expect([stallMs(600, 600, ...free(199)), stallMs(600, 600, ...free(200))]).toEqual([600, null])
-    expect([stallMs(600, 600, 1_100), stallMs(600, 600, 1_300), stallMs(600, 600, 200)]).toEqual([600, 1_300, 200])
+    expect([stallMs(600, 600, 200, 1_300), stallMs(600, 600, 1_500, 1_500), stallMs(600, 600, 200, 200, 200)]).toEqual([600, 994, 369])
   })
 
   it('gives a connection the highest lag, up to a limit, and forgets a process that has ended', () => {
