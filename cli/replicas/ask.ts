@@ -57,9 +57,9 @@ export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<O
       if (leader !== null && replicas.length < maxReplicas && !replicas.some(({ address }) => isSameAddress(address, leader)))
         replicas.push({ id: null, address: leader })
     }
-    const mayHelp = patience.assumeBusy() || passed.some(({ reason }) => reason === 'NoLeader')
-    if (!mayHelp || question.signal?.aborted === true || performance.now() - begunAt >= patience.limitMs(searchMs))
-      return nowhere(passed, patience.busyNote())
+    const spentMs = performance.now() - begunAt
+    const mayHelp = reasonOf(passed) === 'Unavailable' ? patience.assumeBusy(spentMs, replicas.length) : reasonOf(passed) === 'NoLeader'
+    if (!mayHelp || question.signal?.aborted === true || spentMs >= patience.limitMs(searchMs)) return nowhere(passed, patience.busyNote())
     await pause(retryMs)
   }
 }

@@ -17,7 +17,7 @@ const busySentence = 'The event loops of the replicas are busy (BusyEventLoop): 
  * limits grow by the slack that the last welcome has named. The user's limit, `givenMs`, never grows.
  */
 export class Patience {
-  /** Null until a replica has answered. */
+  /** Null until a replica has answered, and again when all have fallen silent. */
   private toldMs: number | null = null
   private assumedMs = 0
   private silences = 0
@@ -39,13 +39,15 @@ export class Patience {
   /** Older releases name no slack. */
   hear(slackMs = this.toldMs ?? 0): void {
     this.toldMs = slackMs < minSlackMs ? 0 : Math.min(slackMs, maxSlackMs)
+    this.assumedMs = 0
+    this.silences = 0
   }
 
   /** The user's limit lengthens this wait only if the next replica would be no quicker. */
   welcomeMs(): number {
     if (this.givenMs === undefined) return calmWelcomeMs + this.slackMs
-    const mayBeBusy = this.slackMs > 0 || (this.toldMs === null && this.named === 1)
-    return Math.min(this.givenMs, calmWelcomeMs + (mayBeBusy ? maxSlackMs : 0))
+    const isNoneQuicker = this.isBusy || (this.toldMs === null && this.named === 1)
+    return Math.min(this.givenMs, calmWelcomeMs + (isNoneQuicker ? maxSlackMs : this.assumedMs))
   }
 
   limitMs(calmMs: number): number {
@@ -65,12 +67,15 @@ export class Patience {
   }
 
   /**
-   * Call it when no replica has helped. True, at most once, if they deserve another try with more time: several were
-   * silent and none has answered, and it is likelier that they are all busy than that they all hang.
+   * Call it after a round in which no replica has sent a welcome. True if they deserve another try with more time:
+   * several were silent, and it is likelier that they are all busy than that they all hang. That try must fit into the
+   * user's limit, of which `spentMs` are gone, although it waits for `inRow` replicas one after another.
    */
-  assumeBusy(): boolean {
-    if (this.toldMs !== null || this.assumedMs > 0 || this.silences < 2 || (this.givenMs ?? Infinity) <= calmWelcomeMs) return false
-    this.assumedMs = assumedSlackMs
+  assumeBusy(spentMs: number, inRow: number): boolean {
+    const slackMs = this.givenMs === undefined ? assumedSlackMs : Math.floor((this.givenMs - spentMs) / inRow) - calmWelcomeMs
+    if (this.isBusy || this.assumedMs > 0 || this.silences < 2 || slackMs <= 0) return false
+    this.toldMs = null
+    this.assumedMs = Math.min(slackMs, maxSlackMs)
     return true
   }
 }

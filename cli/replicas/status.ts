@@ -30,8 +30,10 @@ export const askMembers = (cluster: Cluster): Promise<ReadonlyArray<Asked>> =>
   )
 
 const askNamedAndOthers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
+  const begunAt = performance.now()
   const first = await askAll(cluster, cluster.replicas)
-  const named = cluster.patience.assumeBusy() ? await askAll(cluster, cluster.replicas) : first
+  const isWorthRetry = first.every(({ status }) => status === null) && cluster.patience.assumeBusy(performance.now() - begunAt, 1)
+  const named = isWorthRetry ? await askAll(cluster, cluster.replicas) : first
   return [...named, ...(await askAll(cluster, othersOf(named)))]
 }
 

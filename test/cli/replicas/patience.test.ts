@@ -7,7 +7,7 @@ import { Patience } from '../../../cli/replicas/patience.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import { accessOf } from '../../../streams/open/admin/access.js'
 import type { Answers } from '../../../streams/open/admin/answers.js'
-import { done } from '../../../streams/open/admin/protocol.js'
+import { done, elsewhere } from '../../../streams/open/admin/protocol.js'
 import { type Administered, behind } from '../../../streams/open/admin/raftAnswers.js'
 import { serveAdmin } from '../../../streams/open/admin/serve.js'
 import { start } from './site.js'
@@ -84,6 +84,29 @@ describe('in a busy cluster, the command line', () => {
   it.concurrent("keeps the user's limit, and names the busy event loops", async () => {
     const outcome = await rxraft('dispatch a/b --timeout-ms 1000', replica('n1', { Dispatch: () => pause(2_000).then(() => done()) }, busy))
     expect(outcome).toMatchObject({ code: 3, message: expect.stringMatching(/over 1000 ms.*BusyEventLoop.*--timeout-ms/) })
+  })
+
+  it('tries again although the replicas were calm before, as a dashboard must', () => {
+    const patience = new Patience(undefined, 3)
+    patience.hear(0)
+    for (let i = 0; i < 3; i++) patience.noteSilence(3_000)
+    expect([patience.assumeBusy(3_000, 1), patience.welcomeMs(), patience.assumeBusy(14_000, 1)]).toEqual([true, 11_000, false])
+    expect(patience.noteSilence(11_000)).not.toContain('restart')
+  })
+
+  it.each([
+    [10_000, false, 3_000],
+    [30_000, true, 7_000],
+  ])("fits a second try into the user's limit of %d ms", (givenMs, triesAgain, welcomeMs) => {
+    const patience = new Patience(givenMs, 3)
+    for (let i = 0; i < 3; i++) patience.noteSilence(3_000)
+    expect([patience.assumeBusy(9_000, 3), patience.welcomeMs()]).toEqual([triesAgain, welcomeMs])
+  })
+
+  it.concurrent('searches for a leader for longer than in a calm cluster', async () => {
+    let asked = 0
+    const Dispatch = () => (asked++ === 0 ? pause(10_100).then(() => elsewhere('NoLeader', 'n1 knows no leader.')) : done({ index: 1 }))
+    expect(await rxraft('dispatch a/b', replica('n1', { Dispatch }, busy))).toMatchObject({ code: 0 })
   })
 
   it('has a bound, whatever a replica says', () => {
