@@ -8,13 +8,14 @@ import type { Site } from './site.js'
 const slownesses = ['BusyEventLoop', 'SlowDisk', 'BusyThreadPool'] as const
 
 /** Reports and logs the condition `Overload`. The server or the store that gets this part tells it of its commands. */
-export const overloadAt = ({ id, scheduler, wiring: { conditions, warn } }: Site): QueueWatch & Part<unknown> => {
+export const overloadAt = ({ id, scheduler, autopilot, wiring: { conditions, warn } }: Site): QueueWatch & Part<unknown> => {
   const queue$ = new ReplaySubject<CommandQueue>(1)
   let since = { served: 0, abandoned: 0, waitedMs: 0 }
   const sample = ({ counts }: CommandQueue): Sample => {
     const { served, pending } = counts()
     const isSlowed = slownesses.some((tag) => conditions.has(tag))
-    const taken = { ...since, served: served - since.served, pending, isSlowed, isLeaderless: conditions.has('Leaderless') }
+    const isLeaderless = autopilot.conditions().some(({ _tag }) => _tag === 'Leaderless')
+    const taken = { ...since, served: served - since.served, pending, isSlowed, isLeaderless }
     since = { served, abandoned: 0, waitedMs: 0 }
     return taken
   }

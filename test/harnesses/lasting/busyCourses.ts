@@ -237,6 +237,24 @@ const overload: Course = async (stage) => {
   }
 }
 
+/** The callers of a follower give up because it is cut off again and again. A shorter queue would not help them. */
+const outages: Course = async (stage) => {
+  const { cluster, hosts } = stage
+  let isBlamed = false
+  const sending = setInterval(() => {
+    hosts.lower.use((shop) => shop.sell({ ticket: -cluster.now, padding: '' }, AbortSignal.timeout(1_000)).catch(noop))
+    isBlamed ||= hosts.lower.use(({ replica }) => replica.health().conditions!.some(({ _tag }) => _tag === 'Overload'))!
+  }, 20)
+  for (let outage = 0; outage < 5; outage++) {
+    cluster.network.isolate(hosts.lower.id)
+    await cluster.operator.sleep(7_000)
+    cluster.network.heal()
+    await cluster.operator.sleep(500)
+  }
+  clearInterval(sending)
+  return { violations: [...unless(!isBlamed, 'names the cause', 'The follower reports Overload.'), ...(await recover(stage))] }
+}
+
 /** A stall must not make a replica ready that has been cut off for long. */
 const cutOffAndPaused: Course = async ({ cluster, hosts }) => {
   cluster.network.isolate(hosts.lower.id)
@@ -277,6 +295,7 @@ export const busyCourses: Readonly<Record<Busyness, Course>> = {
   lostWhileBusy,
   deployment,
   overload,
+  'callers in outages': outages,
   cutOffAndPaused,
   blockedAfterPauses,
 }

@@ -34,6 +34,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'store leaderStaysSlow',
   'scan lostFollowers',
   'scan deployment',
+  'scan callers in outages',
   'scan overload',
   'store overload',
   'scan refusingCodec@lower refusingCodec@higher',

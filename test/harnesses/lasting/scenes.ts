@@ -75,6 +75,7 @@ const busynesses = [
   'lostWhileBusy',
   'deployment',
   'overload',
+  'callers in outages',
   'cutOffAndPaused',
   'blockedAfterPauses',
 ] as const
