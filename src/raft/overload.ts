@@ -55,7 +55,7 @@ export const stepOverload = (before: Overload, sample: Sample): Overload => {
   return { samples: window, finding: losingSamples >= losing.lasts ? before.finding : null }
 }
 
-/** Null if the queue is not the cause: it is short already, or the cluster has served nothing in one half of the samples. */
+/** Null if the queue is not the cause: it is short already, or one half of the samples has no answer. */
 const findingIn = (samples: ReadonlyArray<Sample>): Overload['finding'] => {
   const sum = (field: 'served' | 'abandoned' | 'waitedMs', some = samples): number =>
     some.reduce((total, sample) => total + sample[field], 0)

@@ -70,7 +70,7 @@ export type ScanOutcome<C, S, R = unknown, E = never> = {
   | {
       readonly _tag: 'State'
       readonly outcome?: undefined
-      /** True if the stream may have left out commands before this state. False if the leader has only written the state anew. */
+      /** True if commands before this state may be left out. False if the leader has only written the state anew. */
       readonly isGap: boolean
     }
   | ({
