@@ -242,7 +242,7 @@ const outages: Course = async (stage) => {
   const { cluster, hosts } = stage
   let isBlamed = false
   const sending = setInterval(() => {
-    hosts.lower.use((shop) => shop.sell({ ticket: -cluster.now, padding: '' }, AbortSignal.timeout(1_000)).catch(noop))
+    void hosts.lower.use((shop) => shop.sell({ ticket: -cluster.now, padding: '' }, AbortSignal.timeout(1_000)).catch(noop))
     isBlamed ||= hosts.lower.use(({ replica }) => replica.health().conditions!.some(({ _tag }) => _tag === 'Overload'))!
   }, 20)
   for (let outage = 0; outage < 5; outage++) {
