@@ -59,6 +59,9 @@ it('the command line passes over a replica whose code lacks the slice of a comma
   const withoutBell = openStore({ ...site.optionsOf('n1'), peers, slices: { box }, electionPriority: 0 })
   const [n1, n2, n3] = await Promise.all([withoutBell, withBell('n2'), withBell('n3')])
   site.opened.push(n1, n2, n3)
+  // The election timers run while the replicas bootstrap, so the priority does not decide the first election.
+  await until(() => n1.health().isReady)
+  if (n1.health().leader === 'n1') n1.raft.transferLeadership('n2')
   await until(() => /n2|n3/.test(n2.health().leader ?? ''))
   await n2.dispatch(bell.rung()).result()
   await until(() => Object.hasOwn(n1.getState(), 'bell'))
