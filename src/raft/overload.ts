@@ -45,7 +45,7 @@ const minPatienceMs = 500
 const isLosing = ({ abandoned, served }: Sample): boolean => 10 * abandoned > served
 
 export const stepOverload = (before: Overload, sample: Sample): Overload => {
-  // What a slowed replica has served says nothing about the limit that it needs afterwards.
+  // The samples of a slowed replica would advise too low a limit, so they are dropped when it recovers.
   if (before.samples.at(-1)?.isSlowed === true && !sample.isSlowed) return noOverload
   if (sample.isLeaderless && before.finding === null) return noOverload
   const samples = [...before.samples, sample].slice(-maxSamples)

@@ -57,7 +57,7 @@ export const whyNotServing = (server: Server, pace: Pace, now: number): Conditio
   const { id, incarnation, log, commitIndex, currentTerm } = server
   // A late heartbeat alone is no reason. The election timer or the next read will tell.
   const isHeard = hearsLeader(server, now) || (isPrompt(pace, server, now) && server.counters.leaderEndedAt === null)
-  // While the replicas lag, an election is no reason either, until a read has waited for longer than that lag explains.
+  // A lagging replica stays ready through an election, until a read has waited for longer than the lag explains.
   const isExcused = server.lagMs !== undefined && waitedMs(pace, now) <= 2 * slackOfCall(server)
   if (!(isExcused || (isHeard && leaderOf(server) !== null))) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
   if (incarnationOf(log.configuration, id) !== incarnation) return { _tag: 'Joining', message: `${id} is not a member yet.` }

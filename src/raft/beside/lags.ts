@@ -136,7 +136,7 @@ const tellOthers = (lags: Lags, { server, now }: Moment): Transition<Lags, Tell>
 }
 
 /**
- * Time in which a server has stood still itself is no evidence against others. It sees each of its stalls before the
+ * A server must not blame others for the time in which it stood still itself. It sees each of its stalls before the
  * next verdict, so its own lag counts only for the aftermath of the last one.
  */
 const lagToAllow = (lags: Lags, moment: Moment): number => {
@@ -168,7 +168,7 @@ const lagOfFollowers = (leader: LeaderDraft, lag: (id: NodeId) => number): numbe
   return ofCalmestMajority(leader, lag, (id) => id === own || answering.some((voter) => voter.id === id))
 }
 
-/** The lag of the calmest majority among the voters that count. 0 if those are no majority. */
+/** The lag of the calmest majority among the voters that count. 0 if too few voters count. */
 const ofCalmestMajority = ({ log }: Server, lag: (id: NodeId) => number, counts: (id: NodeId) => boolean = () => true): number => {
   const lagMs = Math.abs(quorumValue(voterSets(log.configuration), (id) => (counts(id) ? -lag(id) : -Infinity)))
   return lagMs === Infinity ? 0 : lagMs

@@ -126,8 +126,8 @@ interface ScheduleContext {
 }
 
 /**
- * One holder's run of a schedule. A tick runs only after the log has granted its claim, and one after the other. A
- * holder that finds another plan in the log first makes up the ticks of that plan, and then records its own.
+ * Runs a schedule while this replica holds it. The ticks run one after another, each after the log has granted its
+ * claim. A holder that finds another plan in the log first makes up the ticks of that plan, and then records its own.
  *
  *   former plan   -a---b-----c--     a was claimed last
  *   own plan      ---x-----y----
@@ -221,7 +221,7 @@ export class ScheduleRunner {
    */
   #changePlan(ms: number): Observable<never> {
     if (this.#ownAfter(this.#cursor) > ms) return this.#recordPlan(this.#cursor + 1)
-    // Nobody deploys a plan that is over. Its time comes from the state, and its run may have to set the next one.
+    // A plan without a future tick usually reads its time from the state. Its past tick runs, and may set the next.
     if (this.#ownAfter(ms) === Infinity) return this.#recordVarying()
     this.context.onTrouble(
       `The plan of the schedule ${JSON.stringify(this.name)} has changed, so the past ticks of the new plan do not run.`,

@@ -5,7 +5,7 @@ import type { SimulatedReplica } from '../cluster/replica.js'
 import type { History } from './history.js'
 
 const everyMs = 500
-/** A ready replica has served a read that began within so many looks, by its own clock, unless it allows for a lag. */
+/** The most looks since a ready replica began a read that it has served, by its own clock. A lag allows more. */
 const looks = 8
 
 /** Emits a sentence if a replica is ready, and lacks an entry that was seen some seconds ago, or before its start. */
