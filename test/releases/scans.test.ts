@@ -13,6 +13,8 @@ import { writeFiles } from '../raft/storage/directoryText.js'
  *
  * 3303dfab-scan.txt has the same with outcomes, and also the command -1, which its reducer declined.
  * 1cffdff3-scan.txt has that in cluster version 7.
+ *
+ * f0c41f3b-scan.txt has it in version 8. There each command has an idempotency key, and the reducer answers with the sum.
  */
 
 let root: string
@@ -65,10 +67,23 @@ it.each([
   ['3303dfab', 'restored'],
   ['1cffdff3', 'n1'],
   ['1cffdff3', 'restored'],
+  ['f0c41f3b', 'n1'],
+  ['f0c41f3b', 'restored'],
 ])('the scan of %s in %s keeps its outcomes under a mended reducer', async (release, name) => {
   await unpack(release)
   const mended = await open(name, { sum: 0 })
   expect(await mended.readValue().result()).toEqual({ sum: 14 })
   expect(await mended.propose(500).result()).toEqual({ sum: 514 })
   await firstValueFrom(mended.close())
+})
+
+it.each(['n1', 'restored'])('the scan of 0.8.0 in %s answers a repeat from the keys in its snapshot and in its log', async (name) => {
+  await unpack('f0c41f3b')
+  const scan = await open(name, { sum: 0 })
+  const repeat = (n: number, idempotencyKey: string) => scan.propose(n, { idempotencyKey }).result()
+  expect([await repeat(4, 'before the snapshot'), await repeat(10, 'käy 10')]).toEqual([4, 14])
+  await expect(repeat(500, 'käy 500')).rejects.toThrow('a bug')
+  await expect(repeat(-1, 'käy -1')).rejects.toThrow('negative')
+  expect(await scan.readValue().result()).toEqual({ sum: 14 })
+  await firstValueFrom(scan.close())
 })

@@ -44,7 +44,7 @@ import { emptyDatabases } from '../store/serve/databases.js'
  * In dd28607e-store.txt the snapshot follows that activation, and the page has also stored the query `owned`.
  * 1ff1c22b-store.txt has the same in format 5, and 3303dfab-store.txt in format 6. The latter also has a restart
  * snapshot from before Ann's 10. To make that worth writing, Ben has paid 1 and -1 sixteen times.
- * 1cffdff3-store.txt has cluster version 7, and no restart snapshot.
+ * 1cffdff3-store.txt has cluster version 7, and no restart snapshot. f0c41f3b-store.txt has the same in version 8.
  */
 
 const account = (cents: number, owner: string | null) => ({ cents, owner, seal: Uint8Array.of(1, 2) })
@@ -192,7 +192,7 @@ const rowsWith = (cents: number) => ({ a: account(cents, 'ann'), $é: account(4,
 
 const withoutCode = { slices: { accounts: slice({ name: 'accounts', initial, reducers: {} }) }, version: 2 }
 
-describe.each(['d0dd6440', 'dd28607e', '1ff1c22b', '3303dfab', '1cffdff3'])('a store of %s', (release) => {
+describe.each(['d0dd6440', 'dd28607e', '1ff1c22b', '3303dfab', '1cffdff3', 'f0c41f3b'])('a store of %s', (release) => {
   beforeEach(() => unpack(release))
 
   it('opens from its directory, and its offline page applies each pending command once', async () => {
@@ -229,7 +229,7 @@ describe('a log of commands, from d0dd6440', () => {
   }, 60_000)
 })
 
-describe.each(['dd28607e', '1ff1c22b', '3303dfab', '1cffdff3'])('a log of changes and a stored query, from %s', (release) => {
+describe.each(['dd28607e', '1ff1c22b', '3303dfab', '1cffdff3', 'f0c41f3b'])('a log of changes and a stored query, from %s', (release) => {
   beforeEach(() => unpack(release))
 
   it('opens without its reducers and its migration', async () => {
