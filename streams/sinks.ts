@@ -15,7 +15,6 @@ export { ofTag } from './raft/loop/ofTag.js'
 export { raft, type RaftSinks } from './raft/loop/raft.js'
 export { run, type RunOptions } from './raft/loop/run.js'
 export { type Sink, sinkOf } from './raft/loop/sink.js'
-export { whileLeading } from './raft/server/whileLeading.js'
 
 export { messagePortNetwork } from './raft/network/port/messagePortNetwork.js'
 export type { MessagePortLike, MessagePortNetworkOptions, Ports } from './raft/network/port/options.js'

@@ -9,7 +9,7 @@ import { eachEntry } from '../../streams/base/rx/eachEntry.js'
 import { IterableObservable } from '../../streams/base/rx/iterable.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { leaderAmong } from '../../streams/raft/server/leaderAmong.js'
-import { whileLeading } from '../../streams/raft/server/whileLeading.js'
+import { duringLead } from '../../streams/raft/server/whileLeading.js'
 import { outbound } from '../../streams/raft/network/outbound.js'
 import { transfers } from '../../streams/raft/sinks/transfer.js'
 import type { Operators } from '../../streams/testing/scenario/check.js'
@@ -58,7 +58,7 @@ export const streams: Operators = {
   },
   whileLeading: {
     values: { f: 'Follower', c: 'Candidate', L: 'Leader' },
-    run: ({ hot, cold }) => ({ result: whileLeading(hot<Role['_tag']>('role$'), cold('work$')) }),
+    run: ({ hot, cold }) => ({ result: duringLead(hot<Role['_tag']>('role$'), cold('work$')) }),
   },
   transfers: {
     values: {

@@ -1,18 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
-import { defer, finalize, firstValueFrom, from, lastValueFrom, map, noop, type Observable, range, take, tap, timer } from 'rxjs'
-import {
-  createRaft,
-  leaderAmong,
-  memoryNetwork,
-  memoryStorage,
-  type Network,
-  realClock,
-  scanMachine,
-  type Storage,
-  utf8,
-  whileLeading,
-} from 'rxraft'
+import { finalize, firstValueFrom, from, lastValueFrom, map, noop, type Observable, range, take, tap, timer } from 'rxjs'
+import { createRaft, leaderAmong, memoryNetwork, memoryStorage, type Network, realClock, scanMachine, type Storage, utf8 } from 'rxraft'
 import { createStore, slice, table } from 'rxraft/store'
 import { presentContext, within } from '../../streams/base/asyncContext.js'
 
@@ -130,7 +119,6 @@ describe('in a store', () => {
     tenant.run('request', () => store.dispatch(alarms.set()))
     const jobs: Record<string, (work: () => Promise<void>) => Observable<unknown>> = {
       whileLeading: (work) => store.whileLeading(work),
-      function: (work) => whileLeading(store.raft.role$, defer(work)),
       singleton: (work) => store.singleton('singleton', work),
       schedule: (work) => store.schedule('schedule', { everyMs: 10 }, work),
       due: (work) => store.due('due', { rows: (state) => state.alarms, at: 'at', work }),

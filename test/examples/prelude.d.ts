@@ -1,5 +1,5 @@
 /** The names that examples use without explaining them. Their reader has such values already. */
-import type { Network, Raft, Storage, VirtualScheduler, WhileLeading } from 'rxraft'
+import type { Network, Raft, Storage, VirtualScheduler } from 'rxraft'
 import type { Client, KvServer } from 'rxraft/kv'
 import type { Credentials } from 'rxraft/node'
 import type { Reducer, Slice, Store } from 'rxraft/store'
@@ -9,7 +9,7 @@ import type { Observable } from 'rxjs'
 
 declare global {
   const servers: ReadonlyArray<Raft<number, number>>
-  const server: Raft<number, number> & WhileLeading
+  const server: Raft<number, number>
   const kvServer: KvServer
   const client: Client
   /** io-ts. */

@@ -150,7 +150,7 @@ describe('openStore over TCP and real disks', () => {
 
   it.each([
     [{ archive: {}, slices: {}, snapshots: { keep: 1 } }, [expect.stringContaining('archive, slices, snapshots.keep. Only openStore')]],
-    [{ archive: undefined, leaderWaitMs: 1, maxHandedOver: 9, heartbeatMs: 50, heal: false, snapshots: { everyEntries: 9 } }, []],
+    [{ archive: undefined, leaderWaitMs: 1, maxApplying: 9, heartbeatMs: 50, heal: false, snapshots: { everyEntries: 9 } }, []],
   ])('openRaft warns of the options that it ignores in %j', async (more: object, warnings) => {
     const lines: string[] = []
     opened.push(await openRaft({ id: 'n1', peers: 'local', data: root, codec: utf8, log: ({ message }) => lines.push(message), ...more }))

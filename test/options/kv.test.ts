@@ -4,7 +4,6 @@ import { key, withPrefix } from '../../src/service/key.js'
 import { defaultLimits, limitsFrom } from '../../src/kv/limits.js'
 import { revision } from '../../src/kv/ids.js'
 import { emptyStore } from '../../src/kv/store.js'
-import type { FormerOptions } from '../../streams/raft/server/formerOptions.js'
 import { type KvEtcdOptions, tunedEtcd } from '../../streams/api/etcd/options.js'
 import type { Client } from '../../streams/kv/client/client.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
@@ -119,7 +118,7 @@ const tables = [
     },
     required: ['range'],
   }),
-  rowsOf<Omit<KvServerOptions, keyof FormerOptions>>({
+  rowsOf<KvServerOptions>({
     name: 'createKvServer',
     build: createKvServer,
     works: {

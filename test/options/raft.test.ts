@@ -11,7 +11,6 @@ import { make } from '../../streams/lab/make.js'
 import { labNetwork } from '../../streams/lab/network.js'
 import type { LabOptions } from '../../streams/lab/options.js'
 import { memoryPersister } from '../../streams/lab/persister.js'
-import type { FormerOptions } from '../../streams/raft/server/formerOptions.js'
 import { memoryNetwork, type MemoryNetworkOptions } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
 import { createRaft } from '../../streams/raft/server/createRaft.js'
@@ -36,7 +35,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 const configuration = votersOnly([nodeId('n1')])
 
 const tables = [
-  rowsOf<Omit<RaftOptions, keyof FormerOptions>>({
+  rowsOf<RaftOptions>({
     name: 'createRaft',
     build: createRaft,
     works: {

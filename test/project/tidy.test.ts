@@ -59,9 +59,9 @@ describe('imports go one way', () => {
     expect(sourcesIn('src', 'streams').flatMap(leadsUp)).toEqual([])
   })
 
-  it('and every folder there is one of the rooms, but for the names of former releases', () => {
+  it('and every folder there is one of the rooms', () => {
     const folders = sourcesIn('src', 'streams').flatMap(({ path }) => /^\w+\/\w+(?=\/)/.exec(path)?.[0] ?? [])
-    expect([...new Set(folders)].sort()).toEqual([...Object.keys(rooms), 'streams/former'].sort())
+    expect([...new Set(folders)].sort()).toEqual(Object.keys(rooms).sort())
   })
 
   it.each([
@@ -252,17 +252,11 @@ describe('the modules that a browser loads', () => {
 })
 
 describe('the modules behind an entry', () => {
-  /** Without the names of former releases, which bundlers leave out. */
-  const behind = (entry: string): ReadonlyArray<Source> => {
-    const [source] = reachedFrom(entry)
-    const own = importsOf(source!).filter((i) => isOurs(i) && i.target !== 'streams/former/names.ts')
-    return [source!, ...reachedFrom(...own.map(({ target }) => target))]
-  }
   const packages = (entry: string): ReadonlyArray<string> =>
-    behind(entry).flatMap((source) => importsOf(source).flatMap((i) => (isOurs(i) ? [] : [i.target])))
+    reachedFrom(entry).flatMap((source) => importsOf(source).flatMap((i) => (isOurs(i) ? [] : [i.target])))
 
   it.each(['index', 'core', 'lab', 'sinks', 'testingInBrowsers'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
-    const paths = behind(`streams/${entry}.ts`).map(({ path }) => path)
+    const paths = reachedFrom(`streams/${entry}.ts`).map(({ path }) => path)
     const store = paths.filter((path) => isIn(path, 'src/kv', 'streams/kv', 'streams/kv.ts'))
     expect(store).toEqual([])
     expect(packages(`streams/${entry}.ts`)).not.toContain('sorted-btree')
@@ -277,11 +271,10 @@ describe('the modules behind an entry', () => {
   })
 
   it.each(['index', 'core', 'kv', 'node', 'testingInBrowsers', 'lab', 'sinks', 'etcd', 'store', 'ws', 'react', 'level'])(
-    'streams/%s.ts names each of its exports, but those of former releases',
+    'streams/%s.ts names each of its exports',
     (entry) => {
       const [source] = reachedFrom(`streams/${entry}.ts`)
-      const isUnnamed = (node: ts.Node): boolean =>
-        ts.isExportDeclaration(node) && node.exportClause === undefined && !node.getText().includes('./former/names.js')
+      const isUnnamed = (node: ts.Node): boolean => ts.isExportDeclaration(node) && node.exportClause === undefined
       expect(offences(source!, isUnnamed)).toEqual([])
     },
   )

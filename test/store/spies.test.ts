@@ -1,5 +1,4 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import type { WhileLeading } from '../../streams/raft/server/whileLeading.js'
 import { query } from '../../streams/store.js'
 import { counter, storeCluster } from './cluster.js'
 import { alarms, ofAlarms } from './jobs/alarms.js'
@@ -12,7 +11,7 @@ const started = () => {
   cluster.startAll()
   cluster.run(2_000)
   const store = cluster.leader()
-  return { store: store as typeof store & WhileLeading, run: cluster.run }
+  return { store, run: cluster.run }
 }
 
 describe('a spy on a method of a store', () => {

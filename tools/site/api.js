@@ -3,22 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { format } from 'prettier'
 import { Application, CommentTag, Converter, ReflectionKind } from 'typedoc'
-import ts from 'typescript'
 import { replaceInProse } from './pages.js'
-
-/** The entry points, compiled without the names of former releases. TypeDoc would take those for the real ones. */
-const entryPointsOf = (app) => {
-  const options = app.options.getCompilerOptions(app.logger)
-  const files = app.options.getValue('entryPoints')
-  const host = ts.createCompilerHost(options)
-  host.readFile = (path) => (path.endsWith('streams/former/names.ts') ? 'export {}' : ts.sys.readFile(path))
-  const program = ts.createProgram(files, options, host)
-  return files.map((file) => ({ displayName: file, program, sourceFile: program.getSourceFile(file) }))
-}
-
-const removeDeprecated = ({ project }) => {
-  for (const reflection of Object.values(project.reflections)) if (reflection.isDeprecated()) project.removeReflection(reflection)
-}
 
 /** The names that the code in the manual imports from rxraft. */
 const namesInGuides = (root) => {
@@ -63,9 +48,8 @@ const tidied = async (page, wayToRoot) => {
 /** Writes the pages to `to`, a folder beside `docs`. Throws if TypeDoc warns, such as about a name without a comment. */
 export const writeApi = async (root, to) => {
   const app = await Application.bootstrapWithPlugins({ options: join(root, 'typedoc.json'), out: to })
-  app.converter.on(Converter.EVENT_RESOLVE_BEGIN, removeDeprecated)
   app.converter.on(Converter.EVENT_RESOLVE_BEGIN, (context) => putFirst(namesInGuides(root), context))
-  const project = app.converter.convert(entryPointsOf(app))
+  const project = await app.convert()
   app.validate(project)
   await app.generateOutputs(project)
   if (app.logger.hasErrors() || app.logger.hasWarnings()) throw new Error('Fix the doc comments that TypeDoc names above.')

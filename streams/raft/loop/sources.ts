@@ -1,10 +1,9 @@
 import { defer, EMPTY, merge, type Observable } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
-import type { Message } from '../../../src/raft/messages.js'
 import { outsideRequests, within } from '../../base/asyncContext.js'
 import { filterMap } from '../../base/rx/hotInternals.js'
 import { watchAnonymousVotes } from '../network/anonymousVotes.js'
-import type { Network, NetworkEvent, NetworkUser, Rejected } from '../network/network.js'
+import type { Network, NetworkUser, Rejected } from '../network/network.js'
 import { outbound } from '../network/outbound.js'
 import { groupCommit, type GroupCommitOptions } from '../storage/groupCommit.js'
 import { refuse } from '../storage/refuse.js'
@@ -16,19 +15,9 @@ import type { Sink } from './sink.js'
 
 /* The incoming half of the loop. Each function connects sinks to their effects, and returns their events. */
 
-/** A protocol of your own that shares the connections of the log with Raft. */
-export interface Beside {
-  /** Its messages to other servers. */
-  readonly message$: Observable<Message>
-  /** True if an event of the network is for it alone. */
-  takes(event: NetworkEvent): boolean
-}
-
 export interface NetworkSink {
   readonly network: Network
-  /** Takes the messages that are not Raft's, and sends its own. Default: there are none. */
-  readonly beside?: Beside | undefined
-  /** @internal The protocols that the library runs beside Raft. They get what `beside` does not take. */
+  /** @internal The protocols that the library runs beside Raft. */
   readonly protocols?: ReadonlyArray<Protocol>
   /** The facts about this server that the network may use. Default: none. */
   readonly user?: NetworkUser
@@ -52,13 +41,12 @@ export const fromSinks = ({ effect$, state$ }: Routing, sinks: ReadonlyArray<Sin
   )
 
 export const fromNetwork = ({ toNetwork$, state$ }: Routing, sink: NetworkSink): Observable<RaftEvent> => {
-  const { network, beside, protocols, user, rejected } = sink
+  const { network, protocols, user, rejected } = sink
   const outbound$ = withProtocols(toNetwork$.pipe(outbound()), protocols)
   const checkVote = watchAnonymousVotes(rejected)
-  return defer(() => network(beside === undefined ? outbound$ : merge(outbound$, beside.message$), user)).pipe(
+  return defer(() => network(outbound$, user)).pipe(
     within(outsideRequests),
     filterMap((event) => {
-      if (beside?.takes(event) === true) return null
       if (event._tag === 'Received') checkVote(event, state$.value)
       if (event._tag !== 'Rejected') return event
       rejected(event)

@@ -20,6 +20,7 @@ import type { Change, ChangesOptions } from './changes.js'
 import type { Membership } from './membershipRequest.js'
 import type { Metrics } from './metrics.js'
 import type { StopReason } from './stopReason.js'
+import type { WhileLeading } from './whileLeading.js'
 
 type AbortableRead = ReadOptions & { readonly signal: Signal | undefined }
 
@@ -37,7 +38,7 @@ type AbortableRead = ReadOptions & { readonly signal: Signal | undefined }
  * console.log(await server.propose(1).result()) // the state machine's answer
  * await firstValueFrom(server.close()) // { _tag: 'Closed' }
  */
-export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing {
+export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeading, Disposing {
   readonly id: NodeId
   /** Opens the storage and joins the cluster. A second call does nothing. */
   start(): void

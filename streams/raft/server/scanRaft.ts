@@ -11,7 +11,6 @@ import type { Codec } from '../wire/codec.js'
 import type { Change, ChangesOptions } from './changes.js'
 import type { RaftOptions } from './options.js'
 import type { Raft } from './raftServer.js'
-import type { WhileLeading } from './whileLeading.js'
 import type { Wiring } from './wiring.js'
 
 /** The options of a server with a `scanMachine`. */
@@ -127,7 +126,7 @@ export interface KeyedCall<R, E> extends Call<ProposalEvent<R> | Aborted | Threw
 }
 
 /** A server with a `scanMachine`, as `createRaft` and `openRaft` make it. */
-export type ScanServer<C, S, R = S, Input = C, E = never> = ScanOutcomes<C, S, R, Input, E> & ScanRaft<C, S, R, Input, E> & WhileLeading
+export type ScanServer<C, S, R = S, Input = C, E = never> = ScanOutcomes<C, S, R, Input, E> & ScanRaft<C, S, R, Input, E>
 
 /** A server with a `scanMachine`. */
 export type ScanRaft<C, S, R = S, Input = C, E = never> = ScanMembers<S, R, Input, E> & ScanFeed<C> & Raft<C, R, Input>

@@ -16,7 +16,7 @@ import type { MachineSinks } from './machineSinks.js'
 import { type Metrics, metricsOf } from './metrics.js'
 import type { Raft } from './raftServer.js'
 import { warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
-import { type Leader, whenCurrent, type WhileLeading, whileLeadingAt, withLeader } from './whileLeading.js'
+import { whenCurrent, whileLeadingAt } from './whileLeading.js'
 
 interface ViewParts<C, R> {
   /** The states as users get them. */
@@ -27,7 +27,7 @@ interface ViewParts<C, R> {
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
 }
 
-type Views<C> = Pick<Raft<C, never>, Exclude<keyof Raft & `${string}$`, 'read$'> | 'changes' | 'applyFrom'> & WhileLeading
+type Views<C> = Pick<Raft<C, never>, Exclude<keyof Raft & `${string}$`, 'read$'> | 'changes' | 'applyFrom' | 'whileLeading'>
 
 /** The streams of a server for its users. Subscribing only watches. */
 export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>): Views<C> => {
@@ -46,12 +46,11 @@ export const views = <C, R>(config: ServerConfig<C, R>, parts: ViewParts<C, R>):
     }
   }
   const log = { state$, lifecycle, scheduler, scan, readState, readIndex: calls.readIndex, givenIndex: machine.givenIndex, decode }
-  const leader: Leader = { state$, inspect$: observed.inspect$, work: observed.work, hasApplied: scan?.hasApplied }
-  const role$ = withLeader(replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag))), leader)
+  const role$ = replaying(state$.milestone$.pipe(changesOf(({ role }) => role._tag)))
   return {
     state$: replaying(states.state$),
     role$,
-    whileLeading: whileLeadingAt(role$, observed.work, whenCurrent(leader)),
+    whileLeading: whileLeadingAt(role$, observed.work, whenCurrent({ state$, inspect$: observed.inspect$, hasApplied: scan?.hasApplied })),
     leader$: replaying(state$.milestone$.pipe(changesOf(leaderOf))),
     configuration$: replaying(observed.configuration$),
     stateMachineVersion$: replaying(

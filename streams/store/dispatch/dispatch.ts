@@ -71,8 +71,6 @@ export type DispatchFailure<E = unknown> =
   | { readonly _tag: 'Indeterminate' }
   /** Its signal was aborted before any server could take it. */
   | Aborted
-  /** No command ends so: it waits for `start()`. Programs may still name this case. */
-  | { readonly _tag: 'NotStarted' }
   /** `message` says why, unless a server was stopped on purpose. */
   | (Stopped & { readonly message?: string })
 
@@ -112,8 +110,6 @@ const describeFailure = (reason: DispatchFailure): string => {
       return `The server does not take this command, and nothing was proposed: ${reason.message}`
     case 'Indeterminate':
       return 'The outcome is unknown: the session was lost, the store stopped, or the wait was aborted. The command may still be applied. Look at the state before you dispatch it again.'
-    case 'NotStarted':
-      return 'This store was never started, and nothing was proposed: call `start()`.'
     case 'Stopped':
       return reason.message === undefined ? stoppedSentence : `This store has stopped, and nothing was proposed. ${reason.message}`
   }

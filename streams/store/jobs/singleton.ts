@@ -29,7 +29,7 @@ import type { ProposeJob } from './log.js'
 /** The `AbortSignal` of the program that uses these types, from the DOM or from Node. */
 export type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
 
-/** What the work of every job receives. All fields are set then, but a test may leave out `version`. */
+/** What the work of every job receives. */
 export interface Holder {
   /**
    * A fencing token, which is higher than every earlier token of this job. Send it with each write to another system,
@@ -39,7 +39,7 @@ export interface Holder {
   /** It is aborted when this replica no longer holds the job. */
   readonly signal: HostSignal
   /** The version of the store that is active when the work begins. It may be older than the code. */
-  readonly version?: number
+  readonly version: number
 }
 
 /** The options of each kind of job. */
@@ -55,7 +55,7 @@ export type Work<T> = ObservableInput<T> | void
 /** A job whose fencing token the log has granted to this leader. */
 export interface HeldJob extends Omit<Holder, 'version'> {
   /** The holder for a run that begins now. */
-  readonly holder: () => Required<Holder>
+  readonly holder: () => Holder
   readonly term: number
   /** The last claimed tick of the schedule with this name. */
   readonly last: TickClaim | null
@@ -133,7 +133,7 @@ export class Singletons {
   #hold<T>(name: string, term: number, work: (holding: HeldJob) => Work<T>, asyncContext: AsyncContext): Observable<T> {
     const controller = new AbortController()
     const { signal } = controller
-    const holderOf = (token: number) => (): Required<Holder> => ({ token, signal, version: this.version() })
+    const holderOf = (token: number) => (): Holder => ({ token, signal, version: this.version() })
     const run = (holding: HeldJob): Observable<T> => defer(() => work(holding) ?? EMPTY).pipe(within(asyncContext))
     return this.time$.pipe(
       concatMap((now) => this.propose({ _tag: 'Hold', term, name, wallMs: Math.floor(now) })),

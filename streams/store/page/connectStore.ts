@@ -40,9 +40,9 @@ export interface ConnectedStore<S, Type extends string = string> extends StateRe
   /** The state of the connection, for `useSelect` in React. */
   readonly connection: ExternalStore<Connection>
   /** Whether the state has arrived, whose it is, and how many commands wait; replays the last. */
-  readonly status$: IterableObservable<Required<PageStatus>>
+  readonly status$: IterableObservable<PageStatus>
   /** The status of the page, for `useSelect` in React. */
-  readonly status: ExternalStore<Required<PageStatus>>
+  readonly status: ExternalStore<PageStatus>
   /**
    * With `offline`, this page sends the commands that were pending when an earlier tab closed. They have no caller any
    * more, so this stream emits their outcomes. It replays them to late subscribers.

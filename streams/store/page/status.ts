@@ -6,7 +6,6 @@ import { matchesVersion, type PageState } from './pageState.js'
 
 /**
  * The phase, the user and the pending commands of a page.
- * A page gives a `Required<PageStatus>`, and a test may leave out `version` and `fit`.
  *
  * @example
  * const note = ({ phase, pending }: PageStatus) => (phase === 'Loading' ? 'Loading…' : `${pending} changes wait`)
@@ -24,12 +23,12 @@ export interface PageStatus {
   /** True if closing the page now loses no command: none is pending, or `offline` has stored them all. */
   readonly isSaved: boolean
   /** The active version of the store. Null before it is known. */
-  readonly version?: number | null
+  readonly version: number | null
   /**
    * How the page's option `version` compares with the active version. `Outdated` means that the page must be reloaded,
    * and `Early` that its version is not active yet. In both cases the page's state is frozen.
    */
-  readonly fit?: 'Current' | 'Outdated' | 'Early'
+  readonly fit: 'Current' | 'Outdated' | 'Early'
 }
 
 export interface StatusOptions {
@@ -45,11 +44,11 @@ export const statusOf = ({
   outbox,
   builtFor,
   unsaved$,
-}: StatusOptions): { readonly status$: Observable<Required<PageStatus>>; readonly store: ExternalStore<Required<PageStatus>> } => {
-  let last: Required<PageStatus> | undefined
-  const present = (): Required<PageStatus> => {
+}: StatusOptions): { readonly status$: Observable<PageStatus>; readonly store: ExternalStore<PageStatus> } => {
+  let last: PageStatus | undefined
+  const present = (): PageStatus => {
     const { phase, user, version } = page$.value
-    const status: Required<PageStatus> = {
+    const status: PageStatus = {
       phase: phase === 'Unidentified' ? 'Loading' : phase,
       user,
       pending: outbox.size,
@@ -64,7 +63,7 @@ export const statusOf = ({
   return { status$, store: externalStore(status$, present, present()) }
 }
 
-const compareVersions = (active: number, builtFor: number | undefined): Required<PageStatus>['fit'] => {
+const compareVersions = (active: number, builtFor: number | undefined): PageStatus['fit'] => {
   if (active === 0 || matchesVersion(active, builtFor)) return 'Current'
   return active > builtFor! ? 'Outdated' : 'Early'
 }

@@ -38,8 +38,7 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
    * changes; find the items of a user with `where`. `version` is the active one, whose shape the state has. Needed with
    * users. Default: the whole state.
    */
-  // As a rest parameter, the context is never undefined in a view, and a test that calls one may leave it out.
-  readonly view?: (state: S, user: UserOf<Result>, ...context: ReadonlyArray<{ readonly version: number }>) => PartOf<S>
+  readonly view?: (state: S, user: UserOf<Result>, context: { readonly version: number }) => PartOf<S>
   /**
    * The queries that pages may follow, by name (docs/queries.md). With queries you must give a `view` too, which should
    * hold only what every screen needs. Default: none.

@@ -1,7 +1,6 @@
 import type { Observable } from 'rxjs'
 import type { QueryResult } from '../../../src/store/query/results.js'
 import type { Queries, QueryCallArgs, QueryValue } from '../../../src/store/query/query.js'
-import type { WhileLeading } from '../../raft/server/whileLeading.js'
 import type { Querying } from '../../store/page/queries/types.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import type { Authenticated, PartOf, UserOf } from '../../store/serve/user.js'
@@ -91,14 +90,14 @@ export interface SimulatedRelease<Slices extends AnySlices> extends Omit<
   /** With it, the replicas write an archive, which is checked. A simulated sink replaces the given one. */
   readonly archive?: Partial<ArchiveOptions> | undefined
   /** Runs at each start of each replica, such as your jobs. It may return an Observable, or a list of them. */
-  readonly replica?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>> & WhileLeading) => unknown
+  readonly replica?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
   /** Runs once at a replica of the new cluster, before the users and the faults. */
   readonly setup?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
 }
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- the previous release has another state, and other commands */
 interface PreviousRelease extends Omit<SimulatedRelease<AnySlices>, 'replica' | 'setup'> {
-  readonly replica?: (store: Store<any, any> & WhileLeading) => unknown
+  readonly replica?: (store: Store<any, any>) => unknown
   readonly setup?: (store: Store<any, any>) => unknown
   /** The types of the commands whose new reducers are meant to write something else into the former state. */
   readonly changedReducers?: ReadonlyArray<string>

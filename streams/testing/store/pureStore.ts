@@ -49,7 +49,7 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { initial } = rootReducer
 
   const reduce = (before: State, given: Command, context: Partial<ReducerContext> = {}): Reduction<State> => {
-    const defaults: Required<ReducerContext> = { version: newest, user: null, now: 0 }
+    const defaults: ReducerContext = { version: newest, user: null, now: 0 }
     const { version, user, now } = withDefaults(defaults, context)
     check({ state: before, version, user, now }, { state: record, version: whole(1, newest), user: orNull(checkUser), now: whole(0) })
     const { command } = rootReducer.validate(given)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { bufferCount, concatMap, lastValueFrom, map, NEVER, type Observable, of, range, share, tap, throwError, timer } from 'rxjs'
-import { concatMapWithBackpressure, iterate, whileLeading } from '../../../streams/index.js'
+import { concatMapWithBackpressure, iterate } from '../../../streams/index.js'
 import { alone, seen } from '../../raft/server/cluster.js'
 
 const logOf = (length: number) => {
@@ -21,7 +21,7 @@ describe('concatMapWithBackpressure', () => {
   it.each<[string, (log: ReturnType<typeof logOf>) => Observable<unknown>, unknown[], number]>([
     ['map', ({ index$ }) => index$, [1, 2], 3],
     ['bufferCount', ({ index$ }) => index$.pipe(bufferCount(2), map<number[], string>(String)), ['1,2', '3,4'], 6],
-    ['whileLeading', ({ index$, server }) => whileLeading(server.role$, index$), [1, 2], 3],
+    ['whileLeading', ({ index$, server }) => server.whileLeading(index$), [1, 2], 3],
     ['an operator that adds values', ({ index$ }) => index$.pipe(concatMap((n) => [n, -n])), [1, -1], 2],
     ['a faster stage', ({ index$, slowly }) => index$.pipe(slowly(1)), [1, 2], 3],
   ])('pauses the log behind %s', (_, sourceOf, results, readCount) => {

@@ -6,7 +6,6 @@ import type { Replica } from '../../../streams/open/replica.js'
 import { scanMachine } from '../../../streams/raft/scan/scanMachine.js'
 import { createScanServer } from '../../../streams/raft/scan/scanServer.js'
 import type { ScanRaft } from '../../../streams/raft/server/scanRaft.js'
-import type { WhileLeading } from '../../../streams/raft/server/whileLeading.js'
 import { type Codec, json } from '../../../streams/raft/wire/codec.js'
 import { heldUp } from '../../../streams/testing/app/cluster/replica.js'
 import { type OpenShop, type Order, rightPrice } from './application.js'
@@ -55,7 +54,7 @@ export const openScanShop: OpenShop = async ({ platform, options, release, isApp
   const codec: Codec<Tickets> = codecs[release.codec ?? 'usual']
   const machine = scanMachine((tickets: Tickets, order: Order) => (block(order.blocksMs ?? 0), sold(tickets, order)), [], { codec })
   const withMachine = { ...options, stateMachine: { ...machine, createServer: serverHeldUpBy(isApplying$) } }
-  const server = (await openRaftOn(platform, withMachine)) as unknown as ScanRaft<Order, Tickets> & Replica & WhileLeading
+  const server = (await openRaftOn(platform, withMachine)) as unknown as ScanRaft<Order, Tickets> & Replica
   return {
     replica: server,
     raft: server,

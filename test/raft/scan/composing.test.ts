@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { map, take } from 'rxjs'
-import { json, scanMachine, whileLeading } from 'rxraft'
+import { json, scanMachine } from 'rxraft'
 import { answer, decline } from 'rxraft/store'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
@@ -82,8 +82,8 @@ describe('whileLeading with a scanMachine', () => {
     send(0, [4], 20)
     servers[2]!.kill()
     const works = [0, 1].map((i) => {
-      const { role$, value$ } = start(i, { stateMachine, leaderNoop })
-      return seen(whileLeading(role$.pipe(take(9)), (term) => value$.pipe(map((value) => [term, value]))))
+      const server = start(i, { stateMachine, leaderNoop })
+      return seen(server.whileLeading((term) => server.value$.pipe(map((value) => [term, value]))))
     })
     network.heal()
     run(3_000)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { filter, NEVER } from 'rxjs'
-import { type Inspection, scanMachine, whileLeading } from 'rxraft'
+import { type Inspection, scanMachine } from 'rxraft'
 import type { Message } from '../../../src/raft/messages.js'
 import { plainSteps } from '../../../streams/raft/loop/throughImmer.js'
 import { isNotice } from '../../../src/raft/notices.js'
@@ -144,7 +144,7 @@ describe('a command that blocks the leader', () => {
 
   it('does not reach the next leader if work of the deposed one may have decided it', () => {
     const { send, servers, values, leader, run } = slowCluster()
-    for (const { role$ } of servers) whileLeading(role$, NEVER).subscribe()
+    for (const server of servers) server.whileLeading(NEVER).subscribe()
     expect(send(0, [1_000], 4_000)).toMatchObject([{ _tag: 'NotLeader' }])
     expect(values()).toEqual([0, 0, 0])
     run(120_000)

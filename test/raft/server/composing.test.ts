@@ -1,7 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { defer, EMPTY, interval, NEVER, type Observable, repeat, switchMap } from 'rxjs'
+import { defer, EMPTY, interval, type Observable, repeat, switchMap } from 'rxjs'
 import { createRaft, memoryNetwork, memoryStorage, utf8, VirtualScheduler } from '../../../streams/index.js'
-import { whileLeading } from '../../../streams/sinks.js'
 
 /* What docs/composing.md says beside its programs. marbles/composing.marbles has its pictures. */
 
@@ -24,19 +23,13 @@ describe('whileLeading', () => {
   it.each(['kill', 'close'] as const)('ends the work of a leader at %s(), which a plain switchMap does not', (stop) => {
     const { server, scheduler } = leading()
     const work$ = interval(100, scheduler)
-    const ticks = valuesOf(whileLeading(server.role$, work$))
+    const ticks = valuesOf(server.whileLeading(work$))
     const plainTicks = valuesOf(server.role$.pipe(switchMap((role) => (role === 'Leader' ? work$ : EMPTY))))
     scheduler.runUntil(1_250)
     server[stop]()
     scheduler.runUntil(1_450)
     expect(ticks).toEqual([0, 1])
     expect(plainTicks).toEqual([0, 1, 2, 3])
-  })
-
-  it('says what to write in place of a server or a function', () => {
-    const { server } = leading()
-    expect(() => whileLeading(server as never, NEVER)).toThrow('write server.role$')
-    expect(() => whileLeading(server.role$, (() => NEVER) as never)).toThrow('wrap a function in defer()')
   })
 })
 

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
 import { NEVER } from 'rxjs'
-import type { FormerOptions } from '../../../streams/raft/server/formerOptions.js'
 import { createRaft } from '../../../streams/raft/server/createRaft.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { defaultTuning, tuned, type Tuning } from '../../../streams/raft/server/options.js'
@@ -153,7 +152,7 @@ describe('the bounds that a proposal meets, at the limit and one beyond', () => 
 })
 
 describe('every bound is tested at its limit and beyond it', () => {
-  const where: Readonly<Record<Exclude<keyof Tuning, keyof FormerOptions>, string>> = {
+  const where: Readonly<Record<keyof Tuning, string>> = {
     heartbeatMs: 'marbles/heartbeat.marbles',
     electionTimeoutMs: 'marbles/electionTimer.marbles',
     catchUpTimeoutMs: 'test/raft/server/membership.test.ts',
@@ -199,12 +198,4 @@ describe('every bound is tested at its limit and beyond it', () => {
     const text = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
     expect(text).toContain(inWords[bound] ?? bound)
   })
-})
-
-it('of the first release, under its name there, counts', () => {
-  const former = (maxHandedOver: number, others = {}): unknown =>
-    tuned({ ...Object.fromEntries([['maxHandedOver', maxHandedOver]]), ...others })
-  expect(former(2)).toEqual({ ...defaultTuning, maxApplying: 2 })
-  expect(former(2, { maxApplying: 3 })).toMatchObject({ maxApplying: 3 })
-  expect(() => former(-1)).toThrow(InvalidOption)
 })

@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { defer, EMPTY, finalize, interval, last, map, mergeMap, NEVER, of, repeat, take, tap, timer } from 'rxjs'
-import { whileLeading } from '../../../streams/index.js'
+import { defer, EMPTY, finalize, interval, last, map, mergeMap, NEVER, of, repeat, take, timer } from 'rxjs'
 import { duringLead } from '../../../streams/raft/server/whileLeading.js'
 import { counter, storeCluster } from '../../store/cluster.js'
 import { now, seen } from './cluster.js'
@@ -220,10 +219,10 @@ describe('a leader with work', () => {
 })
 
 describe('the work in whileLeading', () => {
-  it.each([false, true])('ends before close() refuses a proposal, with a piped role$: %s', (isPiped) => {
+  it('ends before close() refuses a proposal', () => {
     const { leader, run, scheduler } = scanWithLeader()
     const work$ = interval(1, scheduler).pipe(mergeMap(() => leader.propose(1).pipe(last())))
-    const ends = seen(whileLeading(isPiped ? leader.role$.pipe(tap(() => undefined)) : leader.role$, work$), tagOf)
+    const ends = seen(leader.whileLeading(work$), tagOf)
     run(100)
     leader.close()
     expect([now(leader.role$), ends.at(-1)]).toEqual(['Leader', 'Applied'])
@@ -233,7 +232,7 @@ describe('the work in whileLeading', () => {
 
   it('may propose in its teardown', () => {
     const { leader, followers, run } = scanWithLeader()
-    whileLeading(leader.role$, NEVER.pipe(finalize(() => leader.propose(7)))).subscribe()
+    leader.whileLeading(NEVER.pipe(finalize(() => leader.propose(7)))).subscribe()
     leader.close()
     run(1_000)
     expect(now(followers[0]!.value$)).toBe(7)
@@ -242,7 +241,7 @@ describe('the work in whileLeading', () => {
   it('does not begin after close(), unlike that of the library', () => {
     const { leader } = scanWithLeader()
     leader.close()
-    expect([whileLeading, duringLead].map((operator) => seen(operator(leader.role$, of('begun'))))).toEqual([[], ['begun']])
+    expect([seen(leader.whileLeading(of('begun'))), seen(duringLead(leader.role$, of('begun')))]).toEqual([[], ['begun']])
   })
 
   it('ends before a store refuses a command', () => {
@@ -251,7 +250,7 @@ describe('the work in whileLeading', () => {
     run(3_000)
     const store = leader()
     const work$ = interval(1, scheduler).pipe(mergeMap(() => store.dispatch(counter.added(1)).pipe(last(), map(tagOf))))
-    const ends = seen(whileLeading(store.raft.role$, work$))
+    const ends = seen(store.whileLeading(work$))
     run(100)
     store.close()
     run(2_000)

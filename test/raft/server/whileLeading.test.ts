@@ -10,17 +10,15 @@ import {
   map,
   mergeMap,
   NEVER,
-  noop,
   type Observable,
   of,
   repeat,
   type SchedulerLike,
   switchMap,
   takeUntil,
-  tap,
   timer,
 } from 'rxjs'
-import { createRaft, json, memoryStorage, type Raft, scanMachine, type WhileLeading, whileLeading } from 'rxraft'
+import { createRaft, json, memoryStorage, type Raft, scanMachine, type WhileLeading } from 'rxraft'
 import { createStore } from 'rxraft/store'
 import { maxHeldCalls } from '../../../streams/raft/server/leaderWork.js'
 import { counter } from '../../store/cluster.js'
@@ -180,27 +178,5 @@ describe.each(['plain server', 'scan', 'store'] as const)('whileLeading of a %s'
 
   it('refuses work of another type', () => {
     expect(() => clusterOf(kind).leader.whileLeading(Promise.resolve() as never)).toThrow('work: must be an Observable, or a function')
-  })
-})
-
-describe('the function whileLeading', () => {
-  it('warns once if it cannot find the server, and still runs the work', () => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation(noop)
-    const { leader } = clusterOf('scan')
-    seen(whileLeading(leader.raft.role$.pipe(tap(noop)), of(1)))
-    expect(warn).not.toHaveBeenCalled()
-    const role$ = defer(() => leader.raft.role$)
-    expect([seen(whileLeading(role$, of(1))), seen(whileLeading(role$, of(2)))]).toEqual([[1], [2]])
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('Write server.whileLeading(work).')]])
-  })
-
-  it('runs the work for the roles of a second server, after the first has closed', () => {
-    jest.spyOn(console, 'warn').mockImplementation(noop)
-    const first = clusterOf('plain server')
-    const second = clusterOf('plain server')
-    const values = seen(whileLeading(first.leader.raft.role$.pipe(concatWith(second.leader.raft.role$)), of('begun')))
-    first.leader.close()
-    first.run(3_000)
-    expect(values).toEqual(['begun', 'begun'])
   })
 })

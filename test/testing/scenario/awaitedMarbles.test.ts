@@ -21,7 +21,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
-import { type StateMachine, whileLeading } from 'rxraft'
+import { type StateMachine } from 'rxraft'
 import {
   type GivenRows,
   type MarbleCluster,
@@ -42,7 +42,7 @@ const pending = new Promise<never>(() => undefined)
 const saving = (work: () => Promise<unknown>) =>
   interval(100).pipe(concatMap((tick) => from(work()).pipe(ignoreElements(), startWith(tick))))
 const overlapOf = (work$: Observable<unknown>): MarbleSearch<{ job: unknown }> => ({
-  rows: { job: ({ role$ }) => whileLeading(role$, work$) },
+  rows: { job: (server) => server.whileLeading(work$) },
   never: ({ job }) =>
     job.pipe(
       pairwise(),
@@ -181,8 +181,7 @@ describe('searchMarblesAsync', () => {
     const result = await searchMarblesAsync(defaults, {
       rows: {
         job: (server) =>
-          whileLeading(
-            server.role$,
+          server.whileLeading(
             interval(100).pipe(
               concatMap((n) =>
                 server

@@ -1,6 +1,6 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { asyncScheduler, concatMap, EMPTY, endWith, finalize, ignoreElements, interval, map, NEVER, of, tap, timer, timestamp } from 'rxjs'
-import { scanMachine, type StateMachine, utf8, whileLeading } from 'rxraft'
+import { scanMachine, type StateMachine, utf8 } from 'rxraft'
 import { drawMarbles, marbles, searchMarbles } from 'rxraft/testing'
 
 /** n1 leads from 7 ms on. */
@@ -34,7 +34,7 @@ describe('your own rows in a cluster', () => {
       marbles(diagram, {
         values: { t: 120 },
         rows: {
-          job: ({ role$ }) => whileLeading(role$, interval(125)),
+          job: (server) => server.whileLeading(interval(125)),
           now: () =>
             timer(120, 9_000).pipe(
               timestamp(),
@@ -88,7 +88,7 @@ describe('your own rows in a cluster', () => {
   it('may propose, and need no state machine', () => {
     expect(() =>
       marbles(cluster('n2 apply  --------------0---1'), {
-        rows: { job: (server) => whileLeading(server.role$, interval(4)).pipe(tap((n) => server.propose(n))) },
+        rows: { job: (server) => server.whileLeading(interval(4)).pipe(tap((n) => server.propose(n))) },
       }),
     ).not.toThrow()
   })

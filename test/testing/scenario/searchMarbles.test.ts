@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from '@jest/globals'
 import { count, filter, interval, map, NEVER, pairwise, scan, timer, withLatestFrom } from 'rxjs'
-import { scanMachine, whileLeading } from 'rxraft'
+import { scanMachine } from 'rxraft'
 import { marbles, type MarbleSearch, searchMarbles } from 'rxraft/testing'
 
 const jobs: MarbleSearch<{ job: number }> = {
-  rows: { job: ({ role$ }) => whileLeading(role$, interval(100)) },
+  rows: { job: (server) => server.whileLeading(interval(100)) },
   never: ({ job }) =>
     job.pipe(
       pairwise(),
@@ -44,7 +44,7 @@ describe('a search for a counterexample in marbles', () => {
   it('finds nothing for a rule that holds: a term has one job, and crashes alone make no overlap', () => {
     const result = searchMarbles(real, {
       rows: {
-        job: ({ role$, state$ }) => whileLeading(role$, interval(100)).pipe(withLatestFrom(state$, (_, { currentTerm }) => currentTerm)),
+        job: (server) => server.whileLeading(interval(100)).pipe(withLatestFrom(server.state$, (_, { currentTerm }) => currentTerm)),
       },
       never: ({ job }) =>
         job.pipe(

@@ -37,7 +37,7 @@ import { Suspects } from './suspects.js'
 export interface DueContext extends Pick<AttemptContext, 'dispatch' | 'scheduler' | 'asyncContext'> {
   readonly store$: Observable<unknown> &
     Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>
-  readonly holder: () => Required<Holder>
+  readonly holder: () => Holder
   readonly runs: Runs
   readonly log: RunLog
   readonly mark: MarkRun

@@ -43,7 +43,7 @@ export interface DueTime {
 }
 
 /** One run for a row whose time has come. */
-export interface DueRun<Row> extends DueTime, Required<Holder> {
+export interface DueRun<Row> extends DueTime, Holder {
   /** The row, as it is at the start of the run. */
   readonly row: Row
   /**

@@ -8,7 +8,7 @@ import { checkUser } from '../../../../src/store/format/users.js'
 import { allCommands, database, deleteDatabase } from './database.js'
 import { announceLogout } from './logouts.js'
 import { TabJournal } from './tabJournal.js'
-import type { WatchedStorage } from './types.js'
+import type { OfflineStorage } from './types.js'
 
 /** The options of `offlineStorage`. */
 export interface OfflineOptions {
@@ -33,7 +33,7 @@ export interface OfflineOptions {
  * const open = (user: string, token: string) =>
  *   connectStore({ url: 'wss://example.org/store', slices: { counter }, token, offline: offlineStorage({ name: 'shop', user }) })
  */
-export const offlineStorage = (options: OfflineOptions): WatchedStorage => {
+export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
   record('options', options)
   const tuned = withDefaults({ version: 1, onTrouble: warn }, options)
   if (!('user' in (tuned as object))) throw new InvalidOption('user', 'must be given: the id of the user, or null if the pages have none')

@@ -2,7 +2,7 @@ import { catchError, defer, merge, NEVER, repeat, take, tap, timer } from 'rxjs'
 import type { State } from '../../../../src/store/values/state.js'
 import type { Store } from '../../../store/createStore.js'
 import { internalsOfStore } from '../../../store/internals.js'
-import type { StateChange } from '../../../store/read/changes.js'
+import type { TimedChange } from '../../../store/read/changes.js'
 import { whole } from '../../simulate/random.js'
 import { type Process, randomFor } from '../runtime/process.js'
 import type { Story } from '../story.js'
@@ -21,7 +21,7 @@ export class Reader {
   count = 1
   private position: string | undefined
   /** The changes that it has got, and that the history lacks so far. */
-  private readonly unchecked: StateChange<State>[] = []
+  private readonly unchecked: TimedChange<State>[] = []
 
   follow(store: Store<State>, history: History, process: Process): void {
     const { story, seed } = process.run
@@ -38,7 +38,7 @@ export class Reader {
       .subscribe(() => this.check(store.id, history, story))
   }
 
-  private take(change: StateChange<State>): void {
+  private take(change: TimedChange<State>): void {
     this.position = change.position
     this.unchecked.push(change)
   }

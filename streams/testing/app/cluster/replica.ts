@@ -6,7 +6,6 @@ import type { ReplicaOptions } from '../../../open/options.js'
 import type { Replica } from '../../../open/replica.js'
 import type { PeerPort } from '../../../raft/autopilot/peerPort.js'
 import { createWiredRaft } from '../../../raft/server/createRaft.js'
-import type { WhileLeading } from '../../../raft/server/whileLeading.js'
 import type { MakeRaft } from '../../../raft/server/wiring.js'
 import type { StateMachine } from '../../../raft/stateMachine/stateMachine.js'
 import type { FileSystem } from '../../../raft/storage/disk/fileSystem.js'
@@ -20,7 +19,7 @@ import type { Process } from '../runtime/process.js'
 import type { StoreResult } from '../../../../src/store/log/replica.js'
 import { heapOf } from '../../../../src/store/log/heap.js'
 
-export type SimulatedReplica = Store<State> & WhileLeading & Replica
+export type SimulatedReplica = Store<State> & Replica
 
 interface Parts {
   readonly id: NodeId
