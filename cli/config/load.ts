@@ -21,13 +21,8 @@ export const settingsFor = async ({ file, env, flags }: Wanted): Promise<either.
   return either.isLeft(text) ? either.left([text.left]) : configOf({ file: { name, text: text.right, pathOf: pathFrom(name) }, env, flags })
 }
 
-/**
- * Relative paths count from the file that names them. A path that leads nowhere from there may have been written for an
- * earlier release, where it counted from the working directory.
- */
+/** Relative paths count from the file that names them. */
 const pathFrom =
   (name: string) =>
-  (path: string): string => {
-    const beside = isAbsolute(path) ? path : join(dirname(name), path)
-    return existsSync(beside) || !existsSync(path) ? beside : path
-  }
+  (path: string): string =>
+    isAbsolute(path) ? path : join(dirname(name), path)

@@ -53,14 +53,14 @@ describe('configuration', () => {
     expect(config).toMatchObject({ left: [expect.stringContaining(`c.json: ${name} is not a setting`)] })
   })
 
-  it('finds files beside the file that names them, or where an earlier release looked', async () => {
+  it('finds files beside the file that names them, even if the working directory has such a file', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'rxraft-config-'))
     try {
       const name = join(folder, 'rxraft.config.json')
       await writeFile(name, JSON.stringify({ data: 'n1', ca: 'README.md', cert: '/a.pem', hostNames: ['n1'] }))
       const settings = await settingsFor({ file: name, env: {}, flags: { key: 'n1.key' } })
       expect(settings).toEqual(
-        either.right({ data: join(folder, 'n1'), ca: 'README.md', cert: '/a.pem', hostNames: ['n1'], key: 'n1.key' }),
+        either.right({ data: join(folder, 'n1'), ca: join(folder, 'README.md'), cert: '/a.pem', hostNames: ['n1'], key: 'n1.key' }),
       )
     } finally {
       await rm(folder, { recursive: true })

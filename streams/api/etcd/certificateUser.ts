@@ -20,7 +20,7 @@ const ttlMs = 60_000
 
 /**
  * The methods for a client whose certificate was checked. As in etcd, its common name is the user of the calls that
- * show no token. They get one, so that a leader elsewhere knows the user too. Reading it throws a `Status` if there is
+ * show no token. They get one, so that they take the path of all other calls. Reading it throws a `Status` if there is
  * no such user.
  */
 export const asCertified = ({ server, scheduler }: EtcdContext, methods: Methods, client: Socket): Methods => {

@@ -78,7 +78,7 @@ export const execute = (
   const rights = (): ReadonlyArray<Right> => rightsFor(command)
   const executeFor = (user: RequestUser | undefined): Observable<GatewayOutcome> => {
     const request = { ...asWhole(context.server), caller: anonymous, command, ...(user !== undefined && { user }) }
-    return gateway.execute({ request, token, consistency, timeoutMs })
+    return gateway.execute({ request, consistency, timeoutMs })
   }
   // Nearly every call ends here, and waits for nothing.
   if (version === 1 && users.isReady(token)) {

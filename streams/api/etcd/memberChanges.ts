@@ -20,7 +20,7 @@ export const memberChanges =
   (change, token) => {
     const user = users.userOf(token) ?? null
     if (user === 'InvalidToken') throw failure('InvalidAuthToken')
-    return gateway.changeMembers({ change, by: { user, token }, timeoutMs }).pipe(
+    return gateway.changeMembers({ change, user, timeoutMs }).pipe(
       mergeMap((outcome): Observable<ReportedStage> => {
         switch (outcome._tag) {
           case 'Begun':

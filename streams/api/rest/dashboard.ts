@@ -44,7 +44,7 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
   const now = wallNowOf(scheduler)
   const first: Dashboard = { cluster, server: server.id, at: now(), members: [], notes: [], ...withoutShards }
   const feed = new Feed(first, randomId(Math.random), maxSteps)
-  /** The members are asked with the token of the last one. */
+  /** The machines of a sharded store are asked with the token of the last one. */
   const followers = new Set<IncomingMessage>()
   const collecting = eventsOf(context, now).subscribe((happened) => feed.change(({ notes }) => note(notes, happened, maxNotes)))
 
@@ -81,7 +81,7 @@ const look = (context: HttpContext, token: string | null): Observable<Pick<Dashb
   const shards = groups && present(groups.map$)
   if (groups === null || shards === null || shards.groups.length === 0) {
     const configuration = present(server.raft.configuration$) ?? noMembers
-    return metricsOfMembers(context, configuration, token).pipe(map((members) => ({ members, ...withoutShards })))
+    return metricsOfMembers(context, configuration).pipe(map((members) => ({ members, ...withoutShards })))
   }
   return survey(context, groups, shards, token).pipe(
     map(({ machines, members }) => ({

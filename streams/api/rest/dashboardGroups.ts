@@ -58,7 +58,7 @@ const surveyOfMachine = (
   const overLog = new Map(
     own.flatMap((one) => {
       const server = here.server(one.group)
-      const figures$ = server === undefined ? null : peersOf({ server, scheduler }).metrics(id, null)
+      const figures$ = server === undefined ? null : peersOf({ server, scheduler }).metrics(id)
       return figures$ === null ? [] : [[one, figures$] as const]
     }),
   )

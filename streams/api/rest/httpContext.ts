@@ -46,13 +46,18 @@ export interface HttpContext extends Listener {
 /** The way to all groups of a sharded store. */
 export interface Router {
   /** Emits one outcome, within the time limit of the request. */
-  execute(request: GatewayRequest): Observable<Routed>
+  execute(request: RoutedRequest): Observable<Routed>
   /** The groups for a watch. Their reads fail with `Unanswered`. */
   groupsFor(watcher: Watcher): Groups
 }
 
 /** `NotLeader`: the leader takes no requests of this machine, so the client has to go there. */
 export type Routed = GatewayOutcome | NotLeader
+
+/** A request that a router may pass on to another machine, with the client's token. */
+export interface RoutedRequest extends GatewayRequest {
+  readonly token: string | null
+}
 
 /** The error of a read that no store has answered. */
 export class Unanswered extends Error {

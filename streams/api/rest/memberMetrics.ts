@@ -14,16 +14,13 @@ export const orSilent = <A>(answer$: Observable<A>, scheduler: SchedulerLike): O
     defaultIfEmpty(null),
   )
 
-/** The members and their metrics, by name. Emits once, within a second. Never fails. `token` is that of a user. */
+/** The members and their metrics, by name. Emits once, within a second. Never fails. */
 export const metricsOfMembers = (
   { addresses, gateway, options }: HttpContext,
   configuration: Configuration,
-  token: string | null,
 ): Observable<ReadonlyArray<Member>> => {
   const memberAt = ({ id, votes }: Pick<Member, 'id' | 'votes'>): Observable<Member> =>
-    orSilent(gateway.metrics(id, token) ?? of(null), options.scheduler).pipe(
-      map((figures) => ({ id, url: addresses.urlOf(id), votes, figures })),
-    )
+    orSilent(gateway.metrics(id) ?? of(null), options.scheduler).pipe(map((figures) => ({ id, url: addresses.urlOf(id), votes, figures })))
   return forkJoin(membersIn(configuration, options.server.id).map(memberAt)).pipe(defaultIfEmpty([]))
 }
 

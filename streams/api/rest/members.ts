@@ -12,7 +12,7 @@ import { hostProblem } from './newcomers.js'
 import { answerOfOther } from './outcome.js'
 import type { BadText } from '../../base/http/path.js'
 import { refused } from './refused.js'
-import { operatorIn } from './rights.js'
+import { userIn } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import type { Asked, Route } from './route.js'
 import { isFailure, lineOfStage, membershipProblem } from '../../kv/json/members.js'
@@ -36,11 +36,11 @@ export const onChangeMembers: Route['answer'] = ({ context, req, res, query }) =
   const run = (body: Buffer): void => {
     const change = changeIn(body)
     if (either.isLeft(change)) return answer(problem(400, 'BadRequest', change.left))
-    subscribeFor(res, gateway.changeMembers({ change: change.right, by: operatorIn(context, req), timeoutMs }), (outcome) => {
+    subscribeFor(res, gateway.changeMembers({ change: change.right, user: userIn(context, req).user ?? null, timeoutMs }), (outcome) => {
       if (outcome._tag === 'AuthRefused') answer(refused(outcome))
       else if (outcome._tag !== 'Begun') answer(answerOfOther(outcome))
       else if (isFailure(outcome.first)) answer(membershipProblem(outcome.first))
-      // The command line of former releases would break off at this stage.
+      // A client that has not asked for this stage may take it for the last one.
       else
         reportStages(context, res, outcome.stage$.pipe(filter(({ _tag }) => _tag !== 'Waiting' || new URLSearchParams(query).has('waits'))))
     })

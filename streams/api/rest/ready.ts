@@ -56,7 +56,7 @@ export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
     const { reason, leader, alarms } = serverHealth(options, gateway)
     return reason === null ? json(200, { ok: true, leader, alarms }) : problem(503, 'NotReady', reason, soon)
   }
-  return gateway.execute({ request: aRead, token: null, timeoutMs: readyWithinMs }).pipe(map((outcome) => answerOf(outcome, answer)))
+  return gateway.execute({ request: aRead, timeoutMs: readyWithinMs }).pipe(map((outcome) => answerOf(outcome, answer)))
 }
 
 const aRead = { caller: anonymous, command: readOfNothing }

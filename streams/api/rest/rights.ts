@@ -5,7 +5,6 @@ import type { AuthRefusal, RequestUser } from '../../../src/kv/auth/commands.js'
 import { refusalForRoot } from '../../../src/kv/auth/rights.js'
 import type { Auth } from '../../../src/kv/auth/state.js'
 import { decodeRequest } from '../../../src/kv/requestCodec.js'
-import type { Operator } from '../../kv/gateway/request.js'
 import { type Denial, denialOfUnknown, rightsFor } from '../../kv/auth/access.js'
 import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { refused } from './refused.js'
@@ -64,12 +63,6 @@ export const userIn = ({ users }: HttpContext, req: IncomingMessage): { readonly
   const user = users.userOf(tokenIn(req))
   return user === undefined || user === 'InvalidToken' ? {} : { user }
 }
-
-/** Who asks for something that is not a command of the store. */
-export const operatorIn = (context: HttpContext, req: IncomingMessage): Operator => ({
-  user: userIn(context, req).user ?? null,
-  token: tokenIn(req),
-})
 
 export const tokenIn = ({ headers: { authorization = '' } }: IncomingMessage): string | null =>
   /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? null

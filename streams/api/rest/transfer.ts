@@ -4,7 +4,7 @@ import { transferSentence } from '../../raft/sinks/leadershipTransfer.js'
 import type { TransferOutcome } from '../../kv/gateway/transfers.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import { refused } from './refused.js'
-import { operatorIn } from './rights.js'
+import { userIn } from './rights.js'
 import { parameters } from '../../base/http/path.js'
 import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
@@ -18,7 +18,9 @@ export const onTransfer: Route['answer'] = ({ context, req, res, query }) => {
   if (either.isLeft(asked)) return refuse(asked.left)
   const { to = null } = asked.right
   if (to !== null && !NodeId.is(to)) return refuse('to is not the name of a server: it matches [a-z0-9][a-z0-9._-]{0,63}.')
-  subscribeFor(res, context.gateway.transfer({ to, by: operatorIn(context, req) }), (outcome) => reply(context, res, answerOf(outcome)))
+  subscribeFor(res, context.gateway.transfer({ to, user: userIn(context, req).user ?? null }), (outcome) =>
+    reply(context, res, answerOf(outcome)),
+  )
 }
 
 const soon = { 'retry-after': '1' }

@@ -86,11 +86,7 @@ export const storeUsers = ({ server, scheduler, leaderWaitMs }: StoreUsersOption
     shareReplay({ bufferSize: 1, refCount: true }),
   )
   const userIn = (token: string): RequestUser | null => userOf(server.store(), token, wallNowOf(scheduler)())
-  const isApplied = (token: string | null): boolean => {
-    if (token === null) return true
-    const edition = editionIn(token)
-    return edition === null ? userIn(token) !== null : edition <= editionOf(server.store().auth)
-  }
+  const isApplied = (token: string | null): boolean => token === null || editionIn(token) <= editionOf(server.store().auth)
   const canCheck$ = (token: string | null): Observable<boolean> =>
     isApplied(token)
       ? of(true)
@@ -99,7 +95,7 @@ export const storeUsers = ({ server, scheduler, leaderWaitMs }: StoreUsersOption
           const read$ = caughtUp$.pipe(
             tap(() => (isCaughtUp = true)),
             // A shard gets its users from group 0, so it may lack an edition though it has all of its own log.
-            filter(() => editionIn(token!) === null),
+            ignoreElements(),
           )
           return merge(auth$.pipe(filter(() => isApplied(token))), read$).pipe(
             map(() => true),

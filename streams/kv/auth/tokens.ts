@@ -12,8 +12,7 @@ import type { KvStore } from '../../../src/kv/store.js'
  *
  * `since` is the revision that brought the password. With another password, or for another user of the same name, it is
  * another one, so old tokens are not valid. `edition` is that of the users and roles when the token was given. A server
- * that is behind waits until it has them. So a token is valid in all groups of a sharded store. Former releases wrote a
- * index in the log there, without the `e`.
+ * that is behind waits until it has them. So a token is valid in all groups of a sharded store.
  */
 
 const signed = (auth: Auth, text: string): Buffer => createHmac('sha256', auth.tokenKey).update(text).digest()
@@ -37,12 +36,8 @@ export const userOf = ({ auth }: Pick<KvStore, 'auth'>, token: string, now: numb
   return auth.users.get(user.name)?.since === Number(since) && now < Number(expiresAt) ? user : null
 }
 
-/**
- * The users and roles that a server must have before it can check a token. 0 for what is no such token, and null for a
- * token of a former release, which does not say.
- */
-export const editionIn = (token: string): number | null => {
+/** The edition of the users and roles that a server must have before it can check a token. 0 for any other text. */
+export const editionIn = (token: string): number => {
   const parts = token.split('.')
-  if (parts.length !== 5) return 0
-  return /^\d+$/.test(parts[2]!) ? null : Number(/^e(\d+)$/.exec(parts[2]!)?.[1] ?? 0)
+  return parts.length === 5 ? Number(/^e(\d+)$/.exec(parts[2]!)?.[1] ?? 0) : 0
 }

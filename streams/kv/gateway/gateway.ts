@@ -1,4 +1,5 @@
 import type { either } from 'fp-ts'
+import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import { concat, defer, map, mergeMap, type Observable, of, timeout } from 'rxjs'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { KvServer } from '../server/kvServer.js'
@@ -7,7 +8,7 @@ import { election } from './election.js'
 import { type ChangeOutcome, type ChangeRequest, Members, type MembersOptions, type MembersOutcome } from './members.js'
 import { type GatewayOutcome, type Indeterminate, indeterminate, type NotLeader } from './outcome.js'
 import type { Peers } from './peers.js'
-import type { GatewayRequest, Operator } from './request.js'
+import type { GatewayRequest } from './request.js'
 import { Requests, type RequestsOptions } from './requests.js'
 import { type TransferOutcome, transferThrough } from './transfers.js'
 import { type BeginWatch, Watches, type WatchesOptions, type WatchRefusal, type WatchRequest } from './watches.js'
@@ -35,7 +36,7 @@ export interface Gateway {
    */
   batch(requests: ReadonlyArray<Uint8Array>, timeoutMs: number, how?: ReadOptions): Observable<BatchOutcome>
   /** Makes the leader hand over to `to`, once. With null it chooses. Unsubscribing drops the outcome. */
-  transfer(request: { readonly to: string | null; readonly by: Operator }): Observable<TransferOutcome>
+  transfer(request: { readonly to: string | null; readonly user: RequestUser | null }): Observable<TransferOutcome>
   /** Watches this server. If it cannot, answers the reason. */
   watch(request: WatchRequest): either.Either<WatchRefusal, BeginWatch>
   /** The members of the cluster, as they are now (§6). */
@@ -82,7 +83,7 @@ export const gateway = (options: GatewayOptions): Gateway => {
     watch: (request) => watches.watch(request),
     members: (timeoutMs) => members.list(timeoutMs),
     changeMembers: (request) => members.change(request),
-    metrics: (id, token) => options.peers.metrics(id, token),
+    metrics: (id) => options.peers.metrics(id),
     notLeader,
     leader: () => requests.leader,
     counts: () => ({ requests: requests.size, forwarded: requests.forwarded, watches: watches.size }),

@@ -15,6 +15,7 @@ import {
   timeout,
   withLatestFrom,
 } from 'rxjs'
+import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
@@ -23,7 +24,6 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import { type ReportedStage, reportedStage } from '../reportedStage.js'
 import { type GatewayOutcome, type Indeterminate, indeterminate, type Overloaded } from './outcome.js'
 import { isInFlight, type Peers, type Refused } from './peers.js'
-import type { Operator } from './request.js'
 
 export interface MembersOptions {
   readonly server: { readonly raft: Pick<Raft, 'configuration$' | 'read$' | 'state$'> }
@@ -36,7 +36,7 @@ export interface MembersOptions {
 /** A change of members, which needs the leader. */
 export interface ChangeRequest {
   readonly change: Membership
-  readonly by: Operator
+  readonly user: RequestUser | null
   /** The time limit until the first stage. */
   readonly timeoutMs: number
 }
@@ -89,10 +89,10 @@ export class Members {
     return this.untilDone(attempt, timeoutMs, { _tag: 'NoAnswer', waitedMs: timeoutMs })
   }
 
-  change({ change, by, timeoutMs }: ChangeRequest): Observable<ChangeOutcome> {
+  change({ change, user, timeoutMs }: ChangeRequest): Observable<ChangeOutcome> {
     const attempt = (): Observable<ChangeOutcome | null> => {
       const leader = this.leader()
-      const asked = leader === null ? null : this.options.peers.changeMembers(leader, change, by)
+      const asked = leader === null ? null : this.options.peers.changeMembers(leader, change, user)
       const removesItself = leader !== null && (change.remove?.includes(leader) ?? false)
       const stage$ = (removesItself ? this.withEnd(asked, change) : asked)?.pipe(shareReplay({ bufferSize: atOnce, refCount: false }))
       return stage$ === undefined

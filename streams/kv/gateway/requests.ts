@@ -107,12 +107,12 @@ export class Requests {
     const { server, peers } = this.options
     const leader = this.knownLeader
     if (leader !== null && !this.identify(one)) return this.register(one)
-    const { token, consistency = 'linearizable' } = one.request
+    const { consistency = 'linearizable' } = one.request
     const request = one.sent
     const isStale = one.isQuery && consistency === 'stale'
     const isForHere = isStale || (leader !== null && (leader === server.id || this.isReadHere(one)))
     one.asked = isForHere ? server.id : leader
-    const there$ = isForHere || leader === null ? null : peers.execute(leader, request, token)
+    const there$ = isForHere || leader === null ? null : peers.execute(leader, request)
     const reply$ = isForHere ? server.submit(request, { consistency }) : there$
     one.isWaiting = reply$ === null
     if (there$ !== null && one !== this.registering) this.forwardedCount++

@@ -1,6 +1,6 @@
 import { map, type Observable, of } from 'rxjs'
+import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import type { Peers, Refused, TransferEnd } from './peers.js'
-import type { Operator } from './request.js'
 
 /** How a transfer ended. `NotLeader`: nothing was done, since no leader is known that can be asked. */
 export type TransferOutcome = Exclude<TransferEnd, { readonly _tag: 'Stopped' }> | Refused
@@ -11,10 +11,10 @@ export type TransferOutcome = Exclude<TransferEnd, { readonly _tag: 'Stopped' }>
  */
 export const transferThrough = (
   peers: Pick<Peers, 'transfer'>,
-  { to, by }: { readonly to: string | null; readonly by: Operator },
+  { to, user }: { readonly to: string | null; readonly user: RequestUser | null },
   leader: string | null,
 ): Observable<TransferOutcome> => {
-  const end$ = leader === null ? null : peers.transfer(leader, to, by)
+  const end$ = leader === null ? null : peers.transfer(leader, to, user)
   return end$ === null
     ? of({ _tag: 'NotLeader', leader: null })
     : end$.pipe(map((end) => (end._tag === 'Stopped' ? { _tag: 'NotLeader', leader: null } : end)))

@@ -29,7 +29,7 @@ const pauseMs: Range = { min: 5, max: 100 }
  */
 export const askAnywhere = (request: KvRequest, options: AnywhereOptions): Observable<Outcome> => {
   const { network, scheduler, random, server, consistency, timeoutMs } = options
-  const asked = { request, token: null, consistency, timeoutMs: waits.answerTimeoutMs }
+  const asked = { request, consistency, timeoutMs: waits.answerTimeoutMs }
   return defer(() => network.connect(server(), ({ gateway }) => gateway.execute(asked))).pipe(
     take(1),
     timeout({ first: attemptMs, scheduler }),

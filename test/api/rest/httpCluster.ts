@@ -53,21 +53,13 @@ const withSlowDisk = (server: KvServer): KvServer => {
   return { ...server, raft: { ...server.raft, state$: state$ as never } }
 }
 
-/** It takes all others for servers of a former release. */
-const amongFormer = (server: KvServer): KvServer => {
-  const lastRuns = ids.map((id) => ({ id, run: {} }))
-  const state$ = server.raft.state$.pipe(map((state) => ({ ...state, lastRuns })))
-  const ask: KvServer['raft']['ask'] = (to, question) => (to === server.id ? server.raft.ask(to, question) : null)
-  return { ...server, raft: { ...server.raft, ask, state$: state$ as never } }
-}
-
 /** Its store seems to be far behind its log. */
 const rebuilding = (server: KvServer): KvServer => {
   const state$ = server.raft.state$.pipe(map((state) => ({ ...state, commitIndex: state.commitIndex + 1_000 })))
   return { ...server, raft: { ...server.raft, state$: state$ as never } }
 }
 
-const seemings = { HaveSlowDisks: withSlowDisk, BeOfFormerReleases: amongFormer, Rebuild: rebuilding }
+const seemings = { HaveSlowDisks: withSlowDisk, Rebuild: rebuilding }
 
 /** Three servers in memory, on the real clock. Each has an HTTP server on loopback. */
 export const httpCluster = async (
@@ -99,7 +91,7 @@ export const httpCluster = async (
       given(message$.pipe(filter(({ _tag }) => _tag !== 'PreVote' || !isLed())), user)
   for (const id of running) {
     const joined = around(network.join(id))
-    const steady = keepsLeader && { checkQuorum: false, network: Object.assign(withoutElections(joined), { carriesAsk: true }) }
+    const steady = keepsLeader && { checkQuorum: false, network: withoutElections(joined) }
     const server = createKvServer({ ...serverOptions, id, network: joined, storage: memoryStorage(ids), ...steady })
     server.start()
     subscription.add(() => server.kill())

@@ -19,7 +19,7 @@ it('a machine that lost its disk comes back to all its groups when it is readmit
   const stages: string[] = []
   const change = { remove: ['n2'], add: [{ id: 'n2', learner: false }] }
   members
-    .changeMembers({ change, by: { user: null, token: null }, timeoutMs: 10_000 })
+    .changeMembers({ change, user: null, timeoutMs: 10_000 })
     .pipe(mergeMap((outcome) => (outcome._tag === 'Begun' ? outcome.stage$ : [])))
     .subscribe(({ _tag }) => stages.push(_tag))
   machines.run(60_000)

@@ -42,10 +42,8 @@ it('a server checks a token when it has the users of the one that gave it', () =
   expect(ready.completed).toBe(true)
 })
 
-describe.each([
-  ['this release', 'YQ.1.e7.9.signature'],
-  ['a former release', 'YQ.1.5004.9.signature'],
-])('a token of %s that a server does not know', (_, token) => {
+describe('a token that a server does not know', () => {
+  const token = 'YQ.1.e7.9.signature'
   const checking = (read$: Observable<{ readonly _tag: string }>) => {
     const store$ = new BehaviorSubject({ auth: noAuth })
     const scheduler = new VirtualTimeScheduler()

@@ -403,8 +403,7 @@ it('a stopped gateway releases the server and its timer', () => {
 })
 
 describe('a transfer of leadership', () => {
-  const asks = (cluster: ReturnType<typeof scripted>, to: string | null = 'n2') =>
-    record(cluster.gateway.transfer({ to, by: { user: null, token: null } }))
+  const asks = (cluster: ReturnType<typeof scripted>, to: string | null = 'n2') => record(cluster.gateway.transfer({ to, user: null }))
 
   it.each(['n1', 'n3'])('goes to the leader %s, once, and its end comes back', (leader) => {
     const cluster = scripted()

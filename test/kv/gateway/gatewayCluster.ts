@@ -29,7 +29,7 @@ export const gatewayCluster = (seed: number, optionsOf?: Parameters<typeof virtu
       cluster.start(id)
       open(id)
     },
-    execute: (id: string, request: KvRequest) => record(gateways.get(id)!.execute({ request, token: null, timeoutMs: 10_000 })),
+    execute: (id: string, request: KvRequest) => record(gateways.get(id)!.execute({ request, timeoutMs: 10_000 })),
   }
 }
 

@@ -56,7 +56,7 @@ const scripted = ({ maxRequests = 3 } = {}) => {
       leader = id
       stage$ = its$
     },
-    change: (change: Membership = { add: ['n4'] }) => record(members.change({ change, by: { user: null, token: null }, timeoutMs: 3_000 })),
+    change: (change: Membership = { add: ['n4'] }) => record(members.change({ change, user: null, timeoutMs: 3_000 })),
     list: () => record(members.list(3_000)),
     run: (forMs: number): void => scheduler.runUntil(scheduler.now() + forMs),
   }

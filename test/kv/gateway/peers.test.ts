@@ -13,6 +13,6 @@ it('a change has a name of its own, whichever port of the server took it', () =>
     return NEVER
   }
   const ports = [1, 2].map(() => peersOf({ server: { id: 'n1', raft: { ask } } as never, scheduler: new VirtualScheduler() }))
-  for (const port of ports) port.changeMembers('n2', { add: ['n4'] }, { user: null, token: null })
+  for (const port of ports) port.changeMembers('n2', { add: ['n4'] }, null)
   expect(names.size).toBe(2)
 })

@@ -123,7 +123,7 @@ export const scripted = (options: Partial<GatewayOptions> = {}) => {
     callers,
     registering,
     store,
-    execute: (request: KvRequest, timeoutMs = 3_000) => record(made.execute({ request, token: null, timeoutMs })),
+    execute: (request: KvRequest, timeoutMs = 3_000) => record(made.execute({ request, timeoutMs })),
     /** Every attempt so far, by where. */
     asked: (): ReadonlyArray<string> => attempts.map(({ at }) => at),
     isGivenUp: (place: number): boolean => attempts.at(place)!.isGivenUp,

@@ -8,7 +8,7 @@ import { reporting } from '../../../streams/raft/server/reports.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
 import type { MemoryNetworkOptions } from '../../../streams/raft/network/memory/options.js'
-import { carryingAsk, type Network } from '../../../streams/raft/network/network.js'
+import type { Network } from '../../../streams/raft/network/network.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { Gate } from '../../../streams/testing/simulate/gate.js'
 import { virtualTime } from '../../virtualTime.js'
@@ -42,7 +42,7 @@ export const createOf = (build: Library, isReplica = false): Create => {
 export const asVersion5: Create = ({ network, ...options }) =>
   thisRelease({
     ...options,
-    network: carryingAsk((message$, user) => network(message$, { ...user!, run: () => ({ ...user!.run!(), version: 5 }) })),
+    network: (message$, user) => network(message$, { ...user!, run: () => ({ ...user!.run!(), version: 5 }) }),
   })
 
 /** Three processes in virtual time. `block` stalls the process whose code calls it, while the others go on. */
@@ -78,9 +78,8 @@ export const scanCluster = ({
     const logWarning = (message: string) => warnings.push(`${id}: ${message}`)
     const port = network.join(id)
     // A message leaves when its sender's block has ended.
-    const delayed = carryingAsk((message$, user) =>
-      port(message$.pipe(mergeMap((one) => (clock.isStopped ? timer(0, clock).pipe(map(() => one)) : of(one)))), user),
-    )
+    const delayed: Network = (message$, user) =>
+      port(message$.pipe(mergeMap((one) => (clock.isStopped ? timer(0, clock).pipe(map(() => one)) : of(one)))), user)
     const parts = { id, network: delayed, storage: disks[i], scheduler: clock, random, logWarning }
     const all = { ...parts, forwardProposals: true, electionPriority: i === 0 ? 100 : 50, ...options }
     const server = (servers[i] = create(all))

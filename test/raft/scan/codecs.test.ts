@@ -6,7 +6,6 @@ import { decline } from 'rxraft/store'
 import { z } from 'zod'
 import { besideIn } from '../../../src/raft/beside/messages.js'
 import type { Condition } from '../../../src/raft/conditions.js'
-import { carryingAsk } from '../../../streams/raft/network/network.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { now } from '../server/cluster.js'
 import { asReplica, type Create, scanCluster, thisRelease } from './cluster.js'
@@ -39,7 +38,7 @@ const clusterWithAnn = () => {
 const mute: Create = ({ network, ...options }) =>
   thisRelease({
     ...options,
-    network: carryingAsk((message$, user) => network(message$.pipe(filter((one) => besideIn(one)?._tag !== 'Loss')), user)),
+    network: (message$, user) => network(message$.pipe(filter((one) => besideIn(one)?._tag !== 'Loss')), user),
   })
 
 describe('a codec that would erase stored fields', () => {

@@ -8,7 +8,6 @@ import { KeyedResent } from '../../../src/raft/annotatedKinds.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { decodeUtf8 } from '../../../src/platform.js'
 import { raftFamilies } from '../../../streams/raft/server/metricFamilies.js'
-import { carryingAsk } from '../../../streams/raft/network/network.js'
 import { now } from '../server/cluster.js'
 import { asVersion5, type Create, scanCluster, thisRelease } from './cluster.js'
 
@@ -28,7 +27,7 @@ const keyedCluster = (
   const cluster = scanCluster(faults)
   const link = { route: (message: Message): Message[] => [message] }
   const create: Create = ({ network, ...rest }) =>
-    thisRelease({ ...rest, network: carryingAsk((message$, user) => network(message$.pipe(mergeMap((one) => link.route(one))), user)) })
+    thisRelease({ ...rest, network: (message$, user) => network(message$.pipe(mergeMap((one) => link.route(one))), user) })
   const server = (i: number) => cluster.servers[i] as ScanServer<unknown, unknown, unknown, unknown, unknown>
   const call = (i: number, command: unknown, idempotencyKey: string) => server(i).propose(command, { idempotencyKey })
   const once = (i: number, command: unknown, key: string, ms = 200) => {

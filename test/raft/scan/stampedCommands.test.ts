@@ -2,7 +2,6 @@ import { expect, it } from '@jest/globals'
 import { map } from 'rxjs'
 import { json, scanMachine } from 'rxraft'
 import { contentIn } from '../../../src/raft/annotated.js'
-import { carryingAsk } from '../../../streams/raft/network/network.js'
 import { now, seen } from '../server/cluster.js'
 import { type Create, scanCluster, thisRelease } from './cluster.js'
 
@@ -47,9 +46,8 @@ const stamped = (stampOf: (n: number) => unknown = Number) => [2, 3].map((n) => 
 const asFormerFollower: Create = ({ network, ...options }) =>
   thisRelease({
     ...options,
-    network: carryingAsk((message$, user) =>
+    network: (message$, user) =>
       network(message$.pipe(map((one) => (one._tag === 'Propose' ? { ...one, commands: one.commands.map(contentIn) } : one))), user),
-    ),
   })
 
 it.each([0, 1])('the log holds the edit of a command in place of a long result, if server %i proposes', (i) => {

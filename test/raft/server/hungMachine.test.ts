@@ -1,7 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { filter, from, map, NEVER, timer } from 'rxjs'
 import { present } from '../../../streams/base/rx/present.js'
-import { carryingAsk } from '../../../streams/raft/network/network.js'
 import { withSlowMachines } from './hungMachines.js'
 
 const hangsAt =
@@ -45,9 +44,8 @@ describe('a state machine that has stopped answering', () => {
     ['n3', 'TimeoutNow', 'n2'],
   ])('finds a successor if %s drops each %s', (deaf, tag, successor) => {
     const { propose, pass, leaders } = withSlowMachines(hangsAt('n1'), ({ id, network }) => ({
-      network: carryingAsk((message$, user) =>
+      network: (message$, user) =>
         from(network(message$, user)).pipe(filter((event) => id !== deaf || event._tag !== 'Received' || event.message._tag !== tag)),
-      ),
     }))
     propose('hang')
     pass(60_000)
@@ -64,15 +62,6 @@ describe('a state machine that has stopped answering', () => {
     propose('hang')
     pass(31_000)
     expect(leaders).toEqual(['n1', expect.stringMatching(/n2|n9/)])
-  })
-
-  it('sends no notice over a network that does not carry it', () => {
-    const { propose, pass, leaders, warnings } = withSlowMachines(hangsAt('n1'), ({ network }) => ({
-      network: (...args) => network(...args),
-    }))
-    propose('hang')
-    pass(60_000)
-    expect([leaders, warnings.length]).toEqual([['n1'], 1])
   })
 
   it('keeps its lead if it answers while its notice is in flight', () => {

@@ -3,7 +3,7 @@ import type { Migration } from '../../../src/store/versions/migration.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
-import { carryingAsk, type NetworkEvent } from '../../../streams/raft/network/network.js'
+import type { Network, NetworkEvent } from '../../../streams/raft/network/network.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { configurationOf } from '../../../streams/raft/storage/configurationOf.js'
 import type { Storage } from '../../../streams/raft/storage/storage.js'
@@ -56,9 +56,8 @@ export const withSecondService = ({ seed = 1, clusterVersion = newestVersion, be
 
   const restart = (id: string, code: typeof mended = {}): Counting => {
     stores.get(id)?.kill()
-    const network = carryingAsk((message$, user) =>
-      from(links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)).pipe(map(withVersion)),
-    )
+    const network: Network = (message$, user) =>
+      from(links.join(id)(message$.pipe(filter(({ _tag }) => !lostMessages.has(_tag))), user)).pipe(map(withVersion))
     const state$ = new ServerStates()
     const abstention = createAbstention({ id, mayVote: id !== 'n4', state$, warn, scheduler })
     const options = { id, slices, storage: readingSlowly(disks.get(id)!, scheduler), scheduler, random, onTrouble: warn }

@@ -6,7 +6,7 @@ import { type Call, type Method, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import { alarmRequest, alarmResponse, empty, moveLeaderRequest, statusResponse } from '../messages/maintenance.js'
 import { failure, other } from '../status.js'
-import { allowed, allowedHere, allowedNow, tokenIn, userOf } from '../users.js'
+import { allowed, allowedHere, allowedNow, userOf } from '../users.js'
 import { apiVersion } from '../version.js'
 import { wholeStore } from './wholeStore.js'
 
@@ -112,7 +112,7 @@ export const maintenanceService = (context: EtcdContext): Readonly<Record<string
           if (context.gateway.leader() !== server.id) throw failure('NotLeader')
           const target = members(configuration).find((name) => idOf(name) === targetId)
           if (target === undefined) throw failure('BadLeaderTransferee')
-          return context.gateway.transfer({ to: target, by: { user, token: tokenIn(call) } })
+          return context.gateway.transfer({ to: target, user })
         }),
         map((outcome) => {
           const { _tag } = outcome

@@ -6,10 +6,10 @@ import { rootGroup } from '../../../../src/kv/part.js'
 import type { KvResult } from '../../../../src/kv/result.js'
 import { tunedClient } from '../../../kv/client/options.js'
 import { resuming } from '../../../kv/client/watch.js'
-import { type GatewayRequest, readOfNothing } from '../../../kv/gateway/request.js'
+import { readOfNothing } from '../../../kv/gateway/request.js'
 import { type Groups, KnownParts, Refused } from '../../../kv/router/groups.js'
 import { readRange } from '../../../kv/router/ranges.js'
-import { type Routed, type Router, Unanswered } from '../httpContext.js'
+import { type Routed, type RoutedRequest, type Router, Unanswered } from '../httpContext.js'
 import type { Places } from './places.js'
 import { executeIn, watchIn } from './reach.js'
 
@@ -18,7 +18,7 @@ export const machineRouter = (places: Places): Router => {
   const { scheduler, answerTimeoutMs, leaderWaitMs, watchHeartbeatMs } = places.context.options
 
   /** Executes the steps of one request in any group, within its one time limit. */
-  const stepsOf = (asked: GatewayRequest): Step => {
+  const stepsOf = (asked: RoutedRequest): Step => {
     const deadline = scheduler.now() + asked.timeoutMs
     const step: Step = (group, request) =>
       executeIn(places, group, {
