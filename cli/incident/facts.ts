@@ -70,7 +70,7 @@ export const factsIn = (emit: EmitFact): ((step: Inspection) => void) => {
   return (step) => {
     const { at, event, before, after } = step
     if (event._tag === 'Started') emit({ _tag: 'Started' }, at)
-    if (event._tag === 'Paused' && event.lagMs === undefined) emit({ _tag: 'Paused', forMs: event.forMs }, at)
+    if (event._tag === 'Paused') emit({ _tag: 'Paused', forMs: event.forMs }, at)
     if (event._tag === 'Persisted') {
       const [oldest] = before.writeProgress.pending
       if (oldest !== undefined && at - oldest.askedAt > slowMs) emit({ _tag: 'SlowDisk', forMs: at - oldest.askedAt }, at)

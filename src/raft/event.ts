@@ -34,10 +34,11 @@ export type RaftEvent =
   | { readonly _tag: 'ReadRequested'; readonly request: RequestId }
   /**
    * The process was paused for about `forMs`: it was suspended, stopped, or had no processor. `isAnnounced`: it leads,
-   * and its followers were told to wait. With `lagMs`, the event reports no pause of its own. It sets the lag of busy
-   * event loops that the server allows for (lag.ts).
+   * and its followers were told to wait.
    */
-  | { readonly _tag: 'Paused'; readonly forMs: number; readonly isAnnounced?: true; readonly lagMs?: number }
+  | { readonly _tag: 'Paused'; readonly forMs: number; readonly isAnnounced?: true }
+  /** From now on the server allows for this lag of busy event loops (lag.ts). 0 ends that. */
+  | { readonly _tag: 'LagChanged'; readonly lagMs: number }
   /**
    * A request to change the members (§6). Answered by `ConfigurationAppended` or `MembershipRefused`. Later steps
    * report the outcome of the entry.

@@ -209,7 +209,9 @@ export const printEvent = (event: RaftEvent): string => {
     case 'ReadRequested':
       return `> ReadRequested ${event.request}`
     case 'Paused':
-      return event.lagMs === undefined ? `> Paused ${event.forMs}` : `> Paused lag=${event.lagMs}`
+      return `> Paused ${event.forMs}`
+    case 'LagChanged':
+      return `> LagChanged ${event.lagMs}`
     case 'MembershipRequested':
       return `> MembershipRequested request ${event.request} ${printChange(event.change)}`
     case 'TransferRequested':

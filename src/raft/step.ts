@@ -100,9 +100,10 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
     case 'ReadRequested':
       return readRequested(server, event.request, at)
     case 'Paused':
-      if (event.lagMs !== undefined) return allowFor(server, event.lagMs)
       if (event.isAnnounced === true && leads(server)) excuseFollowers(server, at)
       return paused(server)
+    case 'LagChanged':
+      return allowFor(server, event.lagMs)
     case 'MembershipRequested':
       return leads(server) ? changeMembership(server, event.request, event.change, at) : refuseMembership(server, event.request)
     case 'TransferRequested':

@@ -44,6 +44,7 @@ const printed = [
   printMessage({ _tag: 'Ask', from: n2, to: n1, seq: messageSeq(1), term: term(1), data: new Uint8Array(1) }),
   printMessage({ _tag: 'Answer', from: n1, to: n2, re: messageSeq(1), term: term(1), data: new Uint8Array(1) }),
   printEvent({ _tag: 'Ended', peer: n2 }),
+  printEvent({ _tag: 'LagChanged', lagMs: 300 }),
   printEffect({ _tag: 'DiscardSnapshots', refs: [ref], after: writeSeq(3) }),
   printEffect({ _tag: 'Ignored', from: n2, why: 'AbsurdTerm' }),
 ]
@@ -57,6 +58,7 @@ const events: Readonly<Record<RaftEvent['_tag'], RegExp>> = {
   Proposed: /^> Proposed/,
   ReadRequested: /^> ReadRequested/,
   Paused: /^> Paused/,
+  LagChanged: /^> LagChanged/,
   MembershipRequested: /^> MembershipRequested/,
   TransferRequested: /^> TransferRequested/,
   Flush: /^> Flush/,

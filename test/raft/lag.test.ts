@@ -12,7 +12,7 @@ import { electionTimer } from '../../streams/raft/sinks/electionTimer.js'
 import { checkpointOf, stateIn } from '../../streams/recorder/checkpoint.js'
 import { after, appendEntries, armElectionTimer, follower, heartbeatDue, leader, n2, on, received, transferRequested } from './servers.js'
 
-const lag = (lagMs: number): RaftEvent => ({ _tag: 'Paused', forMs: 0, lagMs })
+const lag = (lagMs: number): RaftEvent => ({ _tag: 'LagChanged', lagMs })
 
 describe('a lag', () => {
   it('stretches the timeouts, and changes nothing else', () => {

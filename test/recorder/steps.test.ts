@@ -58,3 +58,9 @@ it.each([1, 2, 3, 5, 8, 13])('each part of a run can be repeated from its checkp
   expect(parts.length).toBeGreaterThan(3)
   for (const part of parts) expect(replayed(part)).toEqual(part.digests)
 })
+
+it('reads a lag as release 0.8.0 recorded it', () => {
+  const writer = new StepWriter()
+  writer.write({ at: 7, event: { _tag: 'Paused', forMs: 0, lagMs: 300 } } as unknown as Inspection)
+  expect(new StepReader().read(writer.take())).toEqual([{ at: 7, event: { _tag: 'LagChanged', lagMs: 300 } }])
+})

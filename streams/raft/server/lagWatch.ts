@@ -50,7 +50,7 @@ export class LagWatch {
 
   constructor(private readonly context: LagContext) {
     this.#loop = loopWatchOf(context.scheduler)
-    this.#running = runProtocol(lagProtocol, context, ({ lagMs }: Allow) => this.#event$.next({ _tag: 'Paused', forMs: 0, lagMs }))
+    this.#running = runProtocol(lagProtocol, context, ({ lagMs }: Allow) => this.#event$.next({ _tag: 'LagChanged', lagMs }))
     this.protocol = {
       ...this.#running,
       watch: (arrived) => (arrived._tag === 'Ended' ? this.#running.dispatch(arrived) : this.look()),

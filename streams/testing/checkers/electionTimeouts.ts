@@ -120,7 +120,7 @@ const stands = ({ event, before, after }: Inspection): boolean =>
 const beginsTimer = (step: Inspection): boolean => {
   const { event, before, after, effects } = step
   // After a pause the timers begin again (thesis §6.4.1).
-  if (event._tag === 'Started' || (event._tag === 'Paused' && (event.lagMs ?? before.lagMs) === undefined)) return true
+  if (event._tag === 'Started' || (event._tag === 'Paused' && before.lagMs === undefined)) return true
   if (stands(step) || hearsBytesOfLeader(step)) return true
   if (event._tag === 'ElectionTimedOut') return event.generation === before.counters.electionTimer
   if (before.role !== after.role) {

@@ -34,6 +34,7 @@ const movedByEvent = (event: Inspection['event']): number => {
     case 'ElectionTimedOut':
     case 'Ended':
     case 'Paused':
+    case 'LagChanged':
       return Moved.timers
     case 'RunHeard':
       return event.isArriving === true ? Moved.timers : 0

@@ -29,7 +29,7 @@ export const momentsOf = (lines: ReadonlyArray<TraceLine>): ReadonlyArray<Moment
   lines
     .flatMap(({ id, at, event, actions, after }): ReadonlyArray<Moment> => {
       if (event._tag === 'Started') return [{ at, text: `${id} starts` }]
-      if (event._tag === 'Paused' && event.lagMs === undefined) return [{ at, text: `${id} stood still for ${event.forMs} ms` }]
+      if (event._tag === 'Paused') return [{ at, text: `${id} stood still for ${event.forMs} ms` }]
       if (actions.includes('BecomeLeader')) return [{ at, text: `${id} leads in term ${after.currentTerm}` }]
       return actions.includes('Timeout') || actions.includes('rxraft/PreVote') ? [{ at, text: `${id} stands for election` }] : []
     })

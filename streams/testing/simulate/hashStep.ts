@@ -46,6 +46,8 @@ const numberOfEvent = (tag: RaftEvent['_tag']): number => {
       return 17
     case 'Ended':
       return 18
+    case 'LagChanged':
+      return 19
     case 'MembershipRequested':
       return 0
   }

@@ -88,6 +88,7 @@ const happened = ({ event, before, after, effects }: Inspection): ReadonlyArray<
     }
     case 'ReadRequested':
     case 'Paused':
+    case 'LagChanged':
     case 'HeartbeatDue':
     case 'TransferRequested':
     case 'Flush':

@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { plainText } from '../../base/text/plain.js'
+import { formerLagIn } from '../../recorder/formerLag.js'
 
 /*
  * A step of one server as a line of a trace. It consists of plain numbers and strings, so that it can be stored as JSON
@@ -140,7 +141,8 @@ const TraceEvent = t.union([
     t.partial({ isResent: t.literal(true) }),
   ]),
   t.type({ _tag: t.literal('ReadRequested'), request: t.number }),
-  t.intersection([t.type({ _tag: t.literal('Paused'), forMs: t.number }), t.partial({ isAnnounced: t.literal(true), lagMs: t.number })]),
+  t.intersection([t.type({ _tag: t.literal('Paused'), forMs: t.number }), t.partial({ isAnnounced: t.literal(true) })]),
+  t.type({ _tag: t.literal('LagChanged'), lagMs: t.number }),
   t.type({ _tag: t.literal('MembershipRequested'), request: t.number, change: TraceChange }),
   t.type({ _tag: t.literal('TransferRequested'), request: t.number, to: orNull(name) }),
   t.type({ _tag: t.literal('Flush') }),
@@ -255,9 +257,15 @@ export const fromNdjson = (text: string): either.Either<NoTrace, ReadonlyArray<T
     )
     const decoded = either.chain((value: unknown) => either.mapLeft(firstReason)(TraceLine.decode(value)))(read)
     if (either.isLeft(decoded)) return either.left({ _tag: 'NoTrace', line: i + 1, why: decoded.left })
-    lines.push(decoded.right)
+    lines.push(withPresentEvent(decoded.right))
   }
   return either.right(lines)
+}
+
+const withPresentEvent = (line: TraceLine): TraceLine => {
+  const event = formerLagIn(line.event)
+  if (event === null) return line
+  return { ...line, event, actions: line.actions.map((action) => (action === 'rxraft/Paused' ? 'rxraft/LagChanged' : action)) }
 }
 
 /** The deepest error. For a union, it is the error of the member that got furthest. */

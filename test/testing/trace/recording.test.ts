@@ -41,6 +41,14 @@ describe('NDJSON', () => {
     )
   })
 
+  it('reads a lag as release 0.8.0 wrote it', () => {
+    const { cluster, lines } = tracedCluster(3)
+    cluster.happens(settle(cluster), { _tag: 'LagChanged', lagMs: 300 })
+    const former = toNdjson(lines).replace('"LagChanged",', '"Paused","forMs":0,').replace('rxraft/LagChanged', 'rxraft/Paused')
+    expect(former).not.toContain('LagChanged')
+    expect(read(former)).toEqual(lines)
+  })
+
   const [line = ''] = toNdjson(elected()).split('\n')
   it.each([
     { text: `${line}\n\n{`, at: 3, why: 'not JSON' },

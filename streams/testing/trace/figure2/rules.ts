@@ -65,8 +65,10 @@ export const happen = (model: Model, server: ModelServer, line: TraceLine): Done
       return versionsRaised(server, line)
     case 'Ended':
       return leaderEnded(server, line, event)
+    case 'LagChanged':
+      server.lagMs = event.lagMs
+      return done()
     case 'Paused':
-      if (event.lagMs !== undefined) server.lagMs = event.lagMs
       if (event.isAnnounced === true) server.heardAt = new Map([...server.heardAt.keys()].map((id) => [id, line.at]))
       return done()
     case 'TransferRequested':
