@@ -3,7 +3,7 @@ import type { networkFaults } from '../simulate/faults/network.js'
 /** The faults of `simulateStore`, and the actions of its simulated operator (docs/simulate-store-reference.md). */
 export type StoreFaultName =
   | keyof typeof networkFaults
-  | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longIsolation')
+  | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longTurns' | 'longIsolation')
   | ('powerLoss' | 'tornWrite' | 'slowDisk' | 'hungDisk' | 'failingDisk' | 'fullDisk' | 'emptyDisk' | 'flippedBit')
   | ('afterReducing' | 'betweenParts')
   | ('clockRate' | 'wrongClock' | 'wrongLeaderClock' | 'slowJob')

@@ -40,17 +40,6 @@ const longTurns: Fault<Scene>['begin'] = ({ cluster }, random) => {
   }
 }
 
-/** A `stall` that is planned for up to this time is a single one. A longer one is a time of long turns. */
-const singleStallMs = 4_000
-
-const stalls = (single: StoreFault): StoreFault => {
-  const recurring = lasting({ weight: single.weight, forMs: { min: 400, max: 3 * singleStallMs }, begin: longTurns })
-  return {
-    ...recurring,
-    act: (scene, random, forMs) => (forMs > singleStallMs ? recurring.act(scene, random, forMs) : single.act(scene, random, 400)),
-  }
-}
-
 const reconnectMs = 2_000
 
 /** A replica is cut off from the others, but not from pages, until all is well without it. Then pages come again. */
@@ -90,8 +79,8 @@ const { powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk } = disk
 
 export const machineFaults = {
   ...ofSimulate({ ...networkFaults, ...clockFaults }),
-  ...ofSimulate({ crash, crashInStep, crashMajority, blackout, restart, pause, suspend }),
-  stall: stalls(ofSimulate({ stall }).stall),
+  ...ofSimulate({ crash, crashInStep, crashMajority, blackout, restart, pause, suspend, stall }),
+  longTurns: lasting({ weight: 2, forMs: { min: 4_000, max: 12_000 }, begin: longTurns }),
   ...ofSimulate({ powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk }),
   wrongClock: lasting({ weight: 4, forMs: { min: 1_000, max: 10_000 }, begin: wrongClock }),
   longIsolation: { weight: 4, forMs: { min: 5_000, max: 10_000 }, turn: 'alone', act: longIsolation },
