@@ -92,8 +92,7 @@ describe('a run of a schedule', () => {
 
 describe('timeoutMs', () => {
   it.each(['atMostOnce', 'atLeastOnce'] as const)('fails a longer run and aborts only its signal, with runs: %s', (runs) => {
-    const warned = consoleWarnings()
-    const { cluster, runUntil, events, ticks } = scheduled({ everyMs: minuteMs, timeoutMs: 20_000, runs })
+    const { cluster, runUntil, events, ticks, warnings } = scheduled({ everyMs: minuteMs, timeoutMs: 20_000, runs })
     runUntil(1.3)
     expect(events()).toEqual([])
     runUntil(1.4)
@@ -104,7 +103,7 @@ describe('timeoutMs', () => {
       [1, true],
       [2, false],
     ])
-    expect(warned).toEqual([[expect.stringContaining('"sync" failed: The work took longer')]])
+    expect(warnings).toEqual([expect.stringContaining('"sync" failed: The work took longer')])
   })
 
   it('aborts the signal of a run that is cut off', () => {

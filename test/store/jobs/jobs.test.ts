@@ -90,7 +90,8 @@ describe('a singleton', () => {
 
 describe('a schedule', () => {
   const scheduled = (options: ScheduleOptions, work: (tick: Tick) => Observable<unknown> = () => of(1)) => {
-    const cluster = storeCluster({ counter }, { snapshots: { everyEntries: 3 }, onTrouble: () => undefined })
+    const warned: string[] = []
+    const cluster = storeCluster({ counter }, { snapshots: { everyEntries: 3 }, onTrouble: (line) => void warned.push(line) })
     let behindMs = 0
     Object.assign(cluster.scheduler, { wallNow: () => cluster.scheduler.now() - behindMs })
     const setBack = (ms: number) => (behindMs += ms)
@@ -107,7 +108,7 @@ describe('a schedule', () => {
       cluster.run(ms)
       ids.forEach(start)
     }
-    return { cluster, ticks, events, pause, setBack, times: () => ticks.map(({ at }) => at / 1_000) }
+    return { cluster, warned, ticks, events, pause, setBack, times: () => ticks.map(({ at }) => at / 1_000) }
   }
 
   it.each([
@@ -138,15 +139,14 @@ describe('a schedule', () => {
   })
 
   it('goes on after a run that failed, and takes its times from `next`', () => {
-    const warned = warnings()
     const next = (after: number) => [1_500, 1_700].find((at) => at > after) ?? null
-    const { cluster, events } = scheduled({ next }, ({ at }) => (at === 1_500 ? throwError(() => new Error('broken')) : of(1)))
+    const { cluster, warned, events } = scheduled({ next }, ({ at }) => (at === 1_500 ? throwError(() => new Error('broken')) : of(1)))
     cluster.run(30_000)
     expect(events).toMatchObject([
       { _tag: 'Failed', at: 1_500 },
       { _tag: 'Done', at: 1_700 },
     ])
-    expect(warned).toEqual([[expect.stringContaining('"job" failed: broken')]])
+    expect(warned).toEqual([expect.stringContaining('"job" failed: broken')])
   })
 
   it('counts a run that returns a plain value as done', () => {
@@ -156,33 +156,30 @@ describe('a schedule', () => {
   })
 
   it('says that a claim in the future silences it', () => {
-    const warned = warnings()
-    const { cluster, events, times } = scheduled({ everyMs: 1_000 })
+    const { cluster, warned, events, times } = scheduled({ everyMs: 1_000 })
     cluster.run(1_500)
     void cluster.leader().claimTick('job', 60_000)
     cluster.run(60_000)
     expect(times()).toEqual([1, 61])
     expect(events).toContainEqual({ _tag: 'Ahead', at: 60_000 })
-    expect(warned).toEqual([[expect.stringContaining('Check the clocks')]])
+    expect(warned).toEqual([expect.stringContaining('Check the clocks')])
   })
 
   it('says in hours how long a far claim silences it', () => {
-    const warned = warnings()
-    const { cluster } = scheduled({ everyMs: 1_000 })
+    const { cluster, warned } = scheduled({ everyMs: 1_000 })
     cluster.run(1_500)
     void cluster.leader().claimTick('job', 7_530_000)
     cluster.run(2_000)
-    expect(warned).toEqual([[expect.stringContaining('does not run for 2 h 05 min')]])
+    expect(warned).toEqual([expect.stringContaining('does not run for 2 h 05 min')])
   })
 
   it('says once that its clock was set back, and goes on when the time has come again', () => {
-    const warned = warnings()
-    const { cluster, events, times, setBack } = scheduled({ everyMs: 10_000 })
+    const { cluster, warned, events, times, setBack } = scheduled({ everyMs: 10_000 })
     cluster.run(65_000)
     setBack(60_000)
     cluster.run(70_000)
     expect(events.filter(({ _tag }) => _tag !== 'Done')).toEqual([{ _tag: 'Ahead', at: 60_000 }])
-    expect(warned).toEqual([[expect.stringContaining('Check the clocks')]])
+    expect(warned).toEqual([expect.stringContaining('Check the clocks')])
     expect(times()).toEqual([10, 20, 30, 40, 50, 60, 70])
   })
 

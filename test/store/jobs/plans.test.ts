@@ -130,7 +130,6 @@ describe('a schedule whose plan changes', () => {
   })
 
   it('says once that a claim in the future silences it', () => {
-    jest.spyOn(console, 'warn').mockImplementation(() => undefined)
     const { cluster, deploy, events } = deployments()
     deploy(null, 0)
     void cluster.leader().claimTick('job', 10 * minuteMs)
