@@ -50,11 +50,10 @@ export const shardsStatus = async (connector: Connector, asked: ReadonlyArray<As
   const { shards } = newest
   const endpointOf = (id: string): ReadonlyArray<string> =>
     asked.flatMap(({ endpoint, answer }) => (either.isRight(answer) && answer.right.status.id === id ? [endpoint] : []))
-  /** Machines of former releases name no replicas. */
-  const askFor = async ({ group, replicas }: MapGroup): Promise<ServerStatus | undefined> => {
-    const unasked = statuses.filter(({ id, replicas: own }) => own === undefined && Object.hasOwn(replicas, id))
+  /** A machine without a running replica of the group passes the question on. */
+  const askFor = async ({ group }: MapGroup): Promise<ServerStatus | undefined> => {
     const passing = statuses.find(({ replicas: own }) => own?.every((one) => one.group !== group || one.failure !== undefined))
-    const endpoints = [...unasked, ...(passing === undefined ? [] : [passing])].flatMap(({ id }) => endpointOf(id))
+    const endpoints = passing === undefined ? [] : endpointOf(passing.id)
     const answers = await Promise.all(endpoints.map((endpoint) => ask(connector, groupEndpoint(endpoint, group), timeoutMs)))
     return statusesOf(answers).find(({ leader }) => leader !== null)
   }

@@ -46,7 +46,7 @@ const whereErrorsAre =
 
 /** The application's code, as the first poll of a dashboard sees it. A replica with two addresses counts once. */
 const activitiesAt = (members: ReadonlyArray<Surveyed>): ReadonlyArray<Activity> =>
-  activitiesOf(stepMinute(emptyMinute, { at: 0, members: members.filter(({ samples }) => samples !== null) }, []))
+  activitiesOf(stepMinute(emptyMinute, { at: 0, members: members.filter(({ samples }) => samples !== null) }))
 
 const detailsOf = (one: Asked): Details => ({ endpoint: addressText(one.address), ...(one.status ?? { error: one.message }) })
 

@@ -1,13 +1,13 @@
 import { type Activity, type Interval, scanReducer } from '../../streams/open/admin/dashboard.js'
 import type { Durations } from '../../streams/raft/server/durations.js'
 import { growthOf, type Sample, totalOf } from './samples.js'
-import { isFormerStore, type Survey } from './survey.js'
+import type { Survey } from './survey.js'
 
 /* Turns the replicas' counters, which only grow, into the last minute of each reducer, query and job. */
 
 const windowMs = 60_000
 
-export const commandsCounter = 'store_commands_total'
+const commandsCounter = 'store_commands_total'
 const refusalsCounter = 'store_command_refusals_total'
 
 const kinds = [
@@ -25,8 +25,6 @@ export interface Minute {
   readonly counters: ReadonlyMap<string, Samples>
   /** The time of each member's last counters. */
   readonly reportedAt: ReadonlyMap<string, number>
-  /** The commands that the dashboard has counted itself. */
-  readonly followed: Samples
   /** The counters of the whole cluster. */
   readonly totals: Samples
   readonly intervals: ReadonlyArray<Interval & { readonly growth: Samples }>
@@ -37,7 +35,6 @@ export const emptyMinute: Minute = {
   commitIndex: 0,
   counters: new Map(),
   reportedAt: new Map(),
-  followed: [],
   totals: [],
   intervals: [],
 }
@@ -62,30 +59,24 @@ const countersIn = (samples: Samples): Samples => [
   ...commandsOfScan(samples),
 ]
 
-/** While a member lacks metrics, the counters of the others miss commands. Then the followed commands count instead. */
-export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 'members'>, followed: Samples): Minute => {
+export const stepMinute = (minute: Minute, { at, members }: Pick<Survey, 'at' | 'members'>): Minute => {
   const counters = new Map(
     members.flatMap(({ name, samples }) => {
       const own = samples === null ? minute.counters.get(name) : countersIn(samples)
       return own === undefined ? [] : [[name, own] as const]
     }),
   )
-  const choose = (reported: Samples, counted: Samples): Samples =>
-    members.some(isFormerStore) ? [...reported.filter(({ name }) => name !== commandsCounter), ...counted] : reported
   const lastReportOf = (name: string): number => minute.reportedAt.get(name) ?? -Infinity
   const reportedAt = new Map(members.map(({ name, samples }) => [name, samples ? at : lastReportOf(name)]))
   // The growth during a longer silence does not belong to the last minute.
   const recent = [...counters].filter(([name]) => at - lastReportOf(name) <= windowMs)
-  const growth = choose(
-    recent.flatMap(([name, own]) => growthOf(minute.counters.get(name) ?? own, own)),
-    growthOf(minute.followed, followed),
-  )
+  const growth = recent.flatMap(([name, own]) => growthOf(minute.counters.get(name) ?? own, own))
   const commitIndex = Math.max(0, ...members.map(({ status }) => status?.commitIndex ?? 0))
   const commits = minute.commitIndex === 0 ? 0 : Math.max(0, commitIndex - minute.commitIndex)
   const ms = at - (minute.at ?? at)
   const added = 0 < ms && ms <= windowMs ? [{ at, ms, commits, growth }] : []
   const intervals = [...minute.intervals.filter((one) => at - windowMs < one.at && one.at < at), ...added]
-  return { at, commitIndex, counters, reportedAt, followed, totals: choose([...counters.values()].flat(), followed), intervals }
+  return { at, commitIndex, counters, reportedAt, totals: [...counters.values()].flat(), intervals }
 }
 
 const groupBy = (samples: Samples, label: string): ReadonlyMap<string, Samples> => {

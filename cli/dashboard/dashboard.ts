@@ -71,12 +71,12 @@ const serve = async (call: CommandCall, options: DashboardOptions, first: Survey
   const { host, port, archive, showsPayloads } = options
   const log = (line: string): void => void io.stderr.write(`${timeWithZone(Date.now())} ${printable(line)}\n`)
   const feed = new Feed(showsPayloads)
-  const knowledge$ = new BehaviorSubject(learn(null, first, []))
+  const knowledge$ = new BehaviorSubject(learn(null, first))
   const visit$ = new Subject<void>()
 
   const polling$ = interval(pollMs).pipe(
     exhaustMap(async () => takeSurvey(await clusterNow(call, knowledge$.value), knowledge$.value.answered)),
-    tap((survey) => knowledge$.next(learn(knowledge$.value, survey, feed.samples))),
+    tap((survey) => knowledge$.next(learn(knowledge$.value, survey))),
   )
   const deserted$ = visit$.pipe(startWith(null), debounceTime(lingerMs))
   const following$ = visit$.pipe(exhaustMap(() => following(feed, knowledge$.pipe(map(({ latest }) => latest))).pipe(takeUntil(deserted$))))

@@ -4,14 +4,10 @@ import { type FeedItem, type FeedPage, type LiveCommand, maxShownCommands, type 
 import { shorten } from '../archive/values.js'
 import type { Line } from '../replicas/follow.js'
 import { count, counted } from '../view/format.js'
-import { commandsCounter } from './activity.js'
-import type { Sample } from './samples.js'
 
 /** The feed keeps at most this many characters, which is some ten thousand small commands. */
 const maxKeptLength = 16 << 20
 const maxChanges = 20
-/** The types of a scan's commands may come from its users. */
-const maxCounters = 4_096
 
 const Patch = t.intersection([t.type({ op: t.string, path: t.array(t.union([t.string, t.number])) }), t.partial({ value: t.unknown })])
 
@@ -64,14 +60,8 @@ export class Feed {
   private serial = Date.now() * 1_000
   private droppedSerial = 0
   private lastIndex = Infinity
-  private readonly counts = new Map<string, Sample>()
 
   constructor(private readonly showsPayloads: boolean) {}
-
-  /** The number of commands by type and outcome, in the form of a replica's metrics. */
-  get samples(): ReadonlyArray<Sample> {
-    return [...this.counts.values()]
-  }
 
   take(line: Line, at: number): void {
     if ('after' in line) return this.begin(line.after, at)
@@ -80,9 +70,6 @@ export class Feed {
     if (type === undefined)
       return this.add({ _tag: 'Remark', at, text: 'A migration or a snapshot has replaced the state. A snapshot skips commands.' })
     const outcome = line.outcome === 'Reduced' ? 'applied' : line.outcome.toLowerCase()
-    const key = `${outcome} ${type}`
-    if (this.counts.size < maxCounters || this.counts.has(key))
-      this.counts.set(key, { name: commandsCounter, labels: { type, outcome }, value: (this.counts.get(key)?.value ?? 0) + 1 })
     this.add({
       _tag: 'Command',
       at,

@@ -18,9 +18,9 @@ export const following = (feed: Feed, survey$: Observable<Survey>): Observable<u
   survey$.pipe(
     first(),
     switchMap((survey) => {
-      const replica = readersOf(survey).find(({ status }) => status?.store !== null || status.isScan === true)
+      const replica = readersOf(survey).find(({ status }) => status?.store !== null || status.isScan)
       return replica === undefined
-        ? of('No ready replica shows its commands. That needs a store, or a scan with rxraft 0.8.0 or later.')
+        ? of('No ready replica shows its commands. That needs a store, or a scan.')
         : race(followOne(feed, survey.cluster, replica), silenceOf(replica, survey$))
     }),
     tap((problem) => (feed.problem = problem)),

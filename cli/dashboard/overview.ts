@@ -5,7 +5,7 @@ import { ownConditions } from '../replicas/conditionNotes.js'
 import { newestFirst } from '../replicas/status.js'
 import { activitiesOf, emptyMinute, type Minute, refusalsIn, stepMinute } from './activity.js'
 import { type Sample, totalOf } from './samples.js'
-import { isFormerStore, type Survey, type Surveyed } from './survey.js'
+import { type Survey, type Surveyed } from './survey.js'
 import { verdictOf } from './verdict.js'
 
 /** What the dashboard knows after a poll. */
@@ -16,10 +16,10 @@ export interface Knowledge {
   readonly minute: Minute
 }
 
-export const learn = (before: Knowledge | null, latest: Survey, followed: ReadonlyArray<Sample>): Knowledge => {
+export const learn = (before: Knowledge | null, latest: Survey): Knowledge => {
   const { answered = null, minute = emptyMinute } = before ?? {}
   return latest.members.some(({ status }) => status !== null)
-    ? { latest, answered: latest, minute: stepMinute(minute, latest, followed) }
+    ? { latest, answered: latest, minute: stepMinute(minute, latest) }
     : { latest, answered, minute }
 }
 
@@ -45,7 +45,7 @@ const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures =>
     members: members.map(({ name, address, status }) => ({
       id: name,
       address: addressText(address),
-      votes: newest?.voters?.some((id) => id === name) ?? true,
+      votes: newest?.voters.some((id) => id === name) ?? true,
       figures: status && {
         role: status.role,
         isReady: status.reason === null,
@@ -56,7 +56,7 @@ const figuresOf = (members: ReadonlyArray<Surveyed>, minute: Minute): Figures =>
       },
     })),
     store: newest?.store ?? null,
-    archiveLagMs: newest?.archive ? (newest.archive.lagMs ?? 'unknown') : null,
+    archiveLagMs: newest?.archive?.lagMs ?? null,
     pages: pages.length === 0 ? null : totalOf(pages),
     due: dueIn(members.find(({ status }) => status === newest)?.samples ?? []),
     intervals: minute.intervals.map(({ at, ms, commits }) => ({ at, ms, commits })),
@@ -76,12 +76,7 @@ const dueIn = (samples: ReadonlyArray<Sample>): Figures['due'] =>
 const notesOn = (members: ReadonlyArray<Surveyed>): ReadonlyArray<string> => {
   // An order by commit index would shuffle the names in a note with each poll.
   const answers = members.flatMap(({ status }) => status ?? []).sort((a, b) => b.term - a.term)
-  const former = members.filter(isFormerStore).map(({ name }) => name)
-  const lack =
-    `The release of rxraft at ${former.join(', ')} sends no metrics: upgrade it to see its latencies, queries, pages and due work. ` +
-    'Until then the dashboard counts the commands that it follows while a tab is open.'
   return [
-    ...(former.length > 0 ? [lack] : []),
     ...new Set(answers.flatMap(({ activation, formerCode }) => [activation, formerCode].flatMap((note) => note?.message ?? []))),
     ...adviceOn(answers),
   ]

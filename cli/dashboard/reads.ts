@@ -58,7 +58,7 @@ const readAnywhere = async (survey: Survey, path: Path, range: Range, signal: Ab
 
 const tooLarge = refused('TooLarge', `This value has more than ${size(maxValueBytes)}: open a part of it, or use “rxraft state”.`)
 
-const noState = 'These replicas show no state. That needs a store, or a scanMachine with a release of rxraft after 0.5.0.'
+const noState = 'These replicas show no state. That needs a store, or a scanMachine.'
 
 const readAt = async (cluster: Cluster, replica: Asked, request: RequestOf<'State'>, signal: AbortSignal): Promise<HttpAnswer> => {
   const rows: Rows['rows'][number][] = []

@@ -11,11 +11,7 @@ export type Surveyed = Asked & {
   readonly clusterName: string | null
   /** Null if the replica has not sent its metrics. */
   readonly samples: ReadonlyArray<Sample> | null
-  /** True if its release has no request for metrics. */
-  readonly isFormer: boolean
 }
-
-export const isFormerStore = ({ isFormer, status }: Surveyed): boolean => isFormer && status?.store !== null
 
 /** The answers of all members to one poll. */
 export interface Survey {
@@ -57,7 +53,6 @@ export const withMetrics = async (cluster: Cluster, replica: Asked): Promise<Sur
     name: nameOf(replica),
     clusterName,
     samples: answer?._tag === 'Done' ? samplesIn(text) : null,
-    isFormer: answer?._tag === 'Refused' && answer.reason === 'NotUnderstood',
   }
 }
 

@@ -26,24 +26,24 @@ export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): V
   ]
   const witness = answers.find(({ role }) => role === 'Leader') ?? answers.find(({ leader, reason }) => leader !== null && reason === null)
   if (witness === undefined) return unavailable([...ofMembers, whyNoLeader(answers), ...findings])
-  const noCommits = witness.conditions?.find(({ _tag }) => _tag === 'NoCommits')
+  const noCommits = witness.conditions.find(({ _tag }) => _tag === 'NoCommits')
   if (noCommits !== undefined) return unavailable([...ofMembers, noCommits.message, ...findings])
   const voters = figures.members.flatMap(({ id, votes }) => (votes ? id : []))
   return { health: findings.length === 0 ? 'Healthy' : 'Degraded', summary: summaryOf(witness, answers, voters), findings }
 }
 
-/** It counts the disks itself too, because a leader of an older release counts each voter that answers. */
+/** It counts the disks itself too, because the witness may not have heard of a failure yet. */
 const summaryOf = (witness: Status, answers: ReadonlyArray<Status>, voters: ReadonlyArray<string>): string => {
-  const { id, role, reason, activation, conditions = [] } = witness
+  const { id, role, reason, activation, conditions } = witness
   const majority = Math.floor(voters.length / 2) + 1
   const answering = answers.filter((one) => voters.includes(one.id))
-  const notStoring = answering.filter((one) => !meaningOf(one.conditions ?? []).stores)
+  const notStoring = answering.filter((one) => !meaningOf(one.conditions).stores)
   if (activation?._tag === 'Migrating') return 'Commands wait until the migration has ended.'
   if (role === 'Leader' && (reason !== null || meaningOf(conditions).rank > ranks.wanted))
     return `The leader ${id} is unwell, so commands may wait or fail.`
   const spare = answering.length - notStoring.length - majority
   if (spare < 0 && notStoring.length > 0) return 'Too few voters can store the log, so commands may wait or fail.'
-  const tolerance = Math.min(spare, witness.failureTolerance ?? spare)
+  const tolerance = Math.min(spare, witness.failureTolerance)
   return `The cluster takes commands. ${tolerance > 0 ? counted(tolerance, 'replica') : 'No replica'} may fail.`
 }
 
@@ -54,10 +54,10 @@ const unavailable = (findings: ReadonlyArray<string>): Verdict => ({
 })
 
 const troublesOf = (member: Surveyed): ReadonlyArray<string> => {
-  const { name, samples, isFormer } = member
+  const { name, samples } = member
   if (member.status === null) return [`${name} does not answer. ${member.message}`]
   const { store, archive } = member.status
-  const noMetrics = samples === null && !isFormer ? `${name} has not sent its metrics, so failures may be missing here.` : null
+  const noMetrics = samples === null ? `${name} has not sent its metrics, so failures may be missing here.` : null
   return [store?.hashAlarm, ...causeNotes(member.status), archive?.problem, noMetrics].flatMap((trouble) => trouble ?? [])
 }
 

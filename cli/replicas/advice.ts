@@ -76,7 +76,7 @@ export const whyNoLeader = (answers: Answers): string => {
 
 /** Null unless a majority answers, and has slow writes among it. */
 const slowElection = (answers: Answers): string | null => {
-  const slow = answers.flatMap(({ conditions = [] }) => conditions).find(({ _tag }) => _tag === 'SlowDisk' || _tag === 'BusyThreadPool')
-  const hasMajority = answers.some(({ voters = [] }) => 2 * answers.filter(({ id }) => voters.includes(id)).length > voters.length)
+  const slow = answers.flatMap(({ conditions }) => conditions).find(({ _tag }) => _tag === 'SlowDisk' || _tag === 'BusyThreadPool')
+  const hasMajority = answers.some(({ voters }) => 2 * answers.filter(({ id }) => voters.includes(id)).length > voters.length)
   return slow !== undefined && hasMajority ? `No leader is known yet, and each vote waits for a slow write. ${slow.message}` : null
 }

@@ -20,7 +20,7 @@ export const backup = backupCommand((call, name, use) => {
   const take = (cluster: Cluster): Promise<Outcome> => {
     const onResult = async (): Promise<Outcome> => {
       const outcome = await use(checkReplicaBackup(name, inMemory(Buffer.concat(pieces.splice(0)))))
-      // The backup is good without this report. A replica of an older release does not know it.
+      // The backup is good without this report.
       if (outcome._tag === 'Done') await ask(cluster, saved)
       return outcome
     }

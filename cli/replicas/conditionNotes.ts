@@ -10,7 +10,7 @@ const aboutOthers: ReadonlyArray<string> = ['NoCommits', 'FollowerStalled'] sati
 const consequences = [...aboutOthers, ...(['Leaderless', 'Lagging', 'NoSuccessor'] satisfies ReadonlyArray<ConditionTag>)]
 
 /** The tags of the conditions in which this replica itself is unwell, with the causes first. */
-export const ownConditions = ({ conditions = [] }: Status): ReadonlyArray<string> =>
+export const ownConditions = ({ conditions }: Status): ReadonlyArray<string> =>
   conditions
     .map(({ _tag }) => _tag)
     .filter((tag) => !aboutOthers.includes(tag))
@@ -28,10 +28,10 @@ const notesOn = (status: Status, isWanted: (tag: string) => boolean): ReadonlyAr
     .map(({ _tag, message }) => (_tag === 'NoCommits' || message.startsWith(`${status.id} `) ? message : `${status.id}: ${message}`))
 
 /**
- * The reason why a replica is not ready is one of its conditions, unless it has stopped or runs an older release. That
- * reason may go on to quote its cause, which has a sentence of its own here.
+ * The reason why a replica is not ready is one of its conditions, unless it has stopped. That reason may go on to
+ * quote its cause, which has a sentence of its own here.
  */
-const withReason = ({ id, reason, conditions = [] }: Status): NonNullable<Status['conditions']> => {
+const withReason = ({ id, reason, conditions }: Status): Status['conditions'] => {
   if (reason === null) return conditions
   const unready = conditions.find(({ message }) => reason.startsWith(message))
   const others = conditions.filter((one) => one !== unready)

@@ -42,7 +42,6 @@ export class KeptConnection {
   keep(replica: ReplicaAddress, connection: Connection): void {
     this.replica = replica
     this.idle = { connection, since: performance.now() }
-    if (connection.welcome.takesMore !== true) this.close()
   }
 
   has(connection: Connection): boolean {
@@ -105,12 +104,14 @@ const greet = async (
   const { value: frame } = await frames.next()
   if (frame?.type === frameType.close) return closed(cluster, frame)
   const welcome = frame === undefined ? null : decodedFrame(Welcome, frame)
-  if (welcome === null) return hungUp(cluster)
+  if (welcome === null) return frame?.type === frameType.admin ? otherRelease : hungUp(cluster)
   if (id !== null && welcome.id !== id) return refused('OtherReplica', `It is ${welcome.id}, not ${id}: correct --replicas.`)
   if (name !== undefined && welcome.cluster !== name)
     return refused('OtherReplica', `It belongs to the cluster ${welcome.cluster}, not to ${name}: correct --replicas or --cluster.`)
   return unproven(welcome.id) ?? welcome
 }
+
+const otherRelease = refused('NotUnderstood', 'It runs another release of rxraft: use the `rxraft` command of that release.')
 
 const hungUp = ({ sockets }: Cluster): Failure<'Refused'> => {
   const cause =

@@ -62,7 +62,7 @@ export const follow: Command = async (call) => {
   return signal.aborted ? onResult() : outcome
 }
 
-const unsupported = 'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine` with rxraft 0.8.0 or later.'
+const unsupported = 'This replica of `openRaft` shows no commands. That needs a store, or a `scanMachine`.'
 
 /** Without a time limit of the user, `Timeout` is the silence of the replica. */
 const hasLostReplica = (outcome: Outcome, { patience }: Cluster): boolean =>

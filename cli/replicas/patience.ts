@@ -36,8 +36,7 @@ export class Patience {
     return this.toldMs !== null && this.toldMs > 0
   }
 
-  /** Older releases name no slack. */
-  hear(slackMs = this.toldMs ?? 0): void {
+  hear(slackMs: number): void {
     this.toldMs = slackMs < minSlackMs ? 0 : Math.min(slackMs, maxSlackMs)
     this.assumedMs = 0
     this.silences = 0

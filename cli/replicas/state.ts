@@ -40,7 +40,7 @@ export const state: Command = async (call) => {
   })
 }
 
-const unsupported = 'This replica of `openRaft` shows no state. That needs a store, or a `scanMachine` with rxraft 0.6.0 or later.'
+const unsupported = 'This replica of `openRaft` shows no state. That needs a store, or a `scanMachine`.'
 
 const encodedNote = 'rxraft: this is the state as its codec has encoded it, which may differ from the value in your program\n'
 

@@ -23,7 +23,7 @@ export interface ReplicaHealth {
    * The present troubles of this replica or its cluster, each with its cause and remedy (docs/conditions.md). A replica
    * with a condition may still be ready. Later releases may add tags.
    */
-  readonly conditions?: ReadonlyArray<{ readonly _tag: string; readonly message: string }>
+  readonly conditions: ReadonlyArray<{ readonly _tag: string; readonly message: string }>
   readonly role: Role['_tag'] | null
   readonly leader: NodeId | null
   readonly voters: ReadonlyArray<NodeId>

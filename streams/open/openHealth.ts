@@ -22,7 +22,7 @@ const fixedSentences: Partial<Record<ConditionTag, string>> = {
 /** The health of the replica `id` for a route without a login. */
 export const openHealthOf = (id: string, health: ReplicaHealth): ReplicaHealth => {
   const { activation, archive } = health
-  const conditions = ((health.conditions ?? []) as ReadonlyArray<Condition>).map(openCondition)
+  const conditions = (health.conditions as ReadonlyArray<Condition>).map(openCondition)
   return {
     ...health,
     reason: reasonAmong(conditions) ?? openStop(id, health),

@@ -42,7 +42,7 @@ export const sizeFamilies = ({
 ]
 
 /** Each condition has a sample at all times, so that a graph shows when it began and ended. */
-const conditionFamily = ({ conditions = [] }: ReplicaHealth): MetricFamily =>
+const conditionFamily = ({ conditions }: ReplicaHealth): MetricFamily =>
   gauge(
     'condition',
     '1 while this replica has the condition.',

@@ -47,7 +47,7 @@ const totalsOf = ({ members, store, archiveLagMs, pages }: Overview): Totals => 
         {size(store.bytes)} {store.maxBytes !== null && <small>of {size(store.maxBytes)}</small>}
       </>,
     ],
-    ['Archive lag', typeof archiveLagMs === 'number' ? duration(archiveLagMs) : <small>{archiveLagMs ?? 'no archive'}</small>],
+    ['Archive lag', archiveLagMs === null ? <small>no archive</small> : duration(archiveLagMs)],
     ['Pages', pages === null ? '–' : count(pages)],
   ]
 }

@@ -44,8 +44,7 @@ const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, cl
 }
 
 const spaceFamilies = (server: KvServer): ReadonlyArray<MetricFamily> => {
-  const space = server.space?.()
-  if (space === undefined) return []
+  const space = server.space()
   return [
     gauge('kv_used_bytes', 'Bytes that the store uses: in its file, or else in memory.', space.usedBytes),
     gauge('kv_quota_bytes', 'The disk quota of this server, or else the limit of the store.', space.quotaBytes),

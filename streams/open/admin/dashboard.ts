@@ -61,8 +61,8 @@ export interface Figures {
   readonly members: ReadonlyArray<Member>
   /** Null for replicas of `openRaft`. */
   readonly store: { readonly bytes: number; readonly maxBytes: number | null } | null
-  /** Null without an archive. A replica of 0.5.0 does not tell its lag. */
-  readonly archiveLagMs: number | 'unknown' | null
+  /** Null without an archive. */
+  readonly archiveLagMs: number | null
   readonly pages: number | null
   readonly due: ReadonlyArray<{ readonly name: string; readonly rows: number; readonly lagMs: number }>
   readonly intervals: ReadonlyArray<Interval>

@@ -7,13 +7,13 @@ import { frameOf, frameType } from '../../raft/network/tcp/frame.js'
  * The command line at the port of a replica. A request has a connection of its own:
  *
  *   command  → admin   empty, in place of a hello
- *   replica  ← admin   Welcome. Or the close frame of a refusal, which is also the answer of former releases
+ *   replica  ← admin   Welcome. Or the close frame of a refusal
  *   command  → admin   Request
  *   replica  ← output  any number of pieces, each with whole lines if it has lines. An empty one is a keep-alive
  *   replica  ← admin   Ending
  *
  * The request waits for the welcome. So the command knows that a replica without a welcome has done nothing.
- * After the ending of a `Dispatch`, a replica whose welcome says `takesMore` waits for the next request.
+ * After the ending of a `Dispatch`, the replica waits for the next request.
  */
 
 export const maxRequestBytes = 16 << 20
@@ -23,14 +23,14 @@ export const adminFrame = (value: Welcome | Request | Ending): Uint8Array => fra
 
 const orNull = <C extends t.Mixed>(codec: C) => t.union([codec, t.null])
 
-export const Welcome = t.intersection([
-  t.type({ id: NodeId, cluster: t.string }),
-  t.partial({
-    takesMore: t.boolean,
-    /** The further time that the replica gives a connection, because event loops of the cluster lag. Since 0.8.0. */
-    slackMs: t.number,
-  }),
-])
+export const Welcome = t.type({
+  id: NodeId,
+  cluster: t.string,
+  /** The command of 0.8.0 sends a second `Dispatch` on a connection only if it finds this. */
+  takesMore: t.literal(true),
+  /** The further time that the replica gives a connection, because event loops of the cluster lag. */
+  slackMs: t.number,
+})
 export type Welcome = t.TypeOf<typeof Welcome>
 
 const Values = t.readonlyArray(t.union([t.string, t.number, t.boolean, t.null]))
@@ -58,7 +58,7 @@ export type Range = t.TypeOf<typeof Range>
 export const Request = t.union(
   [
     t.type({ _tag: t.literal('Status') }),
-    /** The output is Prometheus' text. Replicas of 0.5.0 do not understand this request. */
+    /** The output is Prometheus' text. */
     t.type({ _tag: t.literal('Metrics') }),
     t.type({ _tag: t.literal('Members') }),
     t.type({ _tag: t.literal('ChangeMembers'), change: t.UnknownRecord }),
@@ -69,12 +69,12 @@ export const Request = t.union(
     t.type({ _tag: t.literal('Activate'), version: t.number }),
     t.intersection([
       t.type({ _tag: t.literal('State'), path: t.readonlyArray(t.string), range: Range, isStale: t.boolean }),
-      /** Asks for marks in the place of large parts. Replicas of 0.5.0 send the whole value. */
+      /** Asks for marks in the place of large parts. */
       t.partial({ isBrief: t.boolean }),
     ]),
     t.intersection([
       t.type({ _tag: t.literal('Follow'), prefix: t.string, withPatches: t.boolean }),
-      /** A larger change comes without patches, because writing them would block the replica. 0.5.0 ignores it. */
+      /** A larger change comes without patches, because writing them would block the replica. */
       t.partial({ maxPatchBytes: t.number }),
     ]),
     t.type({ _tag: t.literal('Dispatch'), type: t.string, payload: orNull(t.string), user: orNull(t.string) }),
@@ -126,24 +126,16 @@ export const Status = t.intersection([
     activation: orNull(t.intersection([t.type({ message: t.string }), t.partial({ _tag: t.string, members: t.readonlyArray(t.string) })])),
     /** Null for a replica of `openRaft`. */
     store: orNull(t.type({ bytes: t.number, maxBytes: orNull(t.number), hashAlarm: orNull(t.string) })),
-  }),
-  // Older releases may lack these.
-  t.partial({
     formerCode: orNull(t.type({ message: t.string })),
-    archive: orNull(t.intersection([t.type({ problem: orNull(t.string) }), t.partial({ history: t.string, lagMs: t.number })])),
-    /** True for a replica with a `scanMachine` that answers `Follow`. */
+    /** True for a replica with a `scanMachine`. */
     isScan: t.boolean,
     voters: t.readonlyArray(NodeId),
     failureTolerance: t.number,
     conditions: t.readonlyArray(t.type({ _tag: t.string, message: t.string })),
     /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
-    options: orNull(
-      t.intersection([
-        t.type({ peers: t.readonlyArray(NodeId), mayFound: t.boolean, heals: t.boolean }),
-        t.partial({ mayVote: t.boolean }),
-      ]),
-    ),
+    options: orNull(t.type({ peers: t.readonlyArray(NodeId), mayFound: t.boolean, heals: t.boolean, mayVote: t.boolean })),
   }),
+  t.partial({ archive: t.intersection([t.type({ problem: orNull(t.string), lagMs: t.number }), t.partial({ history: t.string })]) }),
 ])
 export type Status = t.TypeOf<typeof Status>
 

@@ -29,7 +29,7 @@ export interface Administered {
   readonly metrics: () => Promise<string>
   readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
   readonly countBackup: () => void
-  readonly options: Exclude<Status['options'], undefined>
+  readonly options: Status['options']
   readonly scheduler: SchedulerLike
 }
 

@@ -17,7 +17,7 @@ export const maxCallers = 8
 export const stallMs = 60_000
 
 export interface AdminOptions {
-  readonly welcome: Welcome
+  readonly welcome: Pick<Welcome, 'id' | 'cluster'>
   readonly slackMs?: () => number
   readonly access: () => Access
   readonly answers: Answers

@@ -12,6 +12,8 @@ const status = {
   leader: 'n1',
   reason: null,
   voters: ['n1', 'n2', 'n3'],
+  failureTolerance: 1,
+  conditions: [],
   term: 1,
   commitIndex: 9,
   lastApplied: 7,
@@ -23,17 +25,16 @@ const commands = (applied: number, threw = 0): string =>
     .map(([outcome, value]) => `rxraft_store_commands_total{type="a/\\"b",outcome="${outcome}"} ${value}\n`)
     .join('')
 
-/** Each poll has the metrics of three replicas. Null is silent, `former` runs 0.5.0, and `busy` sends only a status. */
-const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}, followed = (_: number): string => '') => {
+/** Each poll has the metrics of three replicas. Null is silent, and `busy` sends only a status. */
+const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}) => {
   const knowledge = polls.reduce<Knowledge | null>((before, texts, second) => {
     const members = texts.map((text, i) => ({
       name: `n${i + 1}`,
       address: { host: '127.0.0.1', port: i },
       status: text === null ? null : { ...status, id: `n${i + 1}`, role: i === 0 ? 'Leader' : 'Follower', ...more },
-      samples: text === null || text === 'former' || text === 'busy' ? null : samplesIn(text),
-      isFormer: text === 'former',
+      samples: text === null || text === 'busy' ? null : samplesIn(text),
     }))
-    return learn(before, { at: 1_000 * second, members } as unknown as Survey, samplesIn(followed(second)))
+    return learn(before, { at: 1_000 * second, members } as unknown as Survey)
   }, null)
   return overviewOf(knowledge!, false)
 }
@@ -87,8 +88,8 @@ describe('a scan', () => {
   const none = proposals({ applied: 0, refused: 0, declined: 0, threw: 0 })
   const some = proposals({ applied: 1, refused: 50, declined: 2, threw: 3 })
 
-  it.each([none, 'former'])('has the outcomes of all proposers in its verdict: case %#', (third) => {
-    const polls = [none, some].map((own) => [own, own, third])
+  it('has the outcomes of all proposers in its verdict', () => {
+    const polls = [none, some].map((own) => [own, own, none])
     expect(after(polls, { store: null })).toMatchObject({
       activities: [{ name: '(scan)', runs: [12], declines: [4], failures: [6] }],
       verdict: { health: 'Degraded', findings: ['The reducer of the scan has failed in 6 of 12 recent runs.'] },
@@ -172,7 +173,6 @@ describe('the overview', () => {
 
   it.each([
     [null, null],
-    [{ problem: null }, 'unknown'],
     [{ problem: null, lagMs: 0 }, 0],
   ])('gives the archive %j the lag %s', (archive, lag) => {
     expect(after([['']], { archive }).archiveLagMs).toBe(lag)
@@ -204,18 +204,8 @@ describe('the overview', () => {
   })
 
   it('leaves a long outage out of the last minute, whose rates it would lower', () => {
-    const { intervals } = [0, 1_000, 600_000, 601_000].reduce((minute, at) => stepMinute(minute, { at, members: [] }, []), emptyMinute)
+    const { intervals } = [0, 1_000, 600_000, 601_000].reduce((minute, at) => stepMinute(minute, { at, members: [] }), emptyMinute)
     expect(intervals).toMatchObject([{ ms: 1_000 }])
-  })
-
-  it('counts each command once while a replica of 0.5.0 is a member', () => {
-    const { activities, notes } = after(
-      [0, 1].map((n) => [commands(n), '', 'former']),
-      {},
-      (second) => commands(3 * second),
-    )
-    expect(activities).toMatchObject([{ runs: [3] }])
-    expect(notes.join()).toContain('at n3 sends no metrics')
   })
 
   it.each([

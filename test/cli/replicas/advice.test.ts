@@ -44,7 +44,8 @@ describe('rxraft status', () => {
 })
 
 it('the advice names two leaders, as there are after a restore beside a running cluster', () => {
-  const answers = (...leaders: string[]) => leaders.map((leader, i) => ({ id: nodeId(`n${i + 1}`), term: 2, leader }))
+  const answers = (...leaders: string[]) =>
+    leaders.map((leader, i) => ({ id: nodeId(`n${i + 1}`), term: 2, leader, voters: [], conditions: [], options: null }))
   expect(adviceOn(answers('n1', 'n1', 'n3'))).toEqual([expect.stringContaining('n1 and n3 each lead')])
   expect(adviceOn(answers('n1', 'n1', 'n2'))).toEqual([])
 })
@@ -52,7 +53,16 @@ it('the advice names two leaders, as there are after a restore beside a running 
 describe('the advice for a cluster that shrinks', () => {
   const peers = ['n8', 'n9', 'n10', 'n11', 'n12'].map(nodeId)
   const adviceWith = (running: string, leader: string | null, { voters = peers, heals = true } = {}) =>
-    adviceOn(running.split(' ').map((id) => ({ id: nodeId(id), term: 2, leader, voters, options: { peers, mayFound: false, heals } })))
+    adviceOn(
+      running.split(' ').map((id) => ({
+        id: nodeId(id),
+        term: 2,
+        leader,
+        voters,
+        conditions: [],
+        options: { peers, mayFound: false, mayVote: true, heals },
+      })),
+    )
 
   it('names the silent ones of the three that always vote, also without a leader', () => {
     expect(adviceWith('n8 n9 n10', 'n8')).toEqual([expect.stringMatching(/from n11 and n12\..*\(n10, n11 and n12\)/)])

@@ -175,11 +175,19 @@ describe('the command', () => {
     expect(outcome).toMatchObject({ reason: 'NotUnderstood', message: expect.stringContaining('upgrade it') })
   })
 
+  it('names the remedy at a replica whose welcome is that of an older release', async () => {
+    const server = createServer((socket) => socket.once('data', () => socket.end(adminFrame(welcome as never))))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const outcome = await start({}, `status --replicas 127.0.0.1:${(server.address() as AddressInfo).port}`).ended
+    server.close()
+    expect(outcome).toMatchObject({ reason: 'NotUnderstood', message: expect.stringContaining('command of that release') })
+  })
+
   it('never repeats a dispatch whose answer is lost', async () => {
     let calls = 0
     const server = createServer((socket) => {
       calls++
-      socket.once('data', () => socket.once('data', () => socket.destroy()).write(adminFrame(welcome)))
+      socket.once('data', () => socket.once('data', () => socket.destroy()).write(adminFrame({ ...welcome, takesMore: true, slackMs: 0 })))
     })
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`

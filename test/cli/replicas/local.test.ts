@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from '@jest/globals'
-import { existsSync, readFileSync, renameSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { type LocalPort, localPortFile } from '../../../streams/open/admin/localPort.js'
@@ -26,10 +26,9 @@ describe("a replica with `peers: 'local'`", () => {
     expect(await rxraft('state')).toMatchObject({ code: 5, reason: 'NotRunning' })
   })
 
-  it('hides its file from watchers, and is also found by the file of 0.4.0', async () => {
-    const { data, rxraft } = await opened('former')
-    renameSync(join(data, '.command-line.json'), join(data, 'command-line.json'))
-    expect(await rxraft('state box')).toMatchObject({ code: 0 })
+  it('hides its file from watchers', async () => {
+    const { data } = await opened('hidden')
+    expect(localPortFile(data)).toBe(join(data, '.command-line.json'))
   })
 
   it('answers only a user who may read its file', async () => {

@@ -52,7 +52,9 @@ const replica = async (id: string, answers: Answers, { greetsAfterMs = 0, slackM
 const statusOf = (id: string, leader: () => string | null = () => 'n1'): Answers => ({
   Status: () => {
     const progress = { term: 1, commitIndex: 1, lastApplied: 1, version: null, activation: null, store: null }
-    return done({ id, role: 'Follower', leader: leader(), reason: null, learners: [], addresses: [], ...progress })
+    const members = { voters: [], learners: [], failureTolerance: 0 }
+    const rest = { conditions: [], formerCode: null, isScan: false, options: null }
+    return done({ id, role: 'Follower', leader: leader(), reason: null, addresses: [], ...progress, ...members, ...rest })
   },
 })
 

@@ -51,7 +51,7 @@ const judgeQuiet = ({ elections, failures, unready }: Period): Violations => [
   ...unless(unready.length === 0, 'stays ready', `${unready.length} probes fail. ${unready[0]}`),
 ]
 
-const tagsAt = (host: Host): ReadonlyArray<string> => host.use(({ replica }) => replica.health().conditions!.map(({ _tag }) => _tag)) ?? []
+const tagsAt = (host: Host): ReadonlyArray<string> => host.use(({ replica }) => replica.health().conditions.map(({ _tag }) => _tag)) ?? []
 
 /** Exactly the busy replicas name their event loop, and none blames anything else. */
 const judgeNames = ({ hosts }: Stage, busy: ReadonlyArray<Position>): Violations =>
@@ -228,7 +228,7 @@ const overload: Course = async (stage) => {
   for (const host of cluster.hosts) host.megabitsPerSecond = 1
   const sending = setInterval(order, 10)
   await cluster.operator.sleep(14_000)
-  const said = hosts.leader.use(({ replica }) => replica.health().conditions!.find(({ _tag }) => _tag === 'Overload')?.message) ?? ''
+  const said = hosts.leader.use(({ replica }) => replica.health().conditions.find(({ _tag }) => _tag === 'Overload')?.message) ?? ''
   clearInterval(sending)
   for (const host of cluster.hosts) host.megabitsPerSecond = Infinity
   const advised = Number(new RegExp(`${scene.kind === 'store' ? 'maxPending' : 'maxProposals'}: (\\d+)`).exec(said)?.[1])
@@ -243,7 +243,7 @@ const outages: Course = async (stage) => {
   let isBlamed = false
   const sending = setInterval(() => {
     void hosts.lower.use((shop) => shop.sell({ ticket: -cluster.now, padding: '' }, AbortSignal.timeout(1_000)).catch(noop))
-    isBlamed ||= hosts.lower.use(({ replica }) => replica.health().conditions!.some(({ _tag }) => _tag === 'Overload'))!
+    isBlamed ||= hosts.lower.use(({ replica }) => replica.health().conditions.some(({ _tag }) => _tag === 'Overload'))!
   }, 20)
   for (let outage = 0; outage < 5; outage++) {
     cluster.network.isolate(hosts.lower.id)

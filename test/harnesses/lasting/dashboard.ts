@@ -47,7 +47,7 @@ const askStatus = async ({ raft, replica, answers }: Shop, { scheduler }: Proces
 
 const survey = async (host: Host): Promise<Surveyed> => {
   const { id } = host
-  const member = { id, name: id, address: { host: id, port: defaultPort }, clusterName: null, isFormer: false }
+  const member = { id, name: id, address: { host: id, port: defaultPort }, clusterName: null }
   const status = await host.use(askStatus)
   return status === null
     ? { ...member, status, samples: null, reason: 'Unreachable', message: 'It is down.' }
@@ -64,7 +64,7 @@ export class Dashboard {
   async poll(): Promise<Poll> {
     const { hosts, now: at } = this.cluster
     const members = await Promise.all(hosts.map(survey))
-    this.knowledge = learn(this.knowledge, { at, members, cluster: {} as Survey['cluster'] }, [])
+    this.knowledge = learn(this.knowledge, { at, members, cluster: {} as Survey['cluster'] })
     const poll = { ...overviewOf(this.knowledge, false).verdict, at, statuses: members.flatMap(({ status }) => status ?? []) }
     if (textOf(poll) !== this.lastText) this.cluster.tell(`reads: ${textOf(poll)}`)
     this.lastText = textOf(poll)

@@ -42,7 +42,7 @@ const disarmed = ({ server, scheduler }: EtcdContext, memberId: bigint): Observa
 
 /** As in etcd: the files, the part of them that a defragmentation leaves, and the size at which the alarm begins. */
 const sizesOf = ({ server }: EtcdContext, dbSize: number) => {
-  const { usedBytes, quotaBytes } = server.space?.() ?? { usedBytes: dbSize, quotaBytes: 0 }
+  const { usedBytes, quotaBytes } = server.space()
   return { dbSize, dbSizeInUse: Math.min(usedBytes, dbSize), dbSizeQuota: quotaBytes }
 }
 
