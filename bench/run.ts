@@ -1,5 +1,5 @@
 import { Argument, Option } from 'commander'
-import { lastRelease } from '../test/harnesses/formerPrograms/differences.js'
+import { lastRelease } from '../test/releases/commits.js'
 import { type PartOptions, parts } from './parts.js'
 import { systemNames } from './store/store.js'
 import { workloadNames } from './store/workloads.js'

@@ -1,21 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
-import { readdirSync, readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-import { typeErrors } from './examples/typeErrors.js'
+import { blocksIn } from './examples/blocks.js'
+import { root, typeErrors } from './examples/typeErrors.js'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
-const pages = ['README.md', ...readdirSync(`${root}docs`, { recursive: true, encoding: 'utf8' }).map((name) => `docs/${name}`)]
-
-/** Each block of a page as a file, `docs/kv/kv.md.12.ts`. Its lines keep their numbers from the page. */
-const blocksOf = (page: string): ReadonlyArray<readonly [string, string]> => {
-  const text = readFileSync(root + page, 'utf8')
-  return [...text.matchAll(/^```ts\n([\s\S]*?)^```/gm)].map(({ index, 1: code }) => {
-    const line = text.slice(0, index).split('\n').length
-    return [`${page}.${line}.ts`, '\n'.repeat(line) + code!]
-  })
-}
-
-const blocks = new Map(pages.filter((page) => page.endsWith('.md')).flatMap(blocksOf))
+const blocks = blocksIn(root)
 /**
  * A block that does not compile, to see that the test finds it. It is in the same program, because a program takes
  * seconds.

@@ -22,7 +22,7 @@ const harnesses = {
   'former-programs': {
     file: 'test/harnesses/formerPrograms/main.ts',
     needsBuild,
-    does: 'runs the programs of the last release against this build',
+    does: 'tries the manual and the examples of the last release on this build',
   },
   fuzz: { file: 'test/harnesses/fuzz/main.ts', needsBuild, does: 'sends invalid bytes, messages, requests and command lines' },
   'http2-spec': { file: 'test/harnesses/http2Spec.ts', does: 'checks our HTTP/2 with h2spec' },

@@ -22,24 +22,27 @@ const compilerOptions = {
   strict: true,
   noEmit: true,
   skipLibCheck: true,
-  paths: Object.fromEntries(entries.map((entry) => [importedAs(entry), [sourceOf(entry)]])),
 }
 
 /**
  * The compiler's errors in each text: `name:line message`. The texts become files, for the compiler that builds the
  * package: it is several times as fast as the one with an API.
  */
-export const typeErrors = (texts: ReadonlyMap<string, string>): ReadonlyArray<string> => {
+export const typeErrors = (texts: ReadonlyMap<string, string>, checkout = root): ReadonlyArray<string> => {
   const folder = mkdtempSync(join(tmpdir(), 'rxraft-types-'))
   try {
-    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
+    symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'))
     const names = [...texts.keys()]
     // By number, because some names differ only in case.
     const files = names.map((_, i) => `${i}.ts`)
     for (const [i, name] of names.entries()) writeFileSync(join(folder, files[i]!), texts.get(name)!)
-    const prelude = join(root, 'test/examples/prelude.d.ts')
-    writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: [...files, prelude] }))
-    const compiler = join(root, 'node_modules/@typescript/native/bin/tsc')
+    const prelude = join(checkout, 'test/examples/prelude.d.ts')
+    const paths = Object.fromEntries(entries.map((entry) => [importedAs(entry), [join(checkout, `streams/${entry}.ts`)]]))
+    writeFileSync(
+      join(folder, 'tsconfig.json'),
+      JSON.stringify({ compilerOptions: { ...compilerOptions, paths }, files: [...files, prelude] }),
+    )
+    const compiler = join(checkout, 'node_modules/@typescript/native/bin/tsc')
     const { stdout, stderr } = spawnSync(process.execPath, [compiler, '-p', '.', '--pretty', 'false'], { cwd: folder, encoding: 'utf8' })
     const errors = [...stdout.matchAll(/^(\d+)\.ts\((\d+),\d+\): error (.*)$/gm)]
     if (errors.length === 0 && stdout + stderr !== '') throw new Error(stdout + stderr)
