@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { messageOf } from '../thrown.js'
 
 /**
  * A schema of zod, valibot, arktype or any other library that implements Standard Schema (standardschema.dev). It takes
@@ -32,7 +33,7 @@ export const validated = <Output>(schema: StandardSchema<unknown, Output>, value
     result.then(undefined, () => undefined)
     return either.left('its schema is asynchronous or threw, and a command cannot wait: do that check first, and use a synchronous schema')
   } catch (error) {
-    return either.left(`its schema threw: ${error instanceof Error ? error.message : String(error)}`)
+    return either.left(`its schema threw: ${messageOf(error)}`)
   }
 }
 

@@ -34,6 +34,16 @@ export class Declination extends Error {
   }
 }
 
+/** What a server adds to one run of the reducer. */
+export interface ReduceOptions<S> {
+  /** Gets a state that the reducer has returned in place of its draft. */
+  readonly complete?: (returned: S) => S
+  /** The command for a second run, because the first may have written to it. */
+  readonly decodeAgain?: () => unknown
+  /** True if the log lacks the outcome. Each server then reduces, and must come to the same end as former releases. */
+  readonly isUnlogged?: true
+}
+
 /** The user's code at one server. During a deployment, other servers have other code. */
 export interface Code<S = unknown> {
   readonly seed: S
@@ -42,8 +52,8 @@ export interface Code<S = unknown> {
   readonly encode: (state: S) => Uint8Array
   readonly decode: (data: Uint8Array) => S
   readonly decodeCommand: (command: Uint8Array) => unknown
-  /** `complete` gets a state that the reducer has returned in place of its draft. Throws if the command fails. */
-  readonly reduce: (state: S, command: unknown, complete?: (returned: S) => S) => Reduced<S>
+  /** Throws if the command fails. */
+  readonly reduce: (state: S, command: unknown, options?: ReduceOptions<S>) => Reduced<S>
   /** Throws if a value differs between a state and its copy from the codec. Fields may be added or missing. */
   readonly checkValues: (state: S, restored: S) => void
   /** The option `result`. */

@@ -5,6 +5,7 @@ import { fieldsOf, isPlainRecord, jsonIn, lacks, partAt } from './fields.js'
 import { type LostKeys, lostKeys } from './lostKeys.js'
 import { areEqual, dataOf, type Replica } from './replica.js'
 import { shareParts } from './sharing.js'
+import { messageOf } from '../thrown.js'
 
 /** How the codec of one server fits a state that other code may have stored. `state` is for the next reducer. */
 export type CodecFit<S = unknown> =
@@ -34,7 +35,7 @@ export const codecFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> =
     return rewrite(code, replica, value.right)
   } catch (thrown) {
     // An `encode` that throws for every state throws for the seed too.
-    const state = either.tryCatch(() => withoutLaterFields(code, replica, value.right), String)
+    const state = either.tryCatch(() => withoutLaterFields(code, replica, value.right), messageOf)
     return { _tag: 'Refuses', state: either.isRight(state) ? state.right : value.right, why: code.describe(thrown).text }
   }
 }

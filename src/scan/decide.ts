@@ -13,6 +13,7 @@ import { isOversized } from './oversized.js'
 import { dataOf, noPieces, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
 import { logResult } from './result.js'
 import { gapsInPlace } from './sharing.js'
+import { isInstance } from '../thrown.js'
 
 /*
  * Only the leader reduces, on the state at the end of its own log. If its entry commits, so have all entries before it
@@ -44,15 +45,18 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     // This run succeeds only if the command itself converts or deletes all that `encode` would strip.
     const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, offered)
     // The reducer's own refusal stands, because it may depend on those fields.
-    if (!(converted.thrown instanceof InvalidState)) return converted
+    if (!isInstance(converted.thrown, InvalidState)) return converted
   }
   let hasReachedReducer = false
   try {
     if (!('state' in fit)) throw new Error(fit.why)
     const previous = fit.state
-    const decoded = code.decodeCommand(command)
+    let decoded = code.decodeCommand(command)
     hasReachedReducer = true
-    const { state, result, isAnswer } = code.reduce(previous, decoded, (returned) => keepLaterFields(code, tip, previous, returned))
+    const { state, result, isAnswer } = code.reduce(previous, decoded, {
+      complete: (returned) => keepLaterFields(code, tip, previous, returned),
+      decodeAgain: () => (decoded = code.decodeCommand(command)),
+    })
     const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
     const computed = { value: result }
     const run = { previous, state, command, reduced: decoded, result, acceptsEdit, hasKey: keys !== undefined }

@@ -67,7 +67,7 @@ const reduceHere = <S>(code: Code<S>, before: Replica<S>, bytes: Uint8Array): Fo
   if (either.isLeft(before.value)) return { replica, verdict: {} }
   const command = code.decodeCommand(bytes)
   try {
-    const { state, result, isAnswer } = code.reduce(before.value.right, command)
+    const { state, result, isAnswer } = code.reduce(before.value.right, command, { isUnlogged: true })
     const computed = { value: result }
     return { replica: { ...replica, value: either.right(state) }, verdict: isAnswer ? { answer: computed } : {}, computed }
   } catch (thrown) {

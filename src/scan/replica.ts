@@ -5,6 +5,7 @@ import { type Code, Declination, InvalidState } from './code.js'
 import type { Verdict } from './annotation.js'
 import { isBytes } from '../store/values/plain.js'
 import { compareSeed, type Fields, withEncodedFields, withFields } from './fields.js'
+import { isInstance } from '../thrown.js'
 
 /** The state of a `scanMachine` at one server, after one entry. */
 export interface Replica<S = unknown> {
@@ -86,8 +87,8 @@ export const withNewFields = <S>(code: Code<S>, data: Uint8Array, { added }: Fie
  * codec is invalid only by the fault of the reducer.
  */
 export const verdictOf = ({ describe, isJson }: Pick<Code, 'describe' | 'isJson'>, thrown: unknown, hasReachedReducer = true): Verdict => {
-  if (thrown instanceof Declination) return { declined: { reason: thrown.reason } }
-  const isOfCodec = !hasReachedReducer || (thrown instanceof InvalidState && !isJson)
+  if (isInstance(thrown, Declination)) return { declined: { reason: thrown.reason } }
+  const isOfCodec = !hasReachedReducer || (isInstance(thrown, InvalidState) && !isJson)
   return { threw: { ...describe(thrown), ...(isOfCodec && { isOfCodec }) } }
 }
 

@@ -1,9 +1,10 @@
-import { either } from 'fp-ts'
 import { readJson, type Verdict, writeJson } from './annotation.js'
 import type { Code } from './code.js'
 import { type Edit, editedCommand, editOf } from './edit.js'
 import { maxAnswerBytes } from './keys/table.js'
 import { isShortJson, mayFitAsJson } from './shortJson.js'
+import { unlessThrown } from '../thrown.js'
+import { clonePlain } from '../store/values/json.js'
 
 /*
  * The value that the option `result` selects may be as large as the state. So only a short one goes into the log, and
@@ -29,7 +30,7 @@ export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer'
   const { result: select, compare } = code
   const { previous, state, command, reduced, result: value } = run
   if (select === undefined) return {}
-  if (isShortJson(value) || (run.hasKey && mayFitAsJson(value, maxAnswerBytes))) return { answer: { value } }
+  if (isShortJson(value) || (run.hasKey && mayFitAsJson(value, maxAnswerBytes))) return logged(value)
   const proposed = code.decodeCommand(command)
   if (compare(reduced, proposed) !== 'different') return {}
 
@@ -48,7 +49,8 @@ export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer'
         ? 'Upgrade rxraft on every member.'
         : 'Write only plain JSON to the command, and let the option `result` read only its values.'),
   )
-  return isJson ? { answer: { value } } : {}
+  return isJson ? logged(value) : {}
 }
 
-const unlessThrown = <T>(compute: () => T): T | undefined => either.getOrElseW(() => undefined)(either.tryCatch(compute, () => null))
+/** A copy, because the value may have getters, and the server reads its verdict again where nothing may throw. */
+const logged = (value: unknown): Pick<Verdict, 'answer'> => ({ answer: { value: clonePlain(value) } })

@@ -32,8 +32,12 @@ interface AsyncResource {
 const host = globalThis as Host
 const asyncHooks = /* @__PURE__ */ (() => host.process?.getBuiltinModule?.('node:async_hooks'))()
 
+/** Runs `work` in a copy of the present context, so that an `enterWith` in it marks nothing that runs afterwards. */
+export const apart: AsyncContext = (work) => (asyncHooks ? new asyncHooks.AsyncResource('rxraft').runInAsyncScope(work) : work())
+
+/** Before Node 24, `enterWith` writes onto the resource that runs. So the work never runs on the one that is kept. */
 const contextOf = (resource: AsyncResource | undefined): AsyncContext =>
-  resource === undefined ? (work) => work() : (work) => resource.runInAsyncScope(work)
+  resource === undefined ? (work) => work() : (work) => resource.runInAsyncScope(() => apart(work))
 
 /**
  * Runs a task in this turn of the event loop, when no callback of a promise is left. Only Node can do that: it runs a

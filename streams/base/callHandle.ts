@@ -1,7 +1,8 @@
 import { either } from 'fp-ts'
-import { Observable } from 'rxjs'
+import { Observable, type Subscriber, type TeardownLogic } from 'rxjs'
 import { abortedBefore, type Call, type Signal, signalIn, type WaitOptions } from './abort.js'
 import { warn } from './warn.js'
+import { IsolatedSubscriber } from './rx/isolated.js'
 
 /** What all calls of one kind have in common, such as all proposals. */
 export interface CallKind<Failure> {
@@ -12,8 +13,23 @@ export interface CallKind<Failure> {
 
 const warned = new Set<string>()
 
+type OnSubscribe<Event> = (subscriber: Subscriber<Event>) => TeardownLogic
+
+/** All calls share one function. A closure for each would be most of a proposal's memory. */
+function subscribeIsolated<Event>(this: Observable<Event>, subscriber: Subscriber<Event>): TeardownLogic {
+  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- only its constructor passes this on
+  return (this as NotAPromise<Event>).onSubscribe(new IsolatedSubscriber(subscriber))
+}
+
 /** An Observable that looks as if one could await it, and warns if a program does. */
 export abstract class NotAPromise<Event> extends Observable<Event> {
+  constructor(
+    /** @internal */
+    readonly onSubscribe: OnSubscribe<Event>,
+  ) {
+    super(subscribeIsolated)
+  }
+
   /** @internal */
   protected abstract get kind(): Pick<CallKind<never>, 'name'>
 
@@ -70,8 +86,7 @@ export abstract class CallHandle<Event, Result, Failure> extends NotAPromise<Eve
 
   /** @internal Watches the call until it ends. */
   protected listen(onEvent: (event: Event) => void, onError: (error: unknown) => void): void {
-    // oxlint-disable-next-line typescript/no-deprecated -- a proposal takes a function without a Subscriber
-    this.subscribe(onEvent, onError)
+    this.subscribe({ next: onEvent, error: onError })
   }
 
   /** @internal A signal ends only the wait, and the call goes on. */

@@ -6,7 +6,7 @@ import { bugReporter } from '../base/http/bugs.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { printable } from '../base/text/printable.js'
 import { wallNowOf } from '../base/time/clock.js'
-import { warn } from '../base/warn.js'
+import { neverThrowing, warn } from '../base/warn.js'
 import type { Piloted } from '../raft/autopilot/autopilot.js'
 import type { AdmitAdmin } from '../raft/network/tcp/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
@@ -154,7 +154,8 @@ const logEvents = <S extends Startable, Internals>(
   { id, options: { log, data, recorderBytes }, events }: Site,
   { raft, failure$ }: Service<S, Internals>,
 ): void => {
-  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
+  const lineOf = ({ level, message }: ReplicaEvent): string => `${id} ${level}: ${printable(message)}`
+  if (log !== null) events.event$.subscribe(log === undefined ? (event) => warn(lineOf(event)) : neverThrowing('log', log, lineOf))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   recorded(raft, { ...recordingIn(data, recorderBytes), failure$ }).subscribe(events.notice)
 }

@@ -51,7 +51,8 @@ describe('imports go one way', () => {
   const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
   const leadsUp = imports((i, path) => {
     const folder = Object.keys(rooms).find((name) => isIn(path, name))
-    if (isIn(path, 'streams/raft/scan') && isIn(i.target, 'src/scan', 'src/store/reduce/reply.ts')) return false
+    if (isIn(path, 'streams/raft/scan') && isIn(i.target, 'src/scan', 'src/store/reduce/reply.ts', 'src/store/reduce/frozenResults.ts'))
+      return false
     return folder !== undefined && isOurs(i) && !isShared(i.target) && !isIn(i.target, folder, ...rooms[folder]!)
   })
 

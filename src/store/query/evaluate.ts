@@ -7,6 +7,7 @@ import { type Compute, tickMs } from './computationCache.js'
 import { ResultTooLarge } from './limits.js'
 import type { AnyQuery, RunContext } from './query.js'
 import type { TrackedRun } from './tracking.js'
+import { isInstance } from '../../thrown.js'
 
 /* Runs the functions of a query, `allow` and `select`, through the cache that all its subscribers share. */
 
@@ -122,8 +123,8 @@ export const contextOf = (version: number, readUser: () => unknown, readClock: (
 export const errorToRefusal =
   (name: string, onError: Evaluation['onError']) =>
   (error: unknown): QueryRefused => {
-    if (error instanceof ResultTooLarge) return refuseQuery('TooLarge', `${name}: ${error.message}`)
-    if (error instanceof InvalidOption && error.option === 'after') return refuseQuery('Invalid', `${name}: ${error.message}`)
+    if (isInstance(error, ResultTooLarge)) return refuseQuery('TooLarge', `${name}: ${error.message}`)
+    if (isInstance(error, InvalidOption) && error.option === 'after') return refuseQuery('Invalid', `${name}: ${error.message}`)
     return refuseQuery('Failed', onError(name, withCloneAdvice(error)))
   }
 

@@ -40,11 +40,8 @@ export const loadingResult: QueryResult<never> = Object.freeze({ _tag: 'Loading'
 
 const maxMessageLength = 1_000
 
-export const refuseQuery = (reason: QueryRefused['reason'], message: string): QueryRefused => ({
-  _tag: 'Refused',
-  reason,
-  message: message.slice(0, maxMessageLength),
-})
+export const refuseQuery = (reason: QueryRefused['reason'], message: string): QueryRefused =>
+  Object.freeze({ _tag: 'Refused', reason, message: message.slice(0, maxMessageLength) })
 
 /** A result as a server sends it. */
 export type WireResult = PackedResult | QueryRefused | typeof barrierPassed

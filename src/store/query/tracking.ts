@@ -225,7 +225,7 @@ const verified = new WeakSet<object>()
 /** What a record gives for the id of a user such as `constructor`, if it has no such key. It counts as undefined. */
 const inherited = new Set(Object.getOwnPropertyNames(Object.prototype).map((key): unknown => Reflect.get({}, key)))
 
-/** Replaces proxies by their values, and records a dependency on each of them as a whole. */
+/** Replaces proxies by their values, and records a dependency on each. Readers share the result, so it is frozen. */
 const unwrap = (value: unknown, of: 'view' | 'query', lookups: ReadonlySet<unknown>): unknown => {
   const tracked = trackedBy(value)
   tracked?.record()
@@ -246,7 +246,8 @@ const unwrap = (value: unknown, of: 'view' | 'query', lookups: ReadonlySet<unkno
     kind === 'array'
       ? Array.from(value as unknown[], inner)
       : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined || inherited.has(part) ? [] : [[key, inner(part)]])))
-  if (!Object.isFrozen(value) || !given.every(([key, part]) => isVerified(part) && (copy as AnyRecord)[key] === part)) return copy
+  if (!Object.isFrozen(value) || !given.every(([key, part]) => isVerified(part) && (copy as AnyRecord)[key] === part))
+    return Object.freeze(copy)
   verified.add(value as object)
   return value
 }

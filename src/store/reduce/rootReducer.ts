@@ -22,6 +22,8 @@ import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
 import { newestLogFormat, supports } from '../format/formats.js'
 import { withOwnBytes } from './ownBytes.js'
+import { isInstance, messageOf } from '../../thrown.js'
+import { allowingDeepFreeze, thawed } from './frozenResults.js'
 
 /** The result of one command. A reducer that throws leaves the state as it was; then `problem` says why. */
 export interface ReduceResult {
@@ -196,7 +198,13 @@ const produceSlice = (
   const table = tableIn(before)
   const immer = supports(rules, 'changes') ? nonFreezingImmer : freezingImmer
   const hasBytes = !supports(rules, 'changes') || hasBytesIn(before)
-  const recipe: SliceRecipe = hasBytes && supports(rules, 'changes') ? (draft) => withOwnBytes(draft, given) : given
+  const lenient: SliceRecipe = (draft) => {
+    if (hasBytes) return withOwnBytes(draft, (own) => thawed(given(own), before))
+    // A table is a draft of its own, so only a slice without one can stand in for its draft.
+    return thawed(table === undefined ? allowingDeepFreeze(draft, given) : given(draft), before)
+  }
+  // In a former format each replica reduces, so a command that failed then must fail now.
+  const recipe = supports(rules, 'changes') ? lenient : given
   const { fields, tables } =
     table === undefined
       ? { fields: produceWithoutTables(immer, before, recipe), tables: [] }
@@ -264,7 +272,7 @@ export const validatePageCommand = (
     const decoded = reducer.codec.decode(payload)
     return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(normalizeCommand({ type, payload }))
   } catch (error) {
-    return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblemLength)) : refused(String(error))
+    return isInstance(error, InvalidCommand) ? either.left(error.message.slice(0, maxProblemLength)) : refused(messageOf(error))
   }
 }
 

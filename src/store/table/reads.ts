@@ -104,6 +104,7 @@ class TableSelection extends AnyRows {
     this.#span = span
     this.#query = query
     this.#read = read
+    Object.freeze(this)
   }
 
   get [Symbol.toStringTag](): string {

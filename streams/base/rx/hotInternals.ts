@@ -36,6 +36,11 @@ export class Hot<T> extends Observable<T> {
     for (let i = 0; i < subscribers.length; i++) subscribers[i]!.next(value)
   }
 
+  /** Gives `value` to the first subscriber, and a value of its own to each other one. */
+  nextToEach(value: T, another: () => T): void {
+    this.subscribers.forEach((subscriber, i) => subscriber.next(i === 0 ? value : another()))
+  }
+
   complete(): void {
     this.ended = true
     for (const subscriber of this.subscribers) completeSafely(subscriber)

@@ -1,5 +1,6 @@
 import { from, Observable, type ObservableInput, Subject, takeUntil } from 'rxjs'
 import { currentValve } from './backpressure.js'
+import { IsolatedSubscriber } from './isolated.js'
 
 /**
  * A `for await` loop has fallen too far behind its stream. The iteration ends, so that unread values cannot fill the
@@ -87,7 +88,7 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
  */
 export class IterableObservable<T> extends Observable<T> {
   constructor(stream$: Observable<T>) {
-    super((subscriber) => stream$.subscribe(subscriber))
+    super((subscriber) => stream$.subscribe(new IsolatedSubscriber(subscriber)))
   }
 
   /** For `for await`, which then works as `iterate` does. */

@@ -1,4 +1,5 @@
 import { Subscription, throwError } from 'rxjs'
+import { apart } from '../asyncContext.js'
 
 /** Takes values and their end: RxJS's `Subscriber`, or a `Watcher`. */
 export interface Listener<T> {
@@ -17,6 +18,9 @@ export const tearDownSafely = (tearDown: () => void): void => {
     reportUnhandled(error)
   }
 }
+
+/** Notifies a subscriber of the program. Neither its error nor its `enterWith` reaches the next one. */
+export const notifySafely = (notify: () => void): void => tearDownSafely(() => apart(notify))
 
 export const completeSafely = (listener: Pick<Listener<never>, 'complete'>): void => tearDownSafely(() => listener.complete())
 

@@ -1,21 +1,18 @@
-import { kindOf } from '../../../src/options/kind.js'
+import { messageOf, unlessThrown } from '../../../src/thrown.js'
 import { printable } from './printable.js'
 
 const maxLength = 1_000
 
 /** Describes a thrown value in one line, such as `RangeError: overdrawn`. It never throws itself. */
 export const describeThrown = (thrown: unknown): string => {
-  try {
-    const text = String(thrown)
-    return printable((text === '[object Object]' ? JSON.stringify(thrown) : text).slice(0, maxLength))
-  } catch {
-    return kindOf(thrown)
-  }
+  const text = unlessThrown(() => String(thrown))
+  const telling = text === '[object Object]' ? unlessThrown(() => JSON.stringify(thrown)) : text
+  return printable((telling ?? messageOf(thrown)).slice(0, maxLength))
 }
 
 /** The first frame of an error's stack, such as `at withdraw (ledger.js:7:11)`. */
 export const placeOf = (thrown: unknown): string | undefined => {
-  const stack = typeof thrown === 'object' && thrown !== null && 'stack' in thrown ? thrown.stack : undefined
+  const stack = unlessThrown((): unknown => (thrown as Error).stack)
   return typeof stack === 'string' ? /^ +(at .*)/m.exec(stack)?.[1] : undefined
 }
 

@@ -14,6 +14,7 @@ import { Queue } from './queue.js'
 import { ServerChoice } from './serverChoice.js'
 import { Session } from '../../service/session.js'
 import { judge, type Verdict } from './verdict.js'
+import { isolated } from '../../base/rx/isolated.js'
 
 /** One timer checks all operations at this interval, so a deadline may be late by as much. */
 const sweepMs = 50
@@ -80,7 +81,7 @@ export class Operations {
     const operation = new Operation(command, timeoutMs, this.options, signal)
     operation.isBarrier = isBarrier
     this.adopt(operation)
-    return operation.outcome$
+    return operation.outcome$.pipe(isolated())
   }
 
   close(): void {

@@ -5,6 +5,7 @@ import type { ReadEvent } from '../../raft/sinks/reading.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import { type KvReply, noHistoryYet } from '../reply.js'
 import { answering, type AnsweringOptions, type PendingRead } from './answering.js'
+import { notifySafely } from '../../base/rx/watcher.js'
 
 export interface ReadsOptions extends AnsweringOptions {
   readonly readIndex: (how: ReadOptions) => Observable<ReadEvent<unknown>>
@@ -37,8 +38,10 @@ export const reads = ({ readIndex, store, scheduler, maxReads, ...bounds }: Read
 
   const settle = ({ reply$ }: PendingRead, reply: KvReply): void => {
     pending--
-    reply$.next(reply)
-    reply$.complete()
+    notifySafely(() => {
+      reply$.next(reply)
+      reply$.complete()
+    })
   }
   const answer = answering({ scheduler, ...bounds }, settle)
 

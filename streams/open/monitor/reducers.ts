@@ -9,6 +9,7 @@ import type { StoreInternals } from '../../store/internals.js'
 import { unknownReducer } from '../admin/dashboard.js'
 import type { Kind, MeterContext, Meters } from './meters.js'
 import { describeThrown } from './thrown.js'
+import { unlessThrown } from '../../../src/thrown.js'
 
 type Outcome = 'applied' | 'declined' | 'threw' | 'failed'
 
@@ -43,8 +44,8 @@ export const watchReducers =
   }
 
 const failureOf = (type: string, error: unknown) => (): string => {
-  const isOwn = error instanceof Error && 'cause' in error
-  const what = isOwn ? `has thrown ${describeThrown(error.cause)}` : 'has failed, because its payload or its result is invalid'
+  const own = unlessThrown(() => (error instanceof Error && 'cause' in error ? { thrown: error.cause } : undefined))
+  const what = own ? `has thrown ${describeThrown(own.thrown)}` : 'has failed, because its payload or its result is invalid'
   return `${what}. The command has changed nothing. \`rxraft follow ${type}\` shows the messages of further failures.`
 }
 

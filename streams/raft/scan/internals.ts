@@ -1,9 +1,9 @@
-import type { Reduced } from '../../../src/scan/code.js'
+import type { Reduced, ReduceOptions } from '../../../src/scan/code.js'
 
 /** The parts of a definition that only its server uses. */
 export interface ScanInternals<C, S, R> {
   readonly isJson: boolean
-  readonly reduce: (state: S, command: C, complete?: (returned: S) => S) => Reduced<S, R>
+  readonly reduce: (state: S, command: C, options?: ReduceOptions<S>) => Reduced<S, R>
   /** Empty for a function without a name. */
   readonly reducerName: string
   /** Undefined: the result is the state. */

@@ -16,6 +16,7 @@ import type { CodecWatch } from './codecWatch.js'
 import { LeaderKeys } from './leaderKeys.js'
 import type { RunningScan } from './runningScan.js'
 import type { ScanConfig } from './scanConfig.js'
+import { isInstance } from '../../../src/thrown.js'
 
 /** The state after an entry of the leader's log. */
 interface Tip {
@@ -136,7 +137,7 @@ export class LeaderReducer {
       // With the fields of a later seed, the reducer's state may lack what `decode` gives to readers.
       if (code.isJson || replica.fields.later.length === 0)
         decisions.keep(entry, { before: replica, followed: decided, keys, tookMs: Math.max(0, time - begunAt) })
-      if (decided.thrown instanceof InvalidState) this.codecWatch.dispatch({ _tag: 'ResultRefused', replica })
+      if (isInstance(decided.thrown, InvalidState)) this.codecWatch.dispatch({ _tag: 'ResultRefused', replica })
       entries.push(entry)
       this.last = { entry, replica: decided.replica, keys }
       replica = decided.replica

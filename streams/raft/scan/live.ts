@@ -9,6 +9,7 @@ import type { Code } from '../../../src/scan/code.js'
 import { patchesBetween } from '../../../src/scan/patches.js'
 import { entryPosition, statePosition } from '../server/position.js'
 import type { AppliedEntry, RunningScan } from './runningScan.js'
+import { messageOf } from '../../../src/thrown.js'
 
 /** What `rxraft follow` reads of a scan. */
 export interface LiveScan {
@@ -64,7 +65,7 @@ const changeOf = (code: Code, { index, term, entry, before, followed: { replica,
 
 /** A command that the codec refuses is shown as its JSON, or else as its bytes. */
 const commandIn = ({ decodeCommand }: Code, bytes: Uint8Array): unknown => {
-  const decoded = either.tryCatch(() => decodeCommand(bytes), String)
+  const decoded = either.tryCatch(() => decodeCommand(bytes), messageOf)
   const read = either.isRight(decoded) ? decoded : either.tryCatch((): unknown => JSON.parse(decodeUtf8(bytes)), String)
   return either.isRight(read) ? read.right : bytes
 }

@@ -1,15 +1,22 @@
 import { type Draft, Immer } from 'immer'
+import { identity } from 'rxjs'
 import { parseJson } from '../../../src/escapedKeys.js'
 import { classOf } from '../../../src/options/kind.js'
 import { withoutPollution } from '../../../src/pollution.js'
-import { Declination } from '../../../src/scan/code.js'
+import { Declination, type ReduceOptions } from '../../../src/scan/code.js'
 import { isDecline, isReply } from '../../../src/store/reduce/reply.js'
 import { jsonOf } from '../wire/json.js'
 import { isMutable } from './mutableParts.js'
+import { isInstance, messageOf } from '../../../src/thrown.js'
+import { allowingDeepFreeze, thawed } from '../../../src/store/reduce/frozenResults.js'
+import { lastingError } from '../../../src/scan/lastingError.js'
+import { maxDepth } from './roundTrip.js'
 
 /** One run of a user's reducer. */
-export interface ReducerRun<S> {
+export interface ReducerRun<S, C> {
   readonly next: S
+  /** The command as the reducer has left it. */
+  readonly reduced: C
   readonly answer: { readonly value: unknown } | undefined
 }
 
@@ -18,30 +25,38 @@ const usePrefix = 'Give the keys that users choose a prefix.'
 
 const immer = /* @__PURE__ */ new Immer({ autoFreeze: false })
 
-/**
- * Runs the reducer on a draft. `complete` gets a state that the reducer has returned in place of its draft. Throws the
- * reducer's error, or a `Declination`.
- */
+/** Runs the reducer on a draft. Throws the reducer's error, or a `Declination`. */
 export const runReducer = <S, C>(
   reducer: (draft: never, command: C) => unknown,
   state: S,
   command: C,
-  complete: (returned: S) => S,
-): ReducerRun<S> => {
-  let answer: ReducerRun<S>['answer']
+  { complete = identity, decodeAgain = () => command, isUnlogged }: ReduceOptions<S>,
+): ReducerRun<S, C> => {
+  let reduced = command
+  let answer: ReducerRun<S, C>['answer']
   let replacement: unknown
-  const recipe = (draft: unknown): unknown => {
-    let returned = withoutPollution(() => refusePromise(reducer(draft as never, command)), true, usePrefix)
+  const reduce = (draft: unknown): unknown => {
+    let returned = withoutPollution(() => refusePromise(reducer(draft as never, reduced)), true, usePrefix)
     if (isReply(returned)) {
-      if (isDecline(returned)) throw new Declination(copyOfReply(returned.value))
-      answer = { value: copyOfReply(returned.value) }
+      if (isDecline(returned)) throw new Declination(copyOfReply(returned.value, maxDepth))
+      answer = { value: copyOfReply(returned.value, isUnlogged ? Infinity : maxDepth) }
       returned = returned.state === undefined ? draft : returned.state
     }
     if (returned !== draft) replacement = returned
     return returned
   }
-  const next = produce(state, recipe)
-  return { next: replacement === undefined ? next : complete(next), answer }
+  const reduceAgain = (frozen: unknown): unknown => {
+    reduced = decodeAgain() as C
+    return reduce(frozen)
+  }
+  const next = produce(state, (draft) => {
+    try {
+      return isUnlogged ? reduce(draft) : thawed(allowingDeepFreeze(draft, reduce, reduceAgain), state)
+    } catch (thrown) {
+      throw isInstance(thrown, Declination) ? thrown : lastingError(thrown)
+    }
+  })
+  return { next: replacement === undefined ? next : complete(next), answer, reduced }
 }
 
 const produce = <S>(state: S, recipe: (draft: unknown) => unknown): S => {
@@ -52,14 +67,19 @@ const produce = <S>(state: S, recipe: (draft: unknown) => unknown): S => {
 }
 
 /** A reply travels through the log as JSON. It may hold parts of the draft, which end with the run. */
-const copyOfReply = (value: unknown): unknown => {
+const copyOfReply = (value: unknown, maxLevels: number): unknown => {
   try {
-    return value === undefined ? value : parseJson(jsonOf(value, true))
+    const copy = value === undefined ? value : parseJson(jsonOf(value, true))
+    if (isDeeper(copy, maxLevels)) throw new RangeError(`it has more than ${maxLevels} levels`)
+    return copy
   } catch (cause) {
-    const problem = (cause as Error).message.replace(/(, which JSON|: propose).*/, '')
+    const problem = messageOf(cause).replace(/(, which JSON|: propose).*/, '')
     throw new TypeError(`\`answer\` and \`decline\` take only plain JSON, so convert the value: ${problem}.`, { cause })
   }
 }
+
+const isDeeper = (json: unknown, levels: number): boolean =>
+  typeof json === 'object' && json !== null && (levels === 0 || Object.values(json).some((part) => isDeeper(part, levels - 1)))
 
 const refusePromise = (returned: unknown): unknown => {
   if (classOf(returned) !== 'Promise') return returned

@@ -1,5 +1,4 @@
 import { type Draft, enableMapSet } from 'immer'
-import { identity } from 'rxjs'
 import { fn, having, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { classOf } from '../../../src/options/kind.js'
@@ -158,11 +157,11 @@ export function scanMachine<S, C>(
   const seedBytes = encodeSeed(seed, codec, roundTrip)
   if (!isJson) enableMapSet()
 
-  const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, complete = identity) => {
-    const { next, answer } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command, complete)
+  const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, run = {}) => {
+    const { next, answer, reduced } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command, run)
     const state = freezeState(roundTrip(next, previous), previous)
     if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
-    return { state, result: result === undefined ? state : result(state, command, previous) }
+    return { state, result: result === undefined ? state : result(state, reduced, previous) }
   }
   const reducerName = reducer.name
   return {

@@ -26,8 +26,8 @@ export const userCodeOf = <C, S>(
     ...machine.codec,
     seed: machine.seed(),
     isJson,
-    reduce: (state, command, complete) => {
-      const reduced = reduce(state, command, complete)
+    reduce: (state, command, options) => {
+      const reduced = reduce(state, command, options)
       if (hasBecomePrimitive(state, reduced.state)) warnOnce(primitiveWarning(title, 'the whole state', reduced.state), 'primitive')
       return reduced
     },

@@ -3,6 +3,7 @@ import { describeThrownAndPlace } from '../../base/text/thrown.js'
 import type { StateMachineError } from '../stateMachine/stateMachine.js'
 import type { NetworkError } from '../network/network.js'
 import type { StorageError } from '../storage/storage.js'
+import { isInstance, messageOf, unlessThrown } from '../../../src/thrown.js'
 
 /** Why a server no longer runs. */
 export type StopReason =
@@ -22,7 +23,7 @@ export const describeFailure = (reason: Extract<StopReason, { readonly message: 
 
 /** Turns the error that ended the loop into a value. */
 export const reasonOf = (error: unknown): StopReason => {
-  if (error instanceof InvariantViolation) return { _tag: 'InvariantViolation', message: error.message, cause: error }
-  const tagged = typeof error === 'object' && error !== null && '_tag' in error && 'message' in error
-  return tagged ? (error as StopReason) : { _tag: 'Failed', message: error instanceof Error ? error.message : String(error), cause: error }
+  if (isInstance(error, InvariantViolation)) return { _tag: 'InvariantViolation', message: error.message, cause: error }
+  const tagged = unlessThrown(() => '_tag' in (error as object) && 'message' in (error as object)) === true
+  return tagged ? (error as StopReason) : { _tag: 'Failed', message: messageOf(error), cause: error }
 }

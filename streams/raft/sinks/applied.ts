@@ -21,6 +21,7 @@ import type { Snapshot, StorageError } from '../storage/storage.js'
 import { ApplyQueue } from './applyQueue.js'
 import { MachineInput } from './machineInput.js'
 import { type Applied, type ApplyMsg, hadBefore, saysWhy, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
+import { unlessThrown } from '../../../src/thrown.js'
 
 /**
  * The state machine and what it needs.
@@ -207,9 +208,16 @@ class Applying<C, R> {
     }
     this.seen.given(index)
     if (refused !== undefined) onRefused?.(refused)
-    if (copy !== undefined) this.seen.apply$.next(copy)
+    if (copy !== undefined) this.#show(copy, bytes)
     if (stateMachine === null) this.#answer(index, undefined as R)
     else this.#apply$.next({ index, term, command })
+  }
+
+  /** Each subscriber of `apply$` gets a copy of its own, which it may change. */
+  #show(first: ApplyMsg<C>, bytes: Uint8Array): void {
+    const { index, term } = first
+    const another = (): ApplyMsg<C> => ({ index, term, command: this.options.decode(new Uint8Array(contentIn(bytes))) })
+    this.seen.apply$.nextToEach(first, () => unlessThrown(another) ?? first)
   }
 
   #answer(index: LogIndex, result: R): void {

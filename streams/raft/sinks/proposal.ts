@@ -1,11 +1,12 @@
 import { either } from 'fp-ts'
-import type { Observable, Observer, Subscriber, Subscription } from 'rxjs'
+import type { Observer, Subscriber, Subscription } from 'rxjs'
 import { noLeaderSentence, overloadedSentence, type Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { completeSafely, type Listener, Watcher } from '../../base/rx/watcher.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
+import { apart } from '../../base/asyncContext.js'
 
 /**
  * The progress of a proposal, in order: appended, committed, applied. Or it ends early:
@@ -100,7 +101,7 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
     /** @internal */
     readonly command: Uint8Array,
   ) {
-    super(watch as (this: Observable<ProposalEvent<R>>, subscriber: Subscriber<ProposalEvent<R>>) => void)
+    super(watch)
   }
 
   /**
@@ -114,9 +115,14 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
   ): Subscription {
     if (typeof observerOrNext !== 'function') return super.subscribe(observerOrNext ?? {})
     if (complete) return super.subscribe({ next: observerOrNext, complete })
-    const watcher = new Watcher(observerOrNext)
+    const watcher = new Watcher((event: ProposalEvent<R>) => apart(() => observerOrNext(event)))
     this.watch(watcher)
     return watcher
+  }
+
+  /** @internal */
+  protected override listen(onEvent: (event: ProposalEvent<R>) => void): void {
+    this.watch(new Watcher(onEvent))
   }
 
   /** @internal */

@@ -5,6 +5,7 @@ import type { LogIndex } from '../../../src/raft/ids.js'
 import { type Aborted, aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
+import { apart } from '../../base/asyncContext.js'
 
 /**
  * How a read ended:
@@ -78,7 +79,7 @@ export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadError['reason']>
   answer(index: LogIndex): void {
     let value: A
     try {
-      value = this.read(index)
+      value = apart(() => this.read(index))
     } catch (error) {
       return this.end$.error(error)
     }

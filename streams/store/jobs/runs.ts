@@ -15,7 +15,7 @@ import {
   timer,
 } from 'rxjs'
 import { printable } from '../../base/text/printable.js'
-import { kindOf } from '../../../src/options/kind.js'
+import { messageOf } from '../../../src/thrown.js'
 
 /**
  * The runs of a store's schedules and due rows, which a hand-over lets end.
@@ -68,13 +68,7 @@ export class Runs {
 }
 
 /** The error of a run, for a log. Work may throw anything, such as the parsed answer of another system. */
-export const failureText = (error: unknown): string => {
-  try {
-    return printable(String((error as Partial<Error> | null | undefined)?.message ?? error))
-  } catch {
-    return kindOf(error)
-  }
-}
+export const failureText = (error: unknown): string => printable(messageOf(error))
 
 const whenZero = (count$: Observable<number>): Observable<number> =>
   count$.pipe(

@@ -42,6 +42,7 @@ import { hashSlices, loadingState, matchesVersion, type PageState, receiveChange
 import type { QueryConnectionHooks } from './queries/types.js'
 import { ConnectionLost, textsFrom, WrongState } from './socket.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { messageOf } from '../../../src/thrown.js'
 
 /**
  * The state of a page's connection to the servers.
@@ -325,13 +326,11 @@ export class ServerConnection {
       this.#backoff.exhaust()
       this.#onRefusal(this.#foundAt, this.#login.token)
     }
-    this.connection$.next({ _tag: 'Waiting', reason: reasonOf(error) })
+    this.connection$.next({ _tag: 'Waiting', reason: messageOf(error) })
     return EMPTY
   }
 }
 
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
-
 const throwAsConnectionLost = (error: unknown): never => {
-  throw error instanceof ConnectionLost ? error : new ConnectionLost(reasonOf(error))
+  throw error instanceof ConnectionLost ? error : new ConnectionLost(messageOf(error))
 }

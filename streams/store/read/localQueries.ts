@@ -17,6 +17,8 @@ import { firstLiveValue, validQueryKey } from './queryError.js'
 import { untilStopped, withoutRepeats } from './stateReader.js'
 import { shallow } from './shallow.js'
 import { type QueryWatch, unwatchedQuery } from '../codeMonitor.js'
+import { messageOf } from '../../../src/thrown.js'
+import { mutableCopy } from '../../../src/store/values/mutableCopy.js'
 
 /** Implements `query$` and `query` of a server, on its own replica. */
 export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => {
@@ -29,7 +31,9 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
 
   /** Throws `InvalidOption`. */
   const prepareQuery = (query: AnyQuery, args: unknown, options: QueryAs<unknown>) => {
-    const parsed = parseQuery(validQueryKey(String(numberOf(query)), args), 'query', query, args)
+    const key = validQueryKey(String(numberOf(query)), args)
+    // Others share the runs for these arguments, so what the caller does to its own must not reach them.
+    const parsed = parseQuery(key, 'query', query, mutableCopy(args))
     const principal = { key: String(++count), user: options.user ?? null, revision: 0 }
     // `{ user: request.user }` must not give a visitor more than a user. Only the server's own calls skip `allow`.
     const needsAllow = 'user' in options
@@ -97,7 +101,7 @@ const hooksOf = (watch: QueryWatch): Pick<Evaluation, 'guard' | 'onError'> => ({
   guard: (_what, _key, _run, call) => watch.time(call),
   onError: (name, error) => {
     watch.count('threw')
-    return `${name}: ${error instanceof Error ? error.message : String(error)}`
+    return `${name}: ${messageOf(error)}`
   },
 })
 

@@ -9,6 +9,7 @@ import type { AnyQuery, Query, QueryOptions } from '../../../src/store/query/que
 import { isCodec } from '../../../src/store/reduce/reducer.js'
 import { createLocalQueries } from './localQueries.js'
 import { queryEngine } from './queries.js'
+import { messageOf } from '../../../src/thrown.js'
 
 /** `query` for the state `S` and the users of an application. */
 export interface QueryFor<S, User> {
@@ -71,6 +72,6 @@ const decoded = (codec: t.Type<unknown>, input: unknown): either.Either<string, 
   try {
     return either.mapLeft(explain)(codec.decode(input))
   } catch (error) {
-    return either.left(`its codec threw: ${error instanceof Error ? error.message : String(error)}`)
+    return either.left(`its codec threw: ${messageOf(error)}`)
   }
 }

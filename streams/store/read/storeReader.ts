@@ -6,7 +6,7 @@ import type { State } from '../../../src/store/values/state.js'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
 import { addChanges, noChangesSince } from '../../../src/store/log/recentChanges.js'
 import { addFootprint } from '../../../src/store/changes/footprint.js'
-import type { Patch } from 'immer'
+import { freeze, type Patch } from 'immer'
 import { positionText } from '../../raft/server/position.js'
 import type { LoggedCommand } from '../../../src/store/format/command.js'
 
@@ -48,7 +48,7 @@ export interface StoreReaderOptions extends StateReaderOptions<ReplicaState> {
   readonly maxHistory: number
 }
 
-/** Each reader gets the same object for a change. */
+/** Each reader gets the same object for a change, so it is frozen. */
 const publicChanges = new WeakMap<ReplicaChange, StoreChange>()
 
 const footprints = new WeakMap<StoreChange, number>()
@@ -57,7 +57,7 @@ const toPublicChange = (change: ReplicaChange): StoreChange => {
   const known = publicChanges.get(change)
   if (known !== undefined) return known
   const { index, term, command, session, serial, problem } = change
-  const made = { index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem }
+  const made = freeze({ index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem }, true)
   publicChanges.set(change, made)
   footprints.set(made, change.footprint)
   return made

@@ -1,4 +1,4 @@
-import { inspect } from 'node:util'
+import { inspect, type InspectOptions } from 'node:util'
 import {
   catchError,
   concat,
@@ -20,6 +20,7 @@ import { repeatAfter } from '../../base/rx/repeating.js'
 import { checkUser } from '../../../src/store/format/users.js'
 import { ignoreRejection } from '../../../src/store/values/ignoreRejection.js'
 import type { TunedServeStore, User } from './options.js'
+import { messageOf, unlessThrown } from '../../../src/thrown.js'
 
 /** Reports that a function of the program has failed. */
 export type ReportError = (what: string, error: unknown) => void
@@ -28,13 +29,16 @@ export type ReportError = (what: string, error: unknown) => void
 const maxLines = 20
 const linesPerMs = 60_000
 
+const textOf = (error: unknown, options?: InspectOptions): string =>
+  typeof error === 'string' ? error : (unlessThrown(() => inspect(error, options)) ?? messageOf(error))
+
 /** Reports each error as one line, and not twice in a row. It may quote a page, so it loses its control characters. */
 export const errorReporter = (onTrouble: (warning: string) => void, clock: Pick<SchedulerLike, 'now'>): ReportError => {
   const lines = new Map<string, number>()
   let countedSince = clock.now()
   let last = ''
   return (what, error) => {
-    const warning = `${what}: ${typeof error === 'string' ? error : inspect(error)}`.slice(0, 2_000).replace(/[\p{Cc}\s]+/gu, ' ')
+    const warning = `${what}: ${textOf(error)}`.slice(0, 2_000).replace(/[\p{Cc}\s]+/gu, ' ')
     if (warning === last) return
     if (clock.now() >= countedSince + linesPerMs) {
       lines.clear()
@@ -138,7 +142,7 @@ export class Access {
         throw new TypeError('`expiresAt` must be a number of milliseconds since 1970. The `exp` of a JWT has seconds.')
       return expiresAt !== undefined && expiresAt <= this.now() ? refused : { _tag: 'Granted', user }
     } catch (error) {
-      this.report('`authenticate` has named a user, and the page is refused', (error as Error).message)
+      this.report('`authenticate` has named a user, and the page is refused', messageOf(error))
       return refused
     }
   }
@@ -160,7 +164,7 @@ const teardownIn = (returned: unknown): TeardownLogic => {
  * An error may quote the token, which must stay out of logs. A short one is not a secret, and may be part of any word.
  */
 const withoutToken = (error: unknown, token: string | null): string => {
-  const text = typeof error === 'string' ? error : inspect(error, { maxStringLength: null })
+  const text = textOf(error, { maxStringLength: null })
   return token === null || token.length < 8 ? text : text.replaceAll(token, '(the token)')
 }
 

@@ -9,7 +9,7 @@ import { checkSpelling } from '../../../src/options/misspelt.js'
 import { checkQueries, type Queries } from '../../../src/store/query/query.js'
 import type { State } from '../../../src/store/values/state.js'
 import { defaultClock } from '../../raft/server/options.js'
-import { warn } from '../../base/warn.js'
+import { neverThrowing, warn } from '../../base/warn.js'
 import type { Authenticated, PartOf, UserOf } from './user.js'
 
 export type { Authenticated, PartOf, User, UserOf } from './user.js'
@@ -186,7 +186,7 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     scheduler,
   }
   check<AnyServeStoreOptions>(tuned, checks)
-  const onTrouble = neverThrowing(tuned.onTrouble)
+  const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
   const admitsAll = options.authenticate === undefined
   // The name may belong to the caller, who spreads a larger object into the options. So it is not refused.
   for (const name of Object.keys(given(options)).filter((one) => !Object.hasOwn(checks, one))) {
@@ -200,11 +200,3 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     admitsAll,
   }
 }
-
-/** It is called where errors are caught, so nothing would catch its own. */
-const neverThrowing =
-  (onTrouble: (warning: string) => unknown) =>
-  (warning: string): void => {
-    const tell = async (): Promise<unknown> => await onTrouble(warning)
-    tell().catch(() => warn(`\`onTrouble\` has failed at this warning: ${warning}`))
-  }

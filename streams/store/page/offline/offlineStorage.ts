@@ -3,7 +3,7 @@ import { check, fn, orNull, record, text, whole } from '../../../../src/options/
 import { withDefaults } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { defaultClock } from '../../../base/time/defaultClock.js'
-import { warn } from '../../../base/warn.js'
+import { neverThrowing, warn } from '../../../base/warn.js'
 import { checkUser } from '../../../../src/store/format/users.js'
 import { allCommands, database, deleteDatabase } from './database.js'
 import { announceLogout } from './logouts.js'
@@ -38,7 +38,8 @@ export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
   const tuned = withDefaults({ version: 1, onTrouble: warn }, options)
   if (!('user' in (tuned as object))) throw new InvalidOption('user', 'must be given: the id of the user, or null if the pages have none')
   check<OfflineOptions>(tuned, { name: text, user: orNull(checkUser), version: whole(), onTrouble: fn })
-  const { user, version, onTrouble } = tuned
+  const { user, version } = tuned
+  const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
   const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
   const journals = new Set<TabJournal>()
   const erased$ = new Subject<void>()

@@ -29,7 +29,7 @@ export const createResultSelector = (): ((
   }
   return (result, freshness, layers) => {
     const next = toQueryResult(result, freshness, layers)
-    return shallow(next, last) ? last : (last = next)
+    return shallow(next, last) ? last : (last = Object.freeze(next))
   }
 }
 

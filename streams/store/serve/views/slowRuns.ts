@@ -1,5 +1,6 @@
 import { ResultTooLarge } from '../../../../src/store/query/limits.js'
 import type { TrackedRun } from '../../../../src/store/query/tracking.js'
+import { isInstance } from '../../../../src/thrown.js'
 
 /** A run is slow if it takes this long. */
 const slowMs = 50
@@ -56,7 +57,7 @@ export class SlowRuns {
     } catch (error) {
       const since = this.now()
       const ms = since - begunAt
-      if (error instanceof ResultTooLarge && ms >= slowMs)
+      if (isInstance(error, ResultTooLarge) && ms >= slowMs)
         this.rests.set(key, { message: error.message, since, ms: Math.min(restFactor * ms, maxRestMs) })
       throw error
     }
