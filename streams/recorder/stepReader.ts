@@ -5,7 +5,6 @@ import type { AppendEntries, Message, Propose } from '../../src/raft/messages.js
 import { type Entry, kindOf } from '../../src/raft/state/entry.js'
 import type { Run } from '../../src/raft/state/runs.js'
 import { decodeMessage } from '../raft/wire/message.js'
-import { formerLagIn } from './formerLag.js'
 import { unknownBytes } from './masked.js'
 import { decodeAscii, tags, type TimedEvent } from './stepLayout.js'
 
@@ -35,7 +34,8 @@ export class StepReader {
       case tags.Other: {
         const text = decodeUtf8(this.next(this.number()))
         const event = JSON.parse(text, (_, value: unknown) => (isLength(value) ? unknownBytes(value.length) : value)) as RaftEvent
-        return formerLagIn(event) ?? event
+        // Release 0.8.0 recorded a `LagChanged` as a `Paused` with `lagMs`.
+        return event._tag === 'Paused' && 'lagMs' in event ? { _tag: 'LagChanged', lagMs: Number(event.lagMs) } : event
       }
       case tags.Flush:
         return { _tag: 'Flush' }

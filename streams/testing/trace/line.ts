@@ -1,7 +1,6 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { plainText } from '../../base/text/plain.js'
-import { formerLagIn } from '../../recorder/formerLag.js'
 
 /*
  * A step of one server as a line of a trace. It consists of plain numbers and strings, so that it can be stored as JSON
@@ -262,9 +261,12 @@ export const fromNdjson = (text: string): either.Either<NoTrace, ReadonlyArray<T
   return either.right(lines)
 }
 
+/** Release 0.8.0 wrote a `LagChanged` as a `Paused` with `lagMs`. */
+const FormerLag = t.type({ _tag: t.literal('Paused'), lagMs: t.number })
+
 const withPresentEvent = (line: TraceLine): TraceLine => {
-  const event = formerLagIn(line.event)
-  if (event === null) return line
+  if (!FormerLag.is(line.event)) return line
+  const event: TraceEvent = { _tag: 'LagChanged', lagMs: line.event.lagMs }
   return { ...line, event, actions: line.actions.map((action) => (action === 'rxraft/Paused' ? 'rxraft/LagChanged' : action)) }
 }
 
