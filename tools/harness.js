@@ -57,7 +57,7 @@ const harnesses = {
   soak: { file: 'test/harnesses/soak/main.ts', needsBuild, does: 'checks that the memory and disks of real processes stop growing' },
   'test-lists': { file: 'tools/measureTests.js', does: 'writes test/computing.txt anew, and checks the budget of `npm test`' },
   timeouts: { file: 'test/harnesses/web/timeouts/main.ts', needsBuild, does: 'loads a store with default timeouts' },
-  upgrade: { file: 'test/harnesses/upgrade/main.ts', needsBuild, does: 'upgrades real processes one by one' },
+  upgrade: { file: 'test/harnesses/upgrade/main.ts', needsBuild, does: 'upgrades real processes, one by one or all at once' },
   web: { file: 'test/harnesses/web/main.ts', does: 'tests the web pages in Chromium' },
   wine: { file: 'tools/checkWine.js', needsBuild, does: 'runs the first steps with Node for Windows, under Wine' },
 }

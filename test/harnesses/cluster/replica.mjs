@@ -1,9 +1,7 @@
-// A replica of a store, for replicas.ts. `BUILD` is the folder of any build of rxraft.
-import { Buffer } from 'node:buffer'
+// A replica of a store, for replicas.ts. `BUILD` is the folder of a build of rxraft, from 0.2.0 on.
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import process from 'node:process'
-import { setTimeout } from 'node:timers'
 import { serveRoutes } from './routes.mjs'
 
 const { BUILD, ID, PEERS, PORT, VERSION, ELECTION_TIMEOUT_MS } = process.env
@@ -27,20 +25,22 @@ const counts = slice({
   }),
 })
 
-// A key/value store. `times` counts how often each write has taken effect.
+// A key/value store. `times` counts how often each write has taken effect. 0.2.0 has no tables.
 const Write = z.object({ id: z.string(), mayRepeat: z.boolean(), key: z.string(), _tag: z.string(), value: z.string().optional() })
-const kv = slice({
-  name: 'kv',
-  initial: { values: table(), times: table() },
-  reducers: (reducer) => ({
-    written: reducer(Write, ({ values, times }, { id, mayRepeat, key, _tag, value }) => {
-      if (mayRepeat && times.has(id)) return
-      times.set(id, (times.get(id) ?? 0) + 1)
-      if (_tag === 'Delete') values.delete(key)
-      else values.set(key, _tag === 'Append' ? (values.get(key) ?? '') + value : value)
+const kv =
+  table &&
+  slice({
+    name: 'kv',
+    initial: { values: table(), times: table() },
+    reducers: (reducer) => ({
+      written: reducer(Write, ({ values, times }, { id, mayRepeat, key, _tag, value }) => {
+        if (mayRepeat && times.has(id)) return
+        times.set(id, (times.get(id) ?? 0) + 1)
+        if (_tag === 'Delete') values.delete(key)
+        else values.set(key, _tag === 'Append' ? (values.get(key) ?? '') + value : value)
+      }),
     }),
-  }),
-})
+  })
 
 const isTable = (rows) => typeof rows.get === 'function'
 const countIn = (rows, key) => (isTable(rows) ? rows.get(key) : rows[key])?.count ?? 0
@@ -50,31 +50,27 @@ const store = await openStore({
   id: ID,
   peers: PEERS,
   data: ID,
-  slices: { counts, kv },
+  slices: { counts, ...(kv && { kv }) },
   ...(VERSION === '2' && { version: 2, migrations: { 2: (state) => ({ ...state, counts: tableFrom(state.counts) }) } }),
   electionTimeoutMs: { min, max },
   snapshots: { everyEntries: 100 },
   hashCheckMs: 1_000,
 })
 
-store.hashAlarm$.subscribe((alarm) => {
+store.hashAlarm$?.subscribe((alarm) => {
   if (alarm !== null) throw new Error(alarm.message)
 })
 store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
 
-/** Kills this process so long after it has put a change of the format into its log. */
-const dieAtFormat = (ms) => {
-  const isFormat = ({ command }) => Buffer.from(command).includes('"_tag":"Format"')
-  let seen = Infinity
-  store.raft.state$.subscribe(({ log }) => {
-    const fresh = Array.from({ length: Math.max(0, log.lastIndex - seen) }, (_, i) => log.at(seen + 1 + i))
-    seen = log.lastIndex
-    if (fresh.some((entry) => entry !== undefined && isFormat(entry))) setTimeout(() => process.kill(process.pid, 'SIGKILL'), ms)
-  })
+const { replica$ } = store[Symbol.for('rxraft.store')]
+
+/** Kills this process as soon as a migration pauses the commands. */
+const dieAtPause = () => {
+  replica$.subscribe(({ rollout }) => rollout.stage?._tag === 'Migrating' && process.kill(process.pid, 'SIGKILL'))
 }
 
 const routes = {
-  doom: (ms) => dieAtFormat(Number(ms)),
+  doom: dieAtPause,
   raise: async (key) => (await store.dispatch(counts.raised(key), { user: ID }).outcome()).answer,
   read: (key) => store.read((state) => countIn(state.counts, key)),
   write: async (json) => void (await store.dispatch(kv.written(JSON.parse(json))).result()),
@@ -83,7 +79,7 @@ const routes = {
   transfer: (id) => store.raft.transferLeadership(id).result(),
   status: () => ({
     ...store.health(),
-    logFormat: store[Symbol.for('rxraft.store')].replica$.value.logFormat,
+    logFormat: replica$.value.logFormat,
     hasTable: isTable(store.getState().counts),
   }),
 }

@@ -21,8 +21,6 @@ export const rootOf = (command: string): string => dirname(dirname(command))
 /** Three processes of replica.mjs, or of another program with such routes. */
 export class Replicas {
   readonly serving = new Set<string>()
-  /** Those that are about to kill themselves. */
-  readonly doomed = new Set<string>()
   private readonly processes = new Map<string, Running>()
 
   constructor(
@@ -72,14 +70,13 @@ export class Replicas {
     })
   }
 
-  /** Lets a replica die so long after the next format has reached its log, and starts it again. */
-  async killAtFormat(id: string, command: string, ms: number): Promise<void> {
-    this.doomed.add(id)
-    await this.ask(id, `doom/${ms}`)
-    const hasDied = await Promise.race([this.processes.get(id)!.exited, pause(backMs, null, { ref: false })])
-    if (hasDied === null) this.violations.push('the format did not rise after the last old replica was replaced')
-    await this.replace(id, command)
-    this.doomed.delete(id)
+  /** Lets these replicas die as soon as a migration pauses the commands. `activate` brings that about. */
+  async killAtPause(doomed: ReadonlyArray<string>, activate: () => void): Promise<void> {
+    for (const id of doomed) this.serving.delete(id)
+    for (const id of doomed) await this.ask(id, 'doom')
+    activate()
+    const exited = Promise.race(doomed.map((id) => this.processes.get(id)!.exited))
+    if ((await Promise.race([exited, pause(backMs, null, { ref: false })])) === null) this.violations.push('no migration has paused')
   }
 
   async lead(id: string): Promise<void> {
@@ -92,11 +89,11 @@ export class Replicas {
     return this.poll((all) => ids.find((_, i) => all[i]?.role === 'Leader'))
   }
 
-  /** Waits until all replicas are ready, vote, and are as wanted. */
-  until(isWanted = (_: Status): boolean => true): Promise<ReadonlyArray<Status>> {
+  /** Waits until these replicas are ready, vote, and are as wanted. */
+  until(isWanted = (_: Status): boolean => true, among = ids): Promise<ReadonlyArray<Status>> {
     const fits = (status: Status | null): status is Status =>
       status?.isReady === true && status.voters.length === ids.length && isWanted(status)
-    return this.poll((all) => (all.every(fits) ? all : undefined))
+    return this.poll((all) => (all.every(fits) ? all : undefined), among)
   }
 
   /** Null if the request has failed. */
@@ -106,10 +103,10 @@ export class Replicas {
       .catch(() => null)
   }
 
-  private async poll<T>(find: (all: ReadonlyArray<Status | null>) => T | undefined): Promise<T> {
+  private async poll<T>(find: (all: ReadonlyArray<Status | null>) => T | undefined, among = ids): Promise<T> {
     const giveUpAt = performance.now() + backMs
     for (;;) {
-      const all = await Promise.all(ids.map((id) => this.ask<Status>(id, 'status')))
+      const all = await Promise.all(among.map((id) => this.ask<Status>(id, 'status')))
       const found = find(all)
       if (found !== undefined) return found
       if (performance.now() > giveUpAt) throw new Error(`the replicas are not ready: ${JSON.stringify([all, this.violations])}`)

@@ -96,7 +96,8 @@ export class Servers {
     return turn
   }
 
-  private async stop(id: string, signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
+  /** Kills a server. Its address stays among those that clients try. */
+  async stop(id: string, signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
     const server = this.running.get(id)
     if (server === undefined) return
     this.killed.add(server)

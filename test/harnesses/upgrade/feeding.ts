@@ -4,7 +4,6 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { firstValueFrom, from, timeout } from 'rxjs'
 import { inDirectory } from '../../../bench/processes.js'
 import { layoutOf } from '../../../src/kv/image.js'
-import { newestVersion } from '../../../src/raft/state/version.js'
 import { imagesFromBytes } from '../../../streams/kv/server/images.js'
 import { Servers } from '../cluster/servers.js'
 import { settled } from '../cluster/sharded.js'
@@ -24,11 +23,11 @@ export interface FeedingReport {
 
 /** One of the two other servers leads while a server is down. */
 const rounds = [
-  { id: 'n1', build: 'to', what: 'the old build feeds the new one', isImage: false },
-  { id: 'n2', build: 'to', what: 'either build feeds the new one', isImage: false },
-  { id: 'n3', build: 'from', what: 'the new build feeds the old one', isImage: false },
-  { id: 'n3', build: 'to', what: 'the new build feeds the last server', isImage: false },
-  { id: 'n1', build: 'to', what: 'the cluster version has risen', isImage: true },
+  { id: 'n1', build: 'to', what: 'the old build feeds the new one' },
+  { id: 'n2', build: 'to', what: 'either build feeds the new one' },
+  { id: 'n3', build: 'from', what: 'the new build feeds the old one' },
+  { id: 'n3', build: 'to', what: 'the new build feeds the last server' },
+  { id: 'n1', build: 'to', what: 'all run the new build' },
 ] as const
 
 const prefix = 'a-'
@@ -38,8 +37,8 @@ const keysPerRound = 3 * snapshotEntries
 const valueOf = (key: string): string => key.padEnd(imagesFromBytes / 32, key)
 
 /**
- * Replaces real servers of a build without images by this one. Each misses so much that it needs a snapshot, of a store
- * that is large enough for an image. It must get the right form, and have every value after a restart.
+ * Replaces real servers of the last release by this build. Each misses so much that it needs a snapshot, of a store
+ * that is large enough for an image. It must get an image, and have every value after a restart.
  */
 export const runFeeding = (options: FeedingOptions): Promise<FeedingReport> =>
   inDirectory((directory) => feedAll(directory, options).finally(killAll))
@@ -55,8 +54,8 @@ const feedAll = async (directory: string, options: FeedingOptions): Promise<Feed
   if (shards) await settled(servers, 2)
   const keys: string[] = []
   const feeds: string[] = []
-  for (const { id, build, what, isImage } of rounds) {
-    await follow(servers, (all) => !isImage || all.every(({ clusterVersion }) => clusterVersion === newestVersion))
+  for (const { id, build, what } of rounds) {
+    await follow(servers, () => true)
     const missed = Array.from({ length: keysPerRound }, (_, i) => `${prefix}${keys.length + i}`)
     keys.push(...missed)
     fed = id
@@ -69,7 +68,7 @@ const feedAll = async (directory: string, options: FeedingOptions): Promise<Feed
     for (const key of keys.toReversed())
       if ((await answerOf(`${servers.urlOf(id)}/v1/kv/${key}?consistency=stale`)) !== valueOf(key))
         servers.failures.push(`${what}: ${id} has another value of ${key}`)
-    const expected = isImage ? { memory: 'blocks', disk: 'pages' }[state] : 'portable'
+    const expected = { memory: 'blocks', disk: 'pages' }[state]
     if (!form.startsWith(expected)) servers.failures.push(`${what}: ${id} has the form "${form}", and not "${expected}"`)
     feeds.push(`${what}: ${form}`)
     tell(`${id} has all ${keys.length} keys; ${feeds.at(-1)!}.`)

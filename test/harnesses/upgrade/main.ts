@@ -9,9 +9,10 @@ import { buildOf } from './builds.js'
 import { type FeedingOptions, runFeeding } from './feeding.js'
 import { runUpgrade } from './run.js'
 import { runScanUpgrade } from './scans.js'
+import { stopScans, stopServers, stopStores } from './stopAll.js'
 import { runStoreUpgrade } from './stores.js'
 
-/* `npm run harness -- upgrade`: see run.ts, stores.ts, scans.ts and feeding.ts. Only the report goes to stdout. */
+/* `npm run harness -- upgrade`: see the other files of this folder. Only the report goes to stdout. */
 
 interface Asked {
   readonly from: string
@@ -22,14 +23,18 @@ interface Asked {
   readonly shards?: true
   readonly store?: true
   readonly scan?: true
+  readonly stopAll?: true
+  readonly paused?: true
   readonly feed?: FeedingOptions['state']
   readonly portBase?: number
 }
-const { from, store, scan, feed, ...asked } = tool(
+const { from, store, scan, feed, stopAll, ...asked } = tool(
   'upgrade',
-  'Replaces real servers of an older commit by this build, under load. Exits with 1 if something is wrong.',
+  'Replaces real servers of the last release by this build, under load. Exits with 1 if something is wrong.',
 )
   .requiredOption('--from <RELEASE>', 'the number of a release, a commit or tag, or a folder in which one is built')
+  .option('--stop-all', 'kills all servers, which may be of any release, and starts a majority')
+  .addOption(new Option('--paused', 'kills the replicas of a store in the pause of a migration').implies({ stopAll: true, store: true }))
   .option('--clients <N>', 'clients, each with one operation in flight', count, 16)
   .option('--seed <N>', 'decides what is asked', count, 1)
   .option('--between-ms <MS>', 'time from one replacement to the next', count, 10_000)
@@ -40,7 +45,7 @@ const { from, store, scan, feed, ...asked } = tool(
   .addOption(
     new Option('--feed <STATE>', 'three servers with this `--state`: each misses megabytes, and needs a snapshot')
       .choices(['memory', 'disk'])
-      .conflicts(['store', 'scan', 'clients', 'seed', 'betweenMs']),
+      .conflicts(['store', 'scan', 'stopAll', 'clients', 'seed', 'betweenMs']),
   )
   .option('--port-base <PORT>', 'the servers take ports among the next 300. Default: free ones', count)
   .parse()
@@ -52,7 +57,9 @@ process.once('SIGINT', () => void killAll().then(() => process.exit(130)))
 try {
   tell(`Prepares ${from}.`)
   const options = { ...asked, from: buildOf(from, directory), to: bin, tell }
-  const run = store ? runStoreUpgrade : scan ? runScanUpgrade : runUpgrade
+  const roll = store ? runStoreUpgrade : scan ? runScanUpgrade : runUpgrade
+  const stop = store ? stopStores : scan ? stopScans : stopServers
+  const run = stopAll ? stop : roll
   const report = await (feed ? runFeeding({ ...options, state: feed }) : run(options))
   console.log(JSON.stringify({ from, ...report }, null, 2))
   process.exitCode = report.violations.length === 0 ? 0 : 1

@@ -8,7 +8,7 @@ import { ids, Replicas } from '../cluster/replicas.js'
 import { freePortBase, killAll } from '../../e2e/processes.js'
 import type { UpgradeOptions } from './run.js'
 
-/* What the rolling upgrades of a store and of a scan share. */
+/* What the upgrades of a store and of a scan share. */
 
 export interface LoadReport {
   operations: number
@@ -25,7 +25,7 @@ interface Expected {
   readonly most: number
 }
 
-interface Load {
+export interface Load {
   readonly replicas: Replicas
   readonly report: LoadReport
   readonly random: () => number
@@ -102,11 +102,13 @@ export const mixBuilds = async ({ replicas, step }: Load, { from, to }: UpgradeO
 const count = async (key: string, replicas: Replicas, random: () => number, report: LoadReport, signal: AbortSignal): Promise<Expected> => {
   let [least, most] = [0, 0]
   while (!signal.aborted && report.violations.length === 0) {
+    while (replicas.serving.size === 0 && !signal.aborted) await pause(20)
+    if (signal.aborted) break
     const [id, route] = [oneOf(random, [...replicas.serving]), oneOf(random, ['raise', 'read'])]
     const added = route === 'raise' ? 1 : 0
     most += added
     const answer = await replicas.ask<number>(id, `${route}/${key}`)
-    if (answer === null && replicas.serving.has(id) && !replicas.doomed.has(id)) report.violations.push(`${id} did not answer a ${route}`)
+    if (answer === null && replicas.serving.has(id)) report.violations.push(`${id} did not answer a ${route}`)
     if (answer === null) report.unknown += added
     else {
       checkCount(id, answer, { key, least: least + added, most }, report)

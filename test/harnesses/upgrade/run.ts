@@ -33,17 +33,17 @@ export interface UpgradeReport {
   readonly throughFollowers: number
   /** Writes without a known outcome. */
   readonly unknown: number
-  /** The versions before each replacement and after the last one; null where the old build does not tell them. */
+  /** The versions before each replacement and after the last one. */
   readonly versions: ReadonlyArray<string | null>
   readonly seconds: number
   /** A sentence for each thing that is wrong. */
   readonly violations: ReadonlyArray<string>
 }
 
-const prefixes = ['a-', 'b-']
+export const prefixes = ['a-', 'b-']
 /** The cluster version, and the version of the store's commands. */
-const newest = `${newestVersion}/${commandVersion}`
-const versionsIn = ({ clusterVersion, stateMachineVersion }: Status): string => `${clusterVersion}/${stateMachineVersion}`
+export const newest = `${newestVersion}/${commandVersion}`
+export const versionsIn = ({ clusterVersion, stateMachineVersion }: Status): string => `${clusterVersion}/${stateMachineVersion}`
 /** The time limit for a server that comes back, and for the version that rises. */
 export const backMs = 60_000
 
@@ -98,7 +98,7 @@ export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport
   }
 }
 
-const operate = async (servers: Servers, ...args: ReadonlyArray<string>): Promise<void> => {
+export const operate = async (servers: Servers, ...args: ReadonlyArray<string>): Promise<void> => {
   const { code, stderr, stdout } = await servers.ask(...args)
   if (code !== 0) servers.failures.push(`rxraft ${args.join(' ')}: ${stderr}${stdout}`)
 }
@@ -118,7 +118,7 @@ const statuses = (servers: Servers): Promise<ReadonlyArray<Status | null>> =>
   Promise.all(servers.ids.map((id) => statusOf(servers.urlOf(id))))
 
 /** The highest versions that a server tells. */
-const versionIn = async (servers: Servers): Promise<string | null> => {
+export const versionIn = async (servers: Servers): Promise<string | null> => {
   const told = (await statuses(servers)).flatMap((status) => (status?.clusterVersion === undefined ? [] : [versionsIn(status)]))
   return told.sort().at(-1) ?? null
 }

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 import { z } from 'zod'
-import { formatOf, newestLogFormat } from '../../../src/store/format/formats.js'
 import type * as Pages from '../../../streams/store.js'
 import { backMs, ids, rootOf } from '../cluster/replicas.js'
 import { type LoadReport, mixBuilds, underLoad } from './rolling.js'
@@ -16,25 +15,16 @@ export interface StoreUpgradeReport extends LoadReport {
 
 /**
  * Replaces real replicas of a store by another build, while clients write and read, and so do pages of the old build.
- * The leader is killed as the format of the log changes. A second round migrates a record to a table.
+ * A second round migrates a record to a table.
  */
 export const runStoreUpgrade = (options: UpgradeOptions): Promise<StoreUpgradeReport> =>
   underLoad('test/harnesses/cluster/replica.mjs', options, async (load) => {
-    const { replicas, step, random, signal } = load
+    const { replicas, step, signal } = load
     const { from, to } = options
     const report = Object.assign(load.report, { atPages: 0 })
-    const formatNow = async (): Promise<number> => Math.max(...(await replicas.until()).map(({ logFormat }) => logFormat))
-    const oldFormat = await formatNow()
     const pages = ['page1', 'page2'].map((key) => countAtPage(key, rootOf(from), replicas.urls, report, signal))
     await mixBuilds(load, options)
-    if ((await formatNow()) > oldFormat) report.violations.push('the format rose before the last old replica was replaced')
-    if (oldFormat < formatOf('changes') && (await replicas.until())[0]!.formerCode?.members.length !== ids.length)
-      report.violations.push('n1 does not say that all members still need their reducers')
-    await replicas.lead('n1')
-    // Within these milliseconds, the entry is stored, sent and committed.
-    const revived = oldFormat < newestLogFormat && replicas.killAtFormat('n1', to, Math.floor(20 * random() ** 2))
-    await step('n3 runs the new build', Promise.all([replicas.replace('n3', to), revived]))
-    await replicas.until(({ logFormat, formerCode }) => logFormat === newestLogFormat && (formerCode?.members.length ?? 0) === 0)
+    await step('n3 runs the new build', replicas.replace('n3', to))
     for (const id of ids) await step(`${id} knows version 2`, replicas.replace(id, to, { version: 2 }))
     await step(
       'the record is a table',
