@@ -93,8 +93,8 @@ describe('the outbox', () => {
 })
 
 describe("a page's end of a connection", () => {
-  const welcome = { _tag: 'Welcome', heartbeatMs: 2, maxCommandBytes: 1_000, isResumed: false }
-  const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 1, version: 1, place: null, reduced: null, parts: 1 }
+  const welcome = { _tag: 'Welcome', heartbeatMs: 2, maxCommandBytes: 1_000, user: null, isResumed: false, isRolledBack: false }
+  const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 1, version: 1, place: null, reduced: null, hasSession: true, parts: 1 }
   const messages: Readonly<Record<string, unknown>> = {
     w: welcome,
     r: { ...welcome, isRolledBack: true },
@@ -176,11 +176,11 @@ describe("a page's end of a connection", () => {
 
 describe("a server's end of a connection", () => {
   const events: Readonly<Record<string, ServerEvent<{ readonly id: string }>>> = {
-    h: { _tag: 'Hello', format: 1, token: null, session: null, has: null },
+    h: { _tag: 'Hello', format: 1, token: null, session: null, has: null, proof: null, slices: [], logFormat: 6, inherits: false },
     g: { _tag: 'Granted', user: { id: 'ann' } },
     o: { _tag: 'Granted', user: { id: 'other' } },
     c: { _tag: 'CaughtUp', log: 'Same' },
-    p: { _tag: 'Propose', entry: { _tag: 'Register' }, proof: null },
+    p: { _tag: 'Propose', entry: { _tag: 'Register' }, proof: null, isRetry: false },
     a: { _tag: 'Answer', result: { _tag: 'Fenced' }, isUnsure: false },
     b: { _tag: 'Heard' },
     t: { _tag: 'HeartbeatDue' },

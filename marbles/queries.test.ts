@@ -46,7 +46,7 @@ const scriptedServer = (letter$: Observable<string>, asks$: Subject<string>): ne
     const change = { place, batch: { session: 0, serial: 0 }, patches: [{ op: 'add', path: [key], value: result }] }
     if (hasSnapshot) return say({ _tag: 'Changes', changes: [change] })
     hasSnapshot = true
-    say({ _tag: 'Snapshot', history: 'h', appliedIndex: index, version: 1, place, reduced: null, parts: 1 })
+    say({ _tag: 'Snapshot', history: 'h', appliedIndex: index, version: 1, place, reduced: null, hasSession: true, parts: 1 })
     say({ [key]: result })
   }
   letter$.subscribe((letter) => {
@@ -55,7 +55,15 @@ const scriptedServer = (letter$: Observable<string>, asks$: Subject<string>): ne
     if (letter !== 'w')
       return send({ value: { title: letter }, sources: [{ at: [], search: { table: ['notes'], method: 'get', args: [id] } }] })
     hasSnapshot = false
-    say({ _tag: 'Welcome', heartbeatMs: 10_000, maxCommandBytes: 1_000, isResumed: false, queries: { maxQueries: 9, maxKeyLength: 99 } })
+    say({
+      _tag: 'Welcome',
+      heartbeatMs: 10_000,
+      maxCommandBytes: 1_000,
+      user: null,
+      isResumed: false,
+      isRolledBack: false,
+      queries: { maxQueries: 9, maxKeyLength: 99 },
+    })
   })
   return class implements PageSocket {
     close = () => listeners.clear()

@@ -135,7 +135,18 @@ class Crowd {
     const token = `user-${this.sockets.push(socket)}`
     const asks = this.serving === 'queries'
     const say = (message: object): void => socket.send(JSON.stringify(message))
-    const hello = { _tag: 'Hello', format: 1, token, session: null, has: null, slices: ['chat'], logFormat: 6, inherits: false, asks }
+    const hello = {
+      _tag: 'Hello',
+      format: 1,
+      token,
+      session: null,
+      has: null,
+      proof: null,
+      slices: ['chat'],
+      logFormat: 6,
+      inherits: false,
+      asks,
+    }
     return new Promise((resolve, reject) => {
       socket.on('error', reject)
       socket.on('close', (code) => reject(new Error(`the replica has closed a page with the code ${code}`)))

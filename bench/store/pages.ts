@@ -48,6 +48,16 @@ const pageOf = (port: number, token: string): Promise<WebSocket> =>
       if (parts === Infinity) parts = (JSON.parse(data.toString()) as { parts?: number }).parts ?? Infinity
       else if (--parts === 0) resolve(socket.off('message', read))
     }
-    const hello = { _tag: 'Hello', format: 1, token, session: null, has: null, slices: ['bank'], logFormat: 3 }
+    const hello = {
+      _tag: 'Hello',
+      format: 1,
+      token,
+      session: null,
+      has: null,
+      proof: null,
+      slices: ['bank'],
+      logFormat: 6,
+      inherits: false,
+    }
     socket.on('message', read).on('open', () => socket.send(JSON.stringify(hello)))
   })

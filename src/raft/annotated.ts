@@ -47,7 +47,4 @@ export const lacksOutcome = (entry: Uint8Array): boolean => kindIn(entry) <= Kin
 export const contentIn = (bytes: Uint8Array): Uint8Array =>
   isMarked(bytes) ? new Uint8Array(bytes.subarray(headerBytes, contentEnd(bytes))) : bytes
 
-/** False for a user's own bytes, and for an entry whose annotation is in pieces. */
-export const hasAnnotation = (bytes: Uint8Array): boolean => isMarked(bytes) && contentEnd(bytes) < bytes.length
-
 export const annotationIn = (bytes: Uint8Array): Uint8Array => bytes.subarray(contentEnd(bytes))

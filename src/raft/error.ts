@@ -46,6 +46,7 @@ export type TransferRefusal =
  *  - `AbsurdTerm`: its term is more than `maxTermLead` above the own term. No cluster counts so far while a server is
  *    away. A server without a leader raises its own term by `maxTermLead`. So does a leader if the message answers its
  *    own request;
+ *  - `OlderRelease`: its sender runs a release before the last one, and may misread what this one sends;
  *  - `OtherIncarnation`: the configuration names its sender with another data directory, which voted and acknowledged
  *    (§6);
  *  - `CopiedDirectory`: its sender runs from a copy of a data directory, and lacks votes or entries that the other one
@@ -56,7 +57,7 @@ export type TransferRefusal =
  *    history.
  */
 export type Disbelief =
-  'AbsurdTerm' | 'OtherIncarnation' | 'CopiedDirectory' | 'LostAcknowledged' | 'UnreadableSnapshot' | 'ReplacesCommitted'
+  'AbsurdTerm' | 'OlderRelease' | 'OtherIncarnation' | 'CopiedDirectory' | 'LostAcknowledged' | 'UnreadableSnapshot' | 'ReplacesCommitted'
 
 /** The bounds that a proposal or a read can meet, by their names in the options. */
 export type LimitName =

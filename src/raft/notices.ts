@@ -26,11 +26,8 @@ const or =
 const taggedNotices = {
   /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
   Conditions: { rank: number, stores: boolean },
-  /**
-   * The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. `erases` is true if
-   * the leader's own codec would erase fields. Only a voter of 0.7.0 reads it.
-   */
-  LossWanted: { index: number, erases: or(boolean, undefined) },
+  /** The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. */
+  LossWanted: { index: number },
   /** The voter's answer. Null: it has not applied that index yet. */
   Loss: { loss: or(number, null) },
   /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */

@@ -32,6 +32,7 @@ import { handOver, requestTransfer, targetEnded } from './rules/transfer.js'
 import { isSameFollower } from './state/role.js'
 import { withRun } from './state/runs.js'
 import { draftOf, isUnchanged, leads, type Server, type ServerDraft } from './state/server.js'
+import { isOfOlderRelease } from './state/version.js'
 import { excuseFollowers } from './rules/checkQuorum.js'
 
 /** The result of one event: the next state of the server, and the effects to perform. */
@@ -125,6 +126,7 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
     case 'ChunkRead':
       return leads(server) ? chunkRead(server, event, at) : none
     case 'RunHeard':
+      if (isOfOlderRelease(event.heard.run)) return none
       server.lastRuns = withRun(server.lastRuns, server.log.configuration, event.heard)
       return event.isArriving === true ? signOfLife(server, event.heard, at) : none
     case 'Ended':

@@ -17,7 +17,7 @@ export interface Fitness extends Pick<Meaning, 'rank' | 'stores'> {
   readonly electionPriority: number
 }
 
-/** A follower that reports nothing counts as this. So one of a former release stays eligible. */
+/** A follower that reports nothing counts as this. */
 export const fit: Fitness = { rank: ranks.wanted, stores: true, missingSlices: 0, unapplied: 0, electionPriority: 100 }
 
 /** Negative if `a` would be the better leader. */

@@ -40,7 +40,7 @@ export interface Annotation extends Verdict, Partial<Delta> {
   readonly state?: unknown
   /** Left out while it stays the same. */
   readonly seeds?: SeedHistory
-  /** The fields of seeds that the state lacks. Left out while they stay the same. 0.6.0 ignores them. */
+  /** The fields of seeds that the state lacks. Left out while they stay the same. */
   readonly deleted?: ReadonlyArray<string>
   /** The reducer has returned the very state that it got, so `value$` does not emit. */
   readonly isSame?: true

@@ -1,4 +1,4 @@
-import { annotate, annotationIn, contentIn, hasAnnotation, kindIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { RaftEvent } from '../raft/event.js'
 import type { Propose } from '../raft/messages.js'
@@ -31,10 +31,8 @@ export const asResent = (command: Uint8Array): Uint8Array =>
   hasKey(command) ? annotate(Kind.KeyedResent, contentIn(command), annotationIn(command)) : annotate(Kind.Resent, contentIn(command))
 
 /*
- * A follower of 0.7.0 or before ignores the `edit` of an entry, and would compute a wrong result. Only the proposer's
- * server needs that result. So a later follower gives the first command of its batch an annotation, which no codec
- * ever sees. It travels with the batch, and so it cannot outlive a rollback of that follower. A command with an
- * idempotency key has an annotation already.
+ * A leader of 0.8.0 logs an `edit` only for a batch whose first command has an annotation. So a follower gives it one,
+ * which every leader takes off. A command with an idempotency key has an annotation already.
  */
 
 const emptyJson = /* @__PURE__ */ Uint8Array.of(0x7b, 0x7d)
@@ -45,6 +43,3 @@ export const acceptingEdits = <B extends Pick<Proposed, 'commands'>>(batch: B): 
     i === 0 && !hasKey(command) ? annotate(kindIn(command), contentIn(command), emptyJson) : command,
   ),
 })
-
-/** True if the server that waits for the results of this batch reads the `edit` of an entry. */
-export const acceptsEdits = (batch: Batch): boolean => batch._tag === 'Proposed' || batch.message.commands.slice(0, 1).some(hasAnnotation)

@@ -4,7 +4,7 @@ export interface Failure {
   readonly text: string
   /** The first frame of its stack. */
   readonly place?: string | undefined
-  /** True if a codec has refused the command or a state, so the reducer has not thrown. 0.7.0 ignores it. */
+  /** True if a codec has refused the command or a state, so the reducer has not thrown. */
   readonly isOfCodec?: true
 }
 

@@ -57,7 +57,7 @@ export const noCodecCheck: CodecCheck = { verdict: unchecked, poll: noPoll, doub
 
 export type CodecEvent =
   | BesideOf<'LossWanted' | 'Loss'>
-  | Extract<PollEvent, { readonly _tag: 'Offered' | 'Held' }>
+  | Extract<PollEvent, { readonly _tag: 'Held' }>
   /** The leader needs the verdict on the state at the end of its log. */
   | { readonly _tag: 'VerdictNeeded'; readonly replica: Replica }
   /** The leader is about to run commands on that state. */
@@ -111,7 +111,6 @@ export const stepCodecCheck = (check: CodecCheck, event: CodecEvent, context: Co
     case 'Loss':
       if (event.term !== server.currentTerm) return [check, []]
       return [polled(check, { _tag: 'Answered', from: event.from, loss: event.loss }, context), [{ _tag: 'Wake' }]]
-    case 'Offered':
     case 'Held':
       return [polled(check, event, context), []]
     default:
@@ -184,13 +183,12 @@ const afterHeartbeat = (check: CodecCheck, context: CodecContext): CodecCheck =>
 const askVoters = (check: CodecCheck, context: CodecContext): CodecTransition => {
   const { server } = context
   const { settings, commitIndex, log, currentTerm } = server
-  const unfit = unfitOf(check)
+  if (unfitOf(check) === null) return [check, []]
   const voters = reachableVoters(context)
-  if (unfit === null) return [check, []]
   // Voters judge the state that they have applied, so the entries of former terms must commit first.
   if (voters.length > 0 && !settings.leaderNoop && commitIndex < log.firstIndexOf(currentTerm) - 1)
     return [check, log.lastTerm < currentTerm ? [{ _tag: 'OpenTerm' }] : []]
-  const ask = (to: NodeId): Tell => tell(to, { _tag: 'LossWanted', index: endOfFormerTerms(server), erases: unfit._tag === 'Erases' })
+  const ask = (to: NodeId): Tell => tell(to, { _tag: 'LossWanted', index: endOfFormerTerms(server) })
   return [polled(check, { _tag: 'Asked' }, context), voters.map(ask)]
 }
 

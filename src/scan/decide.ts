@@ -33,14 +33,13 @@ export interface Offered {
   readonly command: Uint8Array
   /** It goes into the annotation. */
   readonly re: number | undefined
-  readonly acceptsEdit: boolean
   /** It is there if the command has an idempotency key. */
   readonly keys?: KeyChange | undefined
 }
 
 /** Reduces a command. Whatever the user's code throws becomes its outcome. */
 export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offered: Offered): Decided<S> => {
-  const { command, re, acceptsEdit, keys } = offered
+  const { command, re, keys } = offered
   if (fit._tag === 'Erases' && fit.unstripped !== undefined) {
     // This run succeeds only if the command itself converts or deletes all that `encode` would strip.
     const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, offered)
@@ -59,7 +58,7 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     })
     const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
     const computed = { value: result }
-    const run = { previous, state, command, reduced: decoded, result, acceptsEdit, hasKey: keys !== undefined }
+    const run = { previous, state, command, reduced: decoded, result, hasKey: keys !== undefined }
     const logged = isAnswer ? { answer: computed } : logResult(code, run)
     const annotation = writeJson({ ...change, ...logged, re, keys })
     warnOfLoss(code, fit)

@@ -9,7 +9,7 @@ import { lossOfRefusal } from './codecFit.js'
 /*
  * A leader whose codec does not fit the stored state asks the voters how much theirs would lose, and holds its commands
  * meanwhile. It hands over only to a voter that loses less. So the lead comes to rest, and a narrowing that all voters
- * share costs no election. A voter of 0.6.0 does not answer, and is offered the lead once.
+ * share costs no election.
  */
 
 /** A voter's last answer. `loss` is null while the voter has not applied the state, or has only just been asked. */
@@ -18,11 +18,10 @@ interface Answer {
   readonly at: number
 }
 
-/** The poll about one state. `offered` and `heldMs` outlast a term, so they also bound a lead that keeps returning. */
+/** The poll about one state. `heldMs` outlasts a term, so it also bounds a lead that keeps returning. */
 export interface Poll {
   readonly term: number
   readonly answers: ReadonlyMap<NodeId, Answer>
-  readonly offered: ReadonlySet<NodeId>
   /** The time for which commands have waited. */
   readonly heldMs: number
   /**
@@ -32,13 +31,12 @@ export interface Poll {
   readonly formerLoss?: number
 }
 
-export const noPoll: Poll = { term: 0, answers: new Map(), offered: new Set(), heldMs: 0 }
+export const noPoll: Poll = { term: 0, answers: new Map(), heldMs: 0 }
 
 export type PollEvent =
   /** The leader asks with each heartbeat, because a voter may restart with other code. */
   | { readonly _tag: 'Asked' }
   | { readonly _tag: 'Answered'; readonly from: NodeId; readonly loss: number | null }
-  | { readonly _tag: 'Offered'; readonly to: NodeId }
   /** Commands have waited for a heartbeat. */
   | { readonly _tag: 'Held' }
 
@@ -81,8 +79,6 @@ export const stepPoll = (poll: Poll, event: PollEvent, context: PollContext): Po
     }
     case 'Answered':
       return { ...poll, answers: new Map(poll.answers).set(event.from, { loss: event.loss, at: context.now }) }
-    case 'Offered':
-      return { ...poll, offered: new Set(poll.offered).add(event.to) }
     case 'Held':
       return { ...poll, heldMs: poll.heldMs + context.heartbeatMs }
     default:
@@ -95,23 +91,22 @@ export interface PollResult {
   readonly holdsCommands: boolean
 }
 
-type Standing = 'Better' | 'NoBetter' | 'Awaited' | 'Untried'
+type Standing = 'Better' | 'NoBetter' | 'Awaited'
 
 export const resultOf = (poll: Poll, ownLoss: number, context: PollContext): PollResult => {
   const { server, now, heartbeatMs } = context
   const { formerLoss = Infinity } = poll
   const standingOf = (id: NodeId): Standing => {
     const { loss, at } = answerOf(poll, id, context)
-    if (now - at >= patienceMs(server)) return poll.offered.has(id) || formerLoss < Infinity ? 'NoBetter' : 'Untried'
+    if (now - at >= patienceMs(server)) return 'NoBetter'
     if (loss === null || now - at > answerHeartbeats * heartbeatMs) return 'Awaited'
     if (loss < ownLoss && loss <= formerLoss) return 'Better'
     // An `encode` that throws may recover, and then keep the fields that this leader would erase.
     return loss === lossOfRefusal && ownLoss < lossOfRefusal ? 'Awaited' : 'NoBetter'
   }
   const hopeful = reachableVoters(context).filter((id) => standingOf(id) !== 'NoBetter')
-  const better = hopeful.filter((id) => standingOf(id) === 'Better')
   return {
-    successors: better.length > 0 ? better : hopeful.filter((id) => standingOf(id) === 'Untried'),
+    successors: hopeful.filter((id) => standingOf(id) === 'Better'),
     holdsCommands: hopeful.length > 0 && poll.heldMs < maxHeldMs(server),
   }
 }

@@ -20,7 +20,6 @@ interface Run<S> {
   /** The command as the reducer has left it. */
   readonly reduced: unknown
   readonly result: unknown
-  readonly acceptsEdit: boolean
   /** True if the command has an idempotency key. A repeat can get only a result that the log holds. */
   readonly hasKey: boolean
 }
@@ -39,15 +38,12 @@ export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer'
     unlessThrown(() => compare(select(state, editedCommand(code, command, edit), previous), value)) === 'identical'
   if (suffices()) return {}
   const edit = unlessThrown(() => readJson(writeJson(editOf(code, proposed, reduced))) as Edit)
-  const isExact = edit !== undefined && suffices(edit)
-  if (isExact && run.acceptsEdit) return { edit }
+  if (edit !== undefined && suffices(edit)) return { edit }
 
   const isJson = value === undefined || isShortJson(value, Infinity)
   code.warnOnce(
     `The reducer has written to its command, so ${isJson ? 'the log holds the whole result' : 'a follower may compute another result'}. ` +
-      (isExact
-        ? 'Upgrade rxraft on every member.'
-        : 'Write only plain JSON to the command, and let the option `result` read only its values.'),
+      'Write only plain JSON to the command, and let the option `result` read only its values.',
   )
   return isJson ? logged(value) : {}
 }

@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net'
 import { defer, map, merge, type Observable, ignoreElements, ReplaySubject, switchMap, take, tap } from 'rxjs'
-import { Status } from '../../src/raft/autopilot/status.js'
+import { Directory, Status } from '../../src/raft/autopilot/status.js'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Address } from '../../src/raft/state/address.js'
+import { isOfOlderRelease, runsOlderRelease } from '../../src/raft/state/version.js'
 import type { PeerAddresses } from '../../src/raft/autopilot/state.js'
 import type { PeerPort } from '../raft/autopilot/peerPort.js'
 import type { Network } from '../raft/network/network.js'
@@ -32,7 +33,7 @@ export class TcpPort implements PeerPort {
     const answerProbe = (question: Uint8Array, socket: Socket, mayBe: (peer: NodeId) => boolean): Uint8Array | null => {
       const status = statusIn(question, mayBe)
       this.learnHost(socket)
-      return status === null ? null : bytesOf(answer(status))
+      return status instanceof Error ? null : bytesOf(answer(status))
     }
     return (message$, user) =>
       defer(() => {
@@ -57,7 +58,7 @@ export class TcpPort implements PeerPort {
         probe(sockets, address, question, this.options).pipe(
           map(({ answer, socket }) => {
             const other = statusIn(answer, (peer) => sockets.rejection(socket, peer) === null)
-            if (other === null) throw new Error('its answer is not understood, or its certificate has another name')
+            if (other instanceof Error) throw other
             return other
           }),
         ),
@@ -72,11 +73,18 @@ export class TcpPort implements PeerPort {
 
 const bytesOf = (status: Status): Uint8Array => Buffer.from(JSON.stringify(status))
 
-/** Null unless it is a status, of a replica that the other end may speak for. */
-const statusIn = (bytes: Uint8Array, mayBe: (peer: NodeId) => boolean): Status | null => {
+/** The status, if it is that of a replica which the other end may speak for. Otherwise the reason why it is refused. */
+const statusIn = (bytes: Uint8Array, mayBe: (peer: NodeId) => boolean): Status | Error => {
+  const json = jsonIn(bytes)
+  if (!Directory.is(json) || !mayBe(json.id)) return new Error('its answer is not understood, or its certificate has another name')
+  // The status of an older release may lack fields, and even its run.
+  const status = Status.decode(json)
+  return status._tag === 'Left' || isOfOlderRelease(status.right.run) ? new Error(`it ${runsOlderRelease}`) : status.right
+}
+
+const jsonIn = (bytes: Uint8Array): unknown => {
   try {
-    const status = Status.decode(JSON.parse(Buffer.from(bytes).toString()))
-    return status._tag === 'Right' && mayBe(status.right.id) ? status.right : null
+    return JSON.parse(Buffer.from(bytes).toString())
   } catch {
     return null
   }

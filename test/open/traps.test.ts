@@ -42,7 +42,7 @@ describe('the three founders that always vote', () => {
           ? { id, silentMs: 6_000, answeringMs: null, isCaughtUp: false }
           : { id, silentMs: 0, answeringMs: 6_000, isCaughtUp: true },
       )
-      const self = { id: nodeId('n10'), peers: ids, expelled: [] } as unknown as Status
+      const self = { id: nodeId('n10'), peers: ids, expelled: [], mayVote: true } as unknown as Status
       return nextRemedy({ self, configuration: votersOnly(ids), contacts, heard: [] }, defaultHealing)
     }
     expect(remedyWithout('n11', 'n12')).toMatchObject({ _tag: 'Waiting', message: expect.stringContaining('from n11 and n12.') })

@@ -96,12 +96,11 @@ export const voteAfter = (vote: Vote, state: AutopilotState): Vote => {
   return nextVote(vote, { server, pace, estimateIn: estimateIn(state), promoteAfterMs: settings.healing.promoteAfterMs }, now)
 }
 
-/** Whether healing will promote this replica. It knows the leader's `peers`, and assumes that `heal` is the same. */
+/** Whether healing will promote this replica. It assumes that the leader has the same `peers` and `heal`. */
 const estimateIn =
   (state: AutopilotState) =>
   (configuration: Simple): Prospect | null => {
-    const ofLeader = statusOfLeader(state)
-    if (ofLeader?.prospects !== undefined) return null
+    if (statusOfLeader(state) !== undefined) return null
     if (!heals(state)) return 'None'
     const own = statusOf(state)
     const isSilent = (member: Member): boolean =>
@@ -109,10 +108,10 @@ const estimateIn =
     const silent = configuration.learners.filter(isSilent).map(({ id }) => id)
     const unheard = configuration.learners.filter((learner) => !isHeard(state, learner, keptMs))
     const assumed = unheard.flatMap(({ id, incarnation }) => (incarnation === null ? [] : { ...own, id, incarnation }))
-    const known = { self: ofLeader ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs), ...assumed] }
+    const known = { self: own, configuration, heard: [own, ...heardInCluster(state, keptMs), ...assumed] }
     const prospect = prospectOf(own.id, known, silent, state.settings.healing)
     // A leader whose status is unknown may still give its word: the failed probes may be from before it was reached.
-    return prospect === 'None' && ofLeader === undefined ? 'Likely' : prospect
+    return prospect === 'None' ? 'Likely' : prospect
   }
 
 const isHeard = (state: AutopilotState, member: Member, withinMs: number): boolean =>

@@ -23,7 +23,7 @@ export const statedBy = (state: AutopilotState): Status => {
   return { ...self, rank, stores, unreached: unreachedVoters(state), ...ofLeader }
 }
 
-const prospectsAt = (state: AutopilotState, self: Status): NonNullable<Status['prospects']> => {
+const prospectsAt = (state: AutopilotState, self: Status): Status['prospects'] => {
   const { server, phase, settings, now } = state
   if (phase._tag !== 'Leading' || !leads(server) || server.log.termAt(server.commitIndex) !== server.currentTerm) return []
   const configuration = committedMembers(server)
@@ -36,7 +36,7 @@ const prospectsAt = (state: AutopilotState, self: Status): NonNullable<Status['p
   if (!isInformed) return []
   // Raft's messages keep a learner ready, also while its statuses are lost.
   const mayBeReady = (learner: Member): boolean =>
-    heard.some((status) => speaksFor(status, learner) && status.isPrompt === true) &&
+    heard.some((status) => speaksFor(status, learner) && status.isPrompt) &&
     contacts.some(({ id, silentMs }) => id === learner.id && silentMs < staysReadyMs)
   const keepsUp = (learner: Member): boolean =>
     mayBeReady(learner) || contacts.some(({ id, isCaughtUp }) => id === learner.id && isCaughtUp)

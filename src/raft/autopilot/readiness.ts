@@ -10,7 +10,7 @@ import { staysReadyMs } from './timing.js'
 /*
  * A replica is ready when it serves a read promptly, and does not wait for its vote. It tries the read, because its own
  * commitIndex does not show how far behind its log is, and a number of entries does not show how long they take. The
- * leader tells it whether a vote will come (prospects.ts). Under a leader of a former release it estimates that.
+ * leader tells it whether a vote will come (prospects.ts). Until it has the leader's status, it estimates that.
  */
 
 /** A replica becomes ready by a read that takes so long at most. It stays ready until one takes twice as long. */

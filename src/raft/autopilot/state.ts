@@ -1,4 +1,4 @@
-import type { Condition } from '../conditions.js'
+import { type Condition, ranks } from '../conditions.js'
 import { byCodeUnit, type NodeId } from '../ids.js'
 import type { Message } from '../messages.js'
 import type { Address } from '../state/address.js'
@@ -152,5 +152,9 @@ export const statusOf = (state: AutopilotState): Status => {
     mayVote: settings.mayVote ?? true,
     isPrompt: isPrompt(state.pace, server, now),
     missingSlices: state.missingSlices?.length ?? 0,
+    prospects: [],
+    rank: ranks.wanted,
+    stores: true,
+    unreached: [],
   }
 }

@@ -31,9 +31,9 @@ export type Founding = t.TypeOf<typeof Founding>
 export const Prospect = t.keyof({ Certain: null, Likely: null, None: null })
 export type Prospect = t.TypeOf<typeof Prospect>
 
-const OfEveryRelease = t.type({
+const Facts = t.type({
   ...Directory.props,
-  /** Tells the process from a copy of its data directory. Former releases leave it out. */
+  /** Tells the process from a copy of its data directory. */
   run: t.union([Run, t.undefined]),
   /** The name of the cluster, as the operator gave it. */
   cluster: t.string,
@@ -50,10 +50,7 @@ const OfEveryRelease = t.type({
   expelled: t.readonlyArray(Incarnation),
   /** Only from a leader that hears a majority: the number of further voters that may fail. */
   failureTolerance: t.union([t.number, t.null]),
-})
-
-const SinceVersion5 = t.partial({
-  /** The version of its committed configuration; 1 until it knows one. */
+  /** The version of its committed configuration; 1 until it knows one. Only a replica of 0.8.0 reads it. */
   clusterVersion: t.number,
   /** False if it follows without a vote. */
   mayVote: t.boolean,
@@ -63,21 +60,18 @@ const SinceVersion5 = t.partial({
   missingSlices: t.number,
   /** The leader's word to each learner that keeps up. Empty from any other replica. */
   prospects: t.readonlyArray(t.type({ id: NodeId, prospect: Prospect })),
-})
-
-/** Release 0.6.0 and those before it ignore these. */
-const OfConditions = t.partial({
   /** The meaning of its conditions. */
   rank: t.number,
   stores: t.boolean,
   /** The voters that its last probes have not reached. */
   unreached: t.readonlyArray(NodeId),
-  /** Only from a leader: why no command commits. */
-  whyNoCommits: t.string,
 })
 
+/** Only from a leader: why no command commits. */
+const Stall = t.partial({ whyNoCommits: t.string })
+
 /** The facts that a replica states about itself, to each replica that it asks or answers. */
-export const Status = t.intersection([OfEveryRelease, SinceVersion5, OfConditions])
+export const Status = t.intersection([Facts, Stall])
 export type Status = t.TypeOf<typeof Status>
 
 /** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */

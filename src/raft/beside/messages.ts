@@ -8,7 +8,7 @@ import type { Server } from '../state/server.js'
 
 /*
  * Not in the paper: other protocols share the connections of Raft. Their messages travel inside two of Raft's own, so
- * that networks and former releases need not know them. A notice is an `Answer` to no question. The messages of a store
+ * that networks need not know them. A notice is an `Answer` to no question. The messages of a store
  * are a `Propose` whose first command is empty, because every network carries a `Propose`.
  */
 
@@ -40,7 +40,7 @@ export type BesideOf<Tag extends BesideTag> = BesideMessage & { readonly _tag: T
 /** No server leads in this term, so a release that does not know such a `Propose` ignores it. */
 const noTerm = term(0)
 const emptyCommand = new Uint8Array(0)
-/** Gossip looks like an answer about the clock, with this mark in place of a time. So older releases ignore it. */
+/** Gossip looks like an answer about the clock, with this mark in place of a time. */
 const gossipMark = 'gossip'
 
 /** The message in which this server sends the content. */

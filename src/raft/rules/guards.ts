@@ -6,6 +6,7 @@ import type { Message } from '../messages.js'
 import { isQuorum } from '../quorum.js'
 import { isCopy, lastRunOf, type Run } from '../state/runs.js'
 import { leaderOf, leads, type ServerDraft } from '../state/server.js'
+import { isOfOlderRelease } from '../state/version.js'
 import { observeTerm } from './allServers.js'
 import { answers, hearsLeader } from './checkQuorum.js'
 import { answerPreVote } from './preVote.js'
@@ -16,6 +17,9 @@ import { answerVote } from './requestVote.js'
  * otherwise null. `incarnation` names the sender's data directory, and `run` its run; `at` is the time of the step.
  */
 type Guard = (server: ServerDraft, message: Message, incarnation: Incarnation | null, run: Run | null, at: number) => Decisions | null
+
+/** A server of an older release takes no part. It would acknowledge entries that it misreads. */
+const olderRelease: Guard = (_server, message, _incarnation, run) => (isOfOlderRelease(run) ? [ignored(message, 'OlderRelease')] : null)
 
 /**
  * The server does not enter an absurd term: no real cluster gets so far while a server is away. See `followTermLead`.
@@ -71,6 +75,7 @@ const sticksToLeader: Guard = (server, message, _incarnation, _run, at) => {
  * an array with a loop, because V8 could not inline the guards then, and a heartbeat's step would be 15 % slower.
  */
 export const guard: Guard = (server, message, incarnation, run, at) =>
+  olderRelease(server, message, incarnation, run, at) ??
   copiedDirectory(server, message, incarnation, run, at) ??
   absurdTerm(server, message, incarnation, run, at) ??
   otherIncarnation(server, message, incarnation, run, at) ??

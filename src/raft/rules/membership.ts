@@ -80,7 +80,7 @@ export const tooEarly = ({ log, commitIndex, currentTerm }: LeaderDraft): Member
 /**
  * A leader that did not open its term with a no-op (`leaderNoop`) appends one now, so that the change is soon possible.
  */
-const openTerm = (leader: LeaderDraft): Decisions => {
+export const openTerm = (leader: LeaderDraft): Decisions => {
   const { log, currentTerm } = leader
   if (log.lastTerm === currentTerm) return []
   leader.log = log.append([noopEntry(currentTerm)])

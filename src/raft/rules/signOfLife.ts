@@ -38,7 +38,7 @@ const followerLives = (leader: LeaderDraft, id: NodeId, at: number): Decisions =
   return []
 }
 
-/** A receipt answers no request, and acknowledges no entry. Leaders of former releases take it for a late answer. */
+/** A receipt answers no request, and acknowledges no entry. */
 const receipt = ({ id: from, currentTerm: term }: ServerDraft, to: NodeId): Decision => ({
   _tag: 'Send',
   after: null,

@@ -3,8 +3,8 @@ import { incarnationOf, membersOf, type Simple, stateMachineVersionOf, versionOf
 import { raised } from '../state/membershipChange.js'
 import { lastRunOf } from '../state/runs.js'
 import type { LeaderDraft } from '../state/server.js'
-import { commonVersions, newestVersion, type Versions } from '../state/version.js'
-import { appendConfiguration, fitsInLog, tooEarly } from './membership.js'
+import { commonVersions, isRaised, newestVersion, type Versions } from '../state/version.js'
+import { appendConfiguration, fitsInLog, openTerm, tooEarly } from './membership.js'
 import { scheduleFlush, transferInProgress } from './shared.js'
 
 /**
@@ -17,10 +17,14 @@ import { scheduleFlush, transferInProgress } from './shared.js'
 export const areNewest = ({ log: { configuration }, settings }: LeaderDraft): boolean =>
   versionOf(configuration) === newestVersion && stateMachineVersionOf(configuration) === settings.stateMachineVersion
 
-/** A change of versions begins under the same conditions as a change of members (§6). If it must wait, so be it. */
+/**
+ * A change of versions begins under the same conditions as a change of members (§6). Commands may wait for the raise of
+ * an older log, so its leader does not wait for a command to open the term.
+ */
 export const raiseVersions = (leader: LeaderDraft): Decisions => {
   const { configuration } = leader.log
-  if (configuration._tag === 'Joint' || tooEarly(leader) !== null || transferInProgress(leader) !== null) return []
+  if (configuration._tag === 'Joint' || transferInProgress(leader) !== null) return []
+  if (tooEarly(leader) !== null) return isRaised(configuration.version) ? [] : openTerm(leader)
   const common = commonVersions(versionsOfAll(leader))
   const next = raised(
     withLearned(leader, configuration),

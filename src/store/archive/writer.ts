@@ -1,6 +1,5 @@
 import type { Transition } from '../../transition.js'
 import { itemsOf } from '../dispatch/queue.js'
-import { supports } from '../format/formats.js'
 import { coverageOf, extendCoverage, isReplayLong, reachOf } from './coverage.js'
 import type { ArchiveObject, Base, Segment } from './names.js'
 import type { Checkpoint, Progress } from './progress.js'
@@ -274,15 +273,10 @@ const planBase = (listed: WriterState, segments: ReadonlyArray<Segment>, wallMs:
   return [{ ...state, baseTask: { _tag: 'Writing' } }, [...warnings, { _tag: 'WriteBase', ...source, timeMs }]]
 }
 
-/** Before format 4 only bases can be archived. One is written in this number of intervals. */
-const intervalsPerFormerBase = 30
-
 const needsBase = (state: WriterState, head: Checkpoint, wallMs: number): boolean => {
   const { coverage, role } = state
-  if (coverage === null) return true
+  if (coverage === null || state.baseMissingAt !== null) return true
   const ageMs = wallMs - coverage.base.timeMs
-  if (state.baseMissingAt !== null)
-    return role === 'Closing' || supports(head.replica, 'changes') || ageMs >= intervalsPerFormerBase * state.everyMs
   if (role === 'Closing' || head.last.index === coverage.base.index) return false
   const isMisdated = ageMs <= -dayMs && (head.timeMs ?? 0) <= wallMs
   // An entry without commands counts too, because it may have erased a reply that the last base still holds.

@@ -63,7 +63,6 @@ export interface SplitBatch {
   readonly at: number
   /** The commands are valid, and only too many. */
   readonly isFull: true
-  /** For pages of 0.1.0, which give up the command at that position. */
   readonly message: string
 }
 

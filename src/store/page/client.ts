@@ -142,8 +142,7 @@ const receive = (state: ClientState, event: IncomingMessage | { readonly _tag: '
   if (event._tag === 'TimedOut') return leave(state, phase._tag === 'Confirming' ? behind : 'The server is silent.')
   if (phase._tag === 'Connecting') {
     if (event._tag !== 'Welcome') return [state, []]
-    // A server of an older release does not say whether a snapshot follows.
-    const { user = null, isResumed = true } = event
+    const { user, isResumed } = event
     const effects = [armTimer(event), event]
     return isResumed && phase.resumable?.user === user
       ? follow(state, event, effects)
@@ -159,13 +158,13 @@ const receive = (state: ClientState, event: IncomingMessage | { readonly _tag: '
       return [state, [timer]]
     case 'Snapshot': {
       const { history, appliedIndex } = event
-      const isAnew = history !== state.history || (phase._tag === 'Loading' && welcome.isRolledBack === true)
+      const isAnew = history !== state.history || (phase._tag === 'Loading' && welcome.isRolledBack)
       const acknowledgedIndex = isAnew ? 0 : state.acknowledgedIndex
       if (appliedIndex < acknowledgedIndex) return leave(state, behind)
       // In another history, another page may have a session of that name.
       const isOtherHistory = history !== (state.history ?? history)
       const session = isOtherHistory ? null : state.session
-      const reduced = isOtherHistory || event.hasSession === false ? assumedBatch(event, state.sent) : event.reduced
+      const reduced = isOtherHistory || !event.hasSession ? assumedBatch(event, state.sent) : event.reduced
       const next = { ...state, history, appliedIndex, acknowledgedIndex, session, isOwn: state.isOwn && !isOtherHistory }
       const effects = [timer, { ...event, reduced, session }]
       return phase._tag === 'Loading' ? follow(next, welcome, effects) : confirm(next, effects)

@@ -39,21 +39,19 @@ export const PageMessage = shape.union([
       session: shape.nullable(shape.number),
       /** The history and the log position that the page already has. */
       has: shape.nullable(shape.type({ history: shape.string, place: LogPosition })),
-    }),
-    /**
-     * The slices that the page wants, the proof of its session, the newest format whose states it can read, and its
-     * version. Older releases do not send them, and ignore them.
-     */
-    shape.partial({
-      slices: shape.array(shape.string),
       proof: shape.nullable(shape.string),
+      /** The slices that it wants. */
+      slices: shape.array(shape.string),
+      /** The newest format whose states it can read. */
       logFormat: shape.number,
+      /** False if the page takes no batches of closed pages. Then a view names only those of its own session. */
+      inherits: shape.boolean,
+    }),
+    shape.partial({
       version: shape.optional(shape.number),
       holds: shape.optional(Holds),
       /** True if `Ask` and `Ready` follow the welcome. */
       asks: shape.optional(shape.boolean),
-      /** False if the page takes no batches of closed pages. Then a view names only those of its own session. */
-      inherits: shape.boolean,
     }),
   ]),
   /**
@@ -67,11 +65,13 @@ export const PageMessage = shape.union([
   /** The page has asked for all that it shows. If its `Hello` has `asks`, the snapshot waits for this. */
   shape.type({ _tag: shape.literal('Ready') }),
   /** Proposes an entry. The proof shows that the session is the page's own. */
-  shape.intersection([
-    shape.type({ _tag: shape.literal('Propose'), entry: shape.union([Register, Reduce]), proof: shape.nullable(shape.string) }),
-    /** An earlier try may be in the log, so the answer may be `Fenced`. Older releases neither send nor read it. */
-    shape.partial({ isRetry: shape.boolean }),
-  ]),
+  shape.type({
+    _tag: shape.literal('Propose'),
+    entry: shape.union([Register, Reduce]),
+    proof: shape.nullable(shape.string),
+    /** An earlier try may be in the log, so the answer may be `Fenced`. */
+    isRetry: shape.boolean,
+  }),
 ])
 export type PageMessage = shape.TypeOf<typeof PageMessage>
 export type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
@@ -93,19 +93,18 @@ const SentReply: shape.Shape<Reply> = shape.type({ isDeclined: shape.boolean })
 export const ServerMessage = shape.union([
   /** The page is let in. A server that is silent for three heartbeats is lost. */
   shape.intersection([
-    shape.type({ _tag: shape.literal('Welcome'), heartbeatMs: shape.number, maxCommandBytes: shape.number }),
-    /**
-     * `isResumed`: changes follow, and no snapshot. `isRolledBack`: a majority confirms that the log ends before the
-     * state of the page, as it does when all disks were replaced by older copies. `tooLong` refuses a command
-     * beyond `maxCommandBytes`, if another option sets that limit. Older releases lack these.
-     */
-    shape.partial({
+    shape.type({
+      _tag: shape.literal('Welcome'),
+      heartbeatMs: shape.number,
+      maxCommandBytes: shape.number,
       user: shape.nullable(shape.string),
+      /** Changes follow, and no snapshot. */
       isResumed: shape.boolean,
+      /** A majority confirms that the log ends before the page's state, as after a return to older disks. */
       isRolledBack: shape.boolean,
-      tooLong: shape.optional(shape.string),
-      queries: shape.optional(QueryLimits),
     }),
+    /** `tooLong` refuses a command beyond `maxCommandBytes`, if another option sets that limit. */
+    shape.partial({ tooLong: shape.optional(shape.string), queries: shape.optional(QueryLimits) }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
   shape.intersection([
@@ -117,13 +116,12 @@ export const ServerMessage = shape.union([
       place: shape.nullable(LogPosition),
       /** The last batch of the page's session that is in the state. */
       reduced: shape.nullable(BatchName),
+      /** False if the state does not know the page's session, so that `reduced` says nothing. */
+      hasSession: shape.boolean,
       parts: shape.number,
     }),
-    /**
-     * `hasSession` is false if the state does not know the page's session, so that `reduced` says nothing. The text
-     * lacks the parts in `kept`, whose hashes the page has shown. Older releases lack these.
-     */
-    shape.partial({ hasSession: shape.boolean, kept: shape.optional(shape.readonlyArray(shape.string)) }),
+    /** The text lacks the parts in `kept`, whose hashes the page has shown. */
+    shape.partial({ kept: shape.optional(shape.readonlyArray(shape.string)) }),
   ]),
   shape.type({ _tag: shape.literal('Changes'), changes: shape.array(BatchPatches) }),
   shape.type({
@@ -144,7 +142,7 @@ export const ServerMessage = shape.union([
       ]),
     ]),
   }),
-  /** The text of a long message follows in `parts` messages. Pages of older releases get it whole. */
+  /** The text of a long message follows in `parts` messages. */
   shape.type({ _tag: shape.literal('Long'), parts: shape.number }),
   shape.type({ _tag: shape.literal('Alive') }),
 ])
@@ -171,8 +169,7 @@ export const closeCodes = {
 export const outvoted = 'The state of this server differs from that of the majority: ask another one.'
 
 /**
- * An outvoted server sends this before it closes, wherever its messages stand. A page of an older release does not know
- * the code, but asks the next server for a whole state after a text that it cannot read. It is not JSON, so it cannot
- * pass for the last part of a state.
+ * An outvoted server sends this before it closes, wherever its messages stand. It is not JSON, so it cannot pass for
+ * the last part of a state.
  */
 export const outvotedText = 'Outvoted'

@@ -48,7 +48,7 @@ export type WireResult = PackedResult | QueryRefused | typeof barrierPassed
 
 /**
  * The name of a built-in query, whose argument is a number that the page has not used. A server answers it after a
- * ReadIndex (thesis §6.4), so all results from then on have what was committed before. Older releases do not know it.
+ * ReadIndex (thesis §6.4), so all results from then on have what was committed before.
  */
 export const readBarrier = 'rxraft/linearizable'
 
@@ -107,6 +107,6 @@ export const canonicalize = (value: unknown): unknown => {
 
 /**
  * The part of a page's state that lists which of the results removed last are no longer checked by `allow`. The page
- * has left them, but may have come back to one that was still in flight. Older pages ignore the part.
+ * has left them, but may have come back to one that was still in flight.
  */
 export const uncheckedKey = '/'

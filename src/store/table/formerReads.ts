@@ -10,9 +10,6 @@ import { supports } from '../format/formats.js'
 
 let inForce: { readonly logFormat: number } | null = null
 
-/** True while code runs for an entry of any format. */
-export const isInEntry = (): boolean => inForce !== null
-
 /** True while code runs for an entry of such a format. */
 export const hasFormerReads = (): boolean => inForce !== null && !supports(inForce, 'strictSearches')
 

@@ -1,3 +1,4 @@
+import { type HashCheck, isSameReplica, type ReplicaName } from '../../service/hashCheck/hashCheck.js'
 import * as shape from '../format/shape.js'
 
 /*
@@ -23,6 +24,21 @@ export type CodeInLogs = shape.TypeOf<typeof CodeInLogs>
 /** `member` has its snapshot, and knows these `members`. It counts only for the code of `since`. */
 export const Saved = shape.type({ _tag: shape.literal('Saved'), since: shape.number, member: shape.string, members: Members })
 export type Saved = shape.TypeOf<typeof Saved>
+
+/** A member with an empty disk is another one: it may have got the entries again. */
+export const nameOf = ({ id, incarnation }: ReplicaName): string => `${id} ${incarnation ?? ''}`
+
+/**
+ * True if the log has left format 3 without the hash of this replica, whose own reducers may have given it another
+ * state. It sends `Saved` only afterwards, so later hash checks do not make it unverified again.
+ */
+export const isUnverified = (
+  { codeInLogs, hashCheck }: { readonly codeInLogs: CodeInLogs | null; readonly hashCheck: HashCheck | null },
+  self: ReplicaName,
+): boolean =>
+  codeInLogs?.reducers === true &&
+  codeInLogs.saved?.includes(nameOf(self)) === false &&
+  hashCheck?.replicas.some((one) => isSameReplica(one, self) && !one.hasReported) === true
 
 /** The versions after `from`, up to `to`. */
 export const versionsAfter = (from: number, to: number): ReadonlyArray<number> => Array.from({ length: to - from }, (_, i) => from + 1 + i)

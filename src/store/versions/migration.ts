@@ -136,16 +136,13 @@ const withoutRowsKeys = (state: State): State =>
   )
 
 /** The fields of a `Begin` or a `Raise` of this code. */
-export const makeVersionSpec = ({ initial, tables }: RootReducer, version: number, hasTables: boolean): VersionSpec =>
-  hasTables
-    ? {
-        version,
-        initial,
-        logFormat: formatOf('tables'),
-        tables: tables.map(({ path }) => path as ReadonlyArray<string>),
-        indexes: indexesOf(tables),
-      }
-    : { version, initial, logFormat: formatOf('users') }
+export const makeVersionSpec = ({ initial, tables }: RootReducer, version: number): VersionSpec => ({
+  version,
+  initial,
+  logFormat: formatOf('tables'),
+  tables: tables.map(({ path }) => path as ReadonlyArray<string>),
+  indexes: indexesOf(tables),
+})
 
 export const initialTooLarge = (bytes: number): string =>
   `The store cannot begin or raise its version: \`initial\` takes ${bytes} bytes in the log, which is more than maxCommandBytes. ` +

@@ -1,6 +1,5 @@
 import { checksumOf } from '../../../src/store/archive/tail.js'
 import { unsavedSince, type WriterState } from '../../../src/store/archive/writerState.js'
-import { supports } from '../../../src/store/format/formats.js'
 import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
 import { positionText } from '../../raft/server/position.js'
 
@@ -20,9 +19,7 @@ export interface ArchiveHealth {
 export const failureOf = ({ problems: { round, base, retention, forkedHistory } }: WriterState): string | null =>
   round ?? base ?? retention ?? forkedHistory
 
-const delayOf = ({ head, baseMissingAt, everyMs }: WriterState, lagMs: number): string | null => {
-  if (head !== null && !supports(head.replica, 'changes'))
-    return 'The archive gets only bases until the log holds changes: finish the upgrade of all members.'
+const delayOf = ({ baseMissingAt, everyMs }: WriterState, lagMs: number): string | null => {
   if (baseMissingAt !== null) return 'The archive waits for a base, without which it cannot restore the latest changes.'
   return lagMs > everyMs + Math.max(everyMs, 1_000) ? 'The archive is behind, because its sink is slow or does not answer.' : null
 }

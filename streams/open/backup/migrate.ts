@@ -33,7 +33,7 @@ export const tryMigration = async <A extends App & { readonly maxStateBytes?: nu
   const read = await firstValueFrom(replicaOf({ index: base.index, data }, code, scheduler)).catch(failing('The backup cannot be read.'))
   if (read.version === version) throw new BackupError(`The backup has version ${version} already: raise \`version\`, or take an older one.`)
   const before = { ...read, logFormat: newestLogFormat, maxStateBytes: maxStateBytes ?? read.maxStateBytes }
-  const trial = { code, before, target: makeVersionSpec(code.rootReducer, version, true), maxBytes: limitOfMigration(before) }
+  const trial = { code, before, target: makeVersionSpec(code.rootReducer, version), maxBytes: limitOfMigration(before) }
   const state = await firstValueFrom(tryTwice(trial, scheduler)).catch(
     failing(`The migration from version ${read.version} to ${version} failed.`),
   )

@@ -4,6 +4,7 @@ import { isAuthorized } from '../../../src/raft/beside/senders.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import { isOfOlderRelease } from '../../../src/raft/state/version.js'
 import { filterMap } from '../../base/rx/hotInternals.js'
 import type { Received } from '../network/inbound.js'
 
@@ -63,6 +64,8 @@ export const router = (
     return null
   }
   return filterMap((event) => {
+    // Raft reports such a message, and no protocol may act on it.
+    if (event._tag === 'Received' && isOfOlderRelease(event.run)) return event
     for (const ignores of ignorers) if (ignores(event)) return null
     if (event._tag !== 'Received') return toRaft(event)
     const beside = besideIn(event.message)

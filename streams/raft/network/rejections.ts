@@ -1,10 +1,12 @@
 import type { EffectOf } from '../../../src/raft/effect.js'
 import type { Disbelief } from '../../../src/raft/error.js'
 import { maxTermLead, type NodeId, type Term } from '../../../src/raft/ids.js'
+import { runsOlderRelease } from '../../../src/raft/state/version.js'
 import type { Rejected } from './network.js'
 
 const reasons: Readonly<Record<Disbelief, string>> = {
   AbsurdTerm: `its term is more than ${maxTermLead} above ours, and no cluster counts so far: something calls this port in its name.`,
+  OlderRelease: `it ${runsOlderRelease}.`,
   OtherIncarnation:
     'the configuration names another data directory for it, and counts no vote and no acknowledgement of this one. Start it with its former ' +
     'data directory. If that is lost, admit the new one in its place: `rxraft member readmit NAME`.',
@@ -21,10 +23,12 @@ const reasons: Readonly<Record<Disbelief, string>> = {
     'and start none from an older copy.',
 }
 
+/** A sender need not be a member, so the names need a bound. */
+const maxReported = 256
+
 /**
- * A message that the core ignored, for the operator; null if it was reported before. A copy, or another data
- * directory, answers every heartbeat, so it is reported once for each name in a term. The names come from the
- * configuration, so there are few.
+ * A message that the core ignored, for the operator; null if it was reported before. A copy, another data
+ * directory or an older release answers every heartbeat, so it is reported once for each name in a term.
  */
 export const rejections = (): ((ignored: EffectOf<'Ignored'>, term: Term) => Rejected | null) => {
   let inTerm: Term | null = null
@@ -32,8 +36,8 @@ export const rejections = (): ((ignored: EffectOf<'Ignored'>, term: Term) => Rej
   return ({ from, why }, term) => {
     if (term !== inTerm) reported.clear()
     inTerm = term
-    if (why === 'OtherIncarnation' || why === 'CopiedDirectory') {
-      if (reported.has(from)) return null
+    if (why === 'OtherIncarnation' || why === 'CopiedDirectory' || why === 'OlderRelease') {
+      if (reported.has(from) || reported.size >= maxReported) return null
       reported.add(from)
     }
     const kind = why === 'CopiedDirectory' ? 'copy' : 'message'

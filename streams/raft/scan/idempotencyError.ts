@@ -8,7 +8,7 @@ const sentences = {
   TooManyKeys:
     'The table of idempotency keys is full, so the command was not applied. Try again when older keys have expired, or raise idempotencyKeys.maxBytes.',
   NotInForce:
-    'The cluster cannot honour idempotency keys, so the command was not applied. Upgrade every member to rxraft 0.8.0, and let only members with the scanMachine vote.',
+    'The cluster cannot honour idempotency keys, so the command was not applied. Finish the upgrade of rxraft, and let only members with the scanMachine vote.',
 }
 
 /**

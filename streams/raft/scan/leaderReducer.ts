@@ -3,7 +3,7 @@ import { contentIn, lacksOutcome } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
-import { acceptsEdits, type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.js'
+import { type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.js'
 import { type Code, InvalidState } from '../../../src/scan/code.js'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
@@ -114,7 +114,6 @@ export class LeaderReducer {
     const { now, heartbeatMs, maxEntryBytes } = this.options
     const { code, decisions } = this.scan
     const entries: Uint8Array[] = []
-    const acceptsEdit = acceptsEdits(batch)
     const first = tip.replica
     let { replica, keys } = tip
     let room = roomBytes
@@ -127,7 +126,7 @@ export class LeaderReducer {
       const decided =
         admission?._tag === 'Answered'
           ? decideByKeys(replica, admission.verdict, re)
-          : decide(code, replica, fit, { command: contentIn(command), re, acceptsEdit, keys: admission?.keys })
+          : decide(code, replica, fit, { command: contentIn(command), re, keys: admission?.keys })
       const { entry } = decided
       time = now()
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs, code), 'slow')

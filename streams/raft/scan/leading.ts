@@ -78,12 +78,11 @@ export class Leading {
   /** Takes each state of the server. */
   moved(server: Server): void {
     const { scan, scheduler } = this.options
-    if (!leads(server) || !hasOutcomes(server)) this.office = null
+    if (!leads(server)) this.office = null
     else if (this.office?.term !== server.currentTerm) {
       const reducer = new LeaderReducer(scan, this.codecWatch, this.options)
       this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server) }
     }
-    if (leads(server) && server.role.transfer !== null) this.codecWatch.dispatch({ _tag: 'Offered', to: server.role.transfer.to })
   }
 
   offer(batch: Batch): void {
@@ -150,6 +149,7 @@ export class Leading {
     if (server === null) return
     switch (effect._tag) {
       case 'Reduce': {
+        if (!hasOutcomes(server)) return
         const reduced = this.office?.reducer.reduce(server, effect.batch, effect.roomBytes) ?? 'Waiting'
         if (reduced === 'Busy') return ports.wake()
         return reduced === 'Waiting' ? undefined : this.dispatch(reduced)

@@ -14,7 +14,7 @@ export interface HandOverOptions {
   readonly reports?: ReportsOf | undefined
   /** Default: a leader keeps the lead, however thin its link is. */
   readonly takeOver?: TakeOverOf | undefined
-  /** The rank of a follower as far as this server sees it without a report, which older releases do not send. */
+  /** The rank of a follower as far as this server sees it. It also counts where the members send no reports. */
   readonly observedRank?: (id: NodeId) => number
   /** Calls `transfer` when the runs of jobs have ended. */
   readonly drainJobs?: (transfer: () => Observable<unknown>) => Observable<unknown>

@@ -11,7 +11,7 @@ import {
   take,
 } from 'rxjs'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { supports } from '../../../src/store/format/formats.js'
+import { isWritable } from '../../../src/store/format/formats.js'
 import { isUnheld } from '../../../src/store/log/jobs.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { present } from '../../base/rx/present.js'
@@ -27,7 +27,7 @@ export const warnIfUnheld = (
   scheduler: SchedulerLike,
 ): Observable<string> => {
   const isMissed = (server: Server): boolean =>
-    server.lastApplied >= server.commitIndex && supports(store$.value, 'jobs') && isUnheld(store$.value.jobs, name, server.currentTerm)
+    server.lastApplied >= server.commitIndex && isWritable(store$.value) && isUnheld(store$.value.jobs, name, server.currentTerm)
   return server$.pipe(
     map((server) => (server.role._tag === 'Follower' && leaderOf(server) !== null ? server.currentTerm : null)),
     distinctUntilChanged(),

@@ -49,7 +49,7 @@ export const answerProposal = (
   const batch = { session: entry.session, serial: entry.serial }
   if (!isProof(replica$.value.pagesKey!, batch.session, proof, user?.id)) return of(unknownSession(batch.session, false))
   // The log has a batch of this name before its first try: after a rollback, another page has got the session.
-  if (isRetry === false && rememberedAnswer(replica$.value, batch) !== undefined) return of(unknownSession(batch.session, true))
+  if (!isRetry && rememberedAnswer(replica$.value, batch) !== undefined) return of(unknownSession(batch.session, true))
   page.session = batch.session
   const proposal = validateBatch(entry, user, context)
   if (proposal._tag === 'Unfit') return of(failed('badBatch'))
@@ -68,7 +68,7 @@ export const answerProposal = (
       const hasEnded = result._tag === 'UnknownSession'
       if (hasEnded && isSurelyUnapplied(replica$.value, batch))
         return isRetry ? answer({ _tag: 'Fenced' }, false) : unknownSession(batch.session, false)
-      const mayHaveAnswer = hasEnded || (isRetry !== false && result._tag === 'DifferentCommand')
+      const mayHaveAnswer = hasEnded || (isRetry && result._tag === 'DifferentCommand')
       const first = mayHaveAnswer ? rememberedAnswer(replica$.value, batch) : result
       if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || !hasEnded)
       if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)

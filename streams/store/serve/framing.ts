@@ -4,16 +4,10 @@
  */
 export const partLength = 1 << 14
 
-/**
- * A header with the number of parts, and then the texts in that many short parts. `rewrite` may shorten a text. Each
- * part is made when it is needed, so the parts are counted before `rewrite`, and the last ones of a text may be empty.
- */
-export function* inParts(header: object, texts: ReadonlyArray<string>, rewrite = (text: string) => text): Generator<string, void> {
+/** A header with the number of parts, and then the texts in that many short parts. Each is made when it is needed. */
+export function* inParts(header: object, texts: ReadonlyArray<string>): Generator<string, void> {
   yield JSON.stringify({ ...header, parts: texts.reduce((count, text) => count + countOf(text), 0) })
-  for (const given of texts) {
-    const text = rewrite(given)
-    for (let i = 0; i < countOf(given); i++) yield text.slice(startOf(text, i), startOf(text, i + 1))
-  }
+  for (const text of texts) for (let i = 0; i < countOf(text); i++) yield text.slice(startOf(text, i), startOf(text, i + 1))
 }
 
 const countOf = (text: string): number => Math.ceil(text.length / partLength)

@@ -41,18 +41,14 @@ export class SnapshotCache {
 
   constructor(private readonly options: SnapshotCacheOptions) {}
 
-  /**
-   * A share in the text of these slices (null: of all). If `isPresent`, the text shows no earlier state. It never shows
-   * a state before `minIndex`.
-   */
-  share(names: ReadonlySet<string> | null, isPresent = false, minIndex = 0): SnapshotShare {
+  /** A share in the text of these slices. It never shows a state before `minIndex`. */
+  share(names: ReadonlySet<string>, minIndex = 0): SnapshotShare {
     const { ring } = this.options
     const replica = this.options.replica()
-    const slices = Object.entries(replica.state).filter(([name]) => names?.has(name) !== false)
+    const slices = Object.entries(replica.state).filter(([name]) => names.has(name))
     const key = JSON.stringify(slices.map(([name]) => name))
     const cached = this.latest.get(key)
-    const isUsable =
-      cached !== undefined && cached.appliedIndex >= minIndex && (isPresent ? cached.position === ring.end : ring.has(cached.position))
+    const isUsable = cached !== undefined && cached.appliedIndex >= minIndex && ring.has(cached.position)
     const entry = isUsable ? cached : entryOf({ ...replica, state: Object.fromEntries(slices) }, ring)
     const share: SnapshotShare = { text: entry.write(), release: () => this.release(key, entry, share) }
     entry.shares.add(share).add('Line')

@@ -10,9 +10,9 @@ import {
   pairwise,
   switchMap,
 } from 'rxjs'
-import { type Member, membersOf } from '../../../src/raft/state/configuration.js'
+import { membersOf } from '../../../src/raft/state/configuration.js'
 import { supports } from '../../../src/store/format/formats.js'
-import { ofFormerFormat, reportOf } from '../../../src/store/versions/formerCode.js'
+import { isUnverified, nameOf, ofFormerFormat, reportOf } from '../../../src/store/versions/formerCode.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { present } from '../../base/rx/present.js'
 import { milestonesOf } from '../../raft/server/milestones.js'
@@ -31,9 +31,6 @@ export interface FormerCode {
   /** These fields as a sentence for an operator. */
   readonly message: string
 }
-
-/** A member with an empty disk is another one: it may have got the entries again. */
-const nameOf = ({ id, incarnation }: Pick<Member, 'id' | 'incarnation'>): string => `${id} ${incarnation ?? ''}`
 
 export const formerCodeOf = ({ raft, store$, migrations: own }: VersionContext): FormerCode | null => {
   const replica = store$.value
@@ -57,7 +54,7 @@ export const formerCodeOf = ({ raft, store$, migrations: own }: VersionContext):
 
 const sentenceOf = (what: string, members: ReadonlyArray<string>, isFormer: boolean): string => {
   if (members.length === 0) return `No member needs ${what} any more.`
-  const until = isFormer ? 'until rxraft is upgraded on every member, and each has taken a snapshot' : 'until there is a snapshot'
+  const until = isFormer ? 'until the log has a new format, and each has taken a snapshot' : 'until there is a snapshot'
   return `Keep ${what}: a start of ${members.join(', ')} needs that ${until}.`
 }
 
@@ -67,12 +64,13 @@ export const reportSnapshots = ({ raft, state$, store$, caughtUp$, execute }: Ve
     map(({ log }) => log),
     distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
   )
-  const code$ = storeMilestones(store$).pipe(distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs))
+  const code$ = storeMilestones(store$).pipe(distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs && a.hashCheck === b.hashCheck))
   return combineLatest([log$, code$]).pipe(
-    map(([{ base, configuration }, { codeIndex, codeInLogs }]) => {
+    map(([{ base, configuration }, replica]) => {
       const members = membersOf(configuration)
       const own = members.find(({ id }) => id === raft.id)
-      return own === undefined || codeIndex > base.index ? null : reportOf(codeInLogs, nameOf(own), members.map(nameOf))
+      if (own === undefined || replica.codeIndex > base.index || isUnverified(replica, own)) return null
+      return reportOf(replica.codeInLogs, nameOf(own), members.map(nameOf))
     }),
     distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
     switchMap((saved) => (saved === null ? EMPTY : caughtUp$.pipe(mergeMap(() => execute(saved))))),

@@ -10,14 +10,12 @@ import {
   pairwise,
   skip,
   switchMap,
-  take,
   takeWhile,
   timer,
 } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { describeStage, type Stage } from '../../../src/store/versions/rollout.js'
 import { afterReplay } from '../log/warnings.js'
-import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import { noLongerNeeded } from './formerCode.js'
 import type { VersionContext } from './context.js'
 import { supports } from '../../../src/store/format/formats.js'
@@ -73,9 +71,6 @@ export const reportActivation = (context: VersionContext): Observable<ReplicaEve
         ),
       ),
     ),
-    lateConversions(context).pipe(
-      map((to) => event('warn', `commandMigrations[${to}] came after the activation, and has no effect: raise \`version\`.`)),
-    ),
     leftOut(context).pipe(map((message) => event('warn', message))),
     noLongerNeeded(context).pipe(map((message) => event('info', message))),
     afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
@@ -110,13 +105,4 @@ const leftOut = ({ store$, rootReducer, version }: VersionContext): Observable<s
             (paths.has(path) ? 'It stays absent until a command sets it.' : 'It gets its initial value.'),
         ),
     ),
-  )
-
-/** Emits the keys of `commandMigrations` that no activation has brought into force. Only format 3 needs that. */
-const lateConversions = (context: VersionContext): Observable<number> =>
-  context.store$.pipe(
-    filter((replica) => replica.version === context.version && supports(replica, 'commandVersions')),
-    take(1),
-    filter((replica) => !supports(replica, 'changes')),
-    mergeMap(({ conversions }) => conversionsOf(context).conversions?.filter((to) => !conversions.includes(to)) ?? []),
   )

@@ -14,7 +14,6 @@ import {
 } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { encodeEntry, rolloutEntry } from '../../../src/store/log/entry.js'
-import { supports } from '../../../src/store/format/formats.js'
 import { initialTooLarge, makeVersionSpec } from '../../../src/store/versions/migration.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { isPaused, isTurnOf, type RolloutCommand } from '../../../src/store/versions/rollout.js'
@@ -76,14 +75,12 @@ const tryMigration = (context: VersionContext, version: number, trialCache: Tria
     const replica = store$.value
     const trial = trialOf(context, replica, version)
     if (!isPaused(replica)) return tryTwice(trial, scheduler).pipe(map(() => ({})))
-    return sliced(trialCache.begin(context, trial), scheduler).pipe(
-      map(({ hash }) => (supports(replica, 'agreedMigrations') ? { hash } : {})),
-    )
+    return sliced(trialCache.begin(context, trial), scheduler).pipe(map(({ hash }) => ({ hash })))
   })
 
 const trialOf = (context: VersionContext, before: ReplicaState, version: number): Trial => {
   if (version > context.version) throw new Error(`Its code has version ${context.version}.`)
-  const target = makeVersionSpec(context.rootReducer, version, supports(before, 'tables'))
+  const target = makeVersionSpec(context.rootReducer, version)
   const longest = Number.MAX_SAFE_INTEGER
   const { length } = encodeEntry({ _tag: 'Raise', since: longest, hash: longest, now: longest, ...target, ...conversionsOf(context) })
   if (length > context.maxCommandBytes) throw new Error(initialTooLarge(length))

@@ -68,7 +68,7 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const migrate = (state: State, from: number): State => {
     check({ state, from }, { state: record, from: whole(1, newest) })
     const before = { version: from, logFormat: newestLogFormat, state: freeze(state, true) }
-    const trial = { code: { migrations }, before, target: makeVersionSpec(rootReducer, newest, true), maxBytes: Infinity }
+    const trial = { code: { migrations }, before, target: makeVersionSpec(rootReducer, newest), maxBytes: Infinity }
     return atOnce(buildOwnIndexes(rootReducer, atOnce(runSecondTrial(trial, atOnce(runFirstTrial(trial)))), before.state))
   }
 

@@ -105,9 +105,24 @@ const place = { index: 7, term: 1 }
 const batch = { session: 3, serial: 0 }
 const pageText = fc
   .constantFrom<object>(
-    { _tag: 'Hello', format: 1, token: 'a', session: 3, has: { history: 'h', place } },
-    { _tag: 'Propose', proof: 'p', entry: { _tag: 'Reduce', ...batch, commands: [{ type: 'a/b', payload: { $c: Uint8Array.of(1, 2) } }] } },
-    { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place, reduced: batch, parts: 1 },
+    {
+      _tag: 'Hello',
+      format: 1,
+      token: 'a',
+      session: 3,
+      has: { history: 'h', place },
+      proof: 'p',
+      slices: ['a'],
+      logFormat: 6,
+      inherits: true,
+    },
+    {
+      _tag: 'Propose',
+      isRetry: false,
+      proof: 'p',
+      entry: { _tag: 'Reduce', ...batch, commands: [{ type: 'a/b', payload: { $c: Uint8Array.of(1, 2) } }] },
+    },
+    { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place, reduced: batch, hasSession: true, parts: 1 },
     { _tag: 'Changes', changes: [{ place, batch, patches: [{ op: 'add', path: ['a', 0], value: 'b' }] }] },
     { _tag: 'Answer', isUnsure: false, result: { _tag: 'Reduced', index: 7, problems: [null, 'b'] } },
   )

@@ -5,7 +5,7 @@ import { servedCluster } from '../../store/serve/cluster.js'
 import { hello, stranger } from '../../store/serve/sockets.js'
 import { mangledJson, oneOf } from './values.js'
 
-const register = { _tag: 'Propose', proof: null, entry: { _tag: 'Register' } }
+const register = { _tag: 'Propose', isRetry: false, proof: null, entry: { _tag: 'Register' } }
 const comingBack = { ...hello, token: 'a', session: 3, has: { history: 'a', place: { index: 2, term: 1 } } }
 const commands = [counter.added(1), todos.added({ id: 'a', text: 'milk' }), { type: 'tally/counted', payload: { page: 'a', n: 1 } }]
 
@@ -29,7 +29,7 @@ export const fuzzPages = async (seed: number, count: number): Promise<ReadonlyAr
     const { session, proof } = ((await answer('Answer'))?.['result'] ?? {}) as Readonly<Record<string, unknown>>
     for (let serial = 0; serial < 3; serial++) {
       const entry = { _tag: 'Reduce', session: session ?? 1, serial, commands: [oneOf(commands, random)] }
-      say(mangledJson({ _tag: 'Propose', proof: proof ?? null, entry }, random))
+      say(mangledJson({ _tag: 'Propose', isRetry: false, proof: proof ?? null, entry }, random))
       await answer('Answer')
     }
     page.socket.terminate()

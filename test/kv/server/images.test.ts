@@ -24,7 +24,6 @@ import { PersistentTree } from '../../../src/service/persistentTree.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { UsedTable } from '../../../src/service/usedTable.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { allowsImage } from '../../../streams/kv/server/images.js'
 import type { KvServerOptions } from '../../../streams/kv/server/kvServer.js'
 import { ReplayTime, shortReplay } from '../../../streams/kv/server/shortReplay.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
@@ -109,12 +108,6 @@ describe('the image of a store in memory', () => {
     work.mockRestore()
     expect(counts.reduce((sum, count) => sum + count)).toBeGreaterThan(5_000)
     expect(Math.max(...counts)).toBeLessThan(2_100)
-  })
-
-  it('waits until the last command of the store has cluster version 3', () => {
-    const configurationAt = (index: number) => ({ _tag: 'Simple', version: index < 5 ? 2 : 3 })
-    const server = { log: { base: { index: 0 }, lastIndex: 9, configurationAt } } as unknown as Server
-    expect([4, 5].map((appliedIndex) => allowsImage(server, { ...emptyStore(), appliedIndex }))).toEqual([false, true])
   })
 })
 

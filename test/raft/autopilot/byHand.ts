@@ -1,12 +1,10 @@
 import * as t from 'io-ts'
-import { lastValueFrom, map, filter, type Observable } from 'rxjs'
+import { lastValueFrom, filter, type Observable } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
-import type { Status } from '../../../src/raft/autopilot/status.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { newestVersion } from '../../../src/raft/state/version.js'
 import type { ReplicaOptions } from '../../../streams/open/options.js'
 import { bootstrap } from '../../../streams/raft/storage/disk/bootstrap.js'
 import { clusterRecordOnDisk } from '../../../streams/raft/storage/disk/clusterFile.js'
@@ -38,8 +36,6 @@ export class ClusterByHand extends Cluster {
   passes: (from: AppMachine, to: AppMachine | undefined, message?: Message) => boolean = () => true
   onEvent: (event: ReplicaEvent, machine: AppMachine) => void = () => undefined
   onState: (server: Server, machine: AppMachine) => void = () => undefined
-  /** The newest cluster version that the replicas report. */
-  version: number = newestVersion
   private readonly incarnations = new WeakMap<Volume, string | null>()
 
   constructor(run: Run, operator: Process) {
@@ -131,16 +127,9 @@ export class ClusterByHand extends Cluster {
   private filtered(packet$: Observable<Packet>): Observable<Packet> {
     return packet$.pipe(
       filter((packet) => this.passes(this.at(packet.from)!, this.at(packet.to), packet._tag === 'Raft' ? packet.event.message : undefined)),
-      map((packet) => ('status' in packet && this.version < 5 ? { ...packet, status: withoutWord(packet.status) } : packet)),
-      map((packet) =>
-        packet._tag === 'Raft' ? { ...packet, event: { ...packet.event, run: { ...packet.event.run!, version: this.version } } } : packet,
-      ),
     )
   }
 }
-
-/** The leader of a former release tells its learners nothing. */
-const withoutWord = ({ prospects: _, ...status }: Status): Status => status
 
 export const isReady = (machine: AppMachine): boolean => machine.whyNotReady() === null
 

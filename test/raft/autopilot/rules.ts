@@ -1,7 +1,6 @@
 import { deepStrictEqual as equal, match, ok } from 'node:assert'
 import { nodeId } from '../../../src/raft/ids.js'
-import { memberOf, members, versionOf, votersOnly } from '../../../src/raft/state/configuration.js'
-import { newestVersion } from '../../../src/raft/state/version.js'
+import { memberOf, members, votersOnly } from '../../../src/raft/state/configuration.js'
 import { present } from '../../../streams/base/rx/present.js'
 import type { ReplicaOptions } from '../../../streams/open/options.js'
 import { slice } from '../../../streams/store.js'
@@ -94,16 +93,11 @@ const expectAlways = async (cluster: ClusterByHand, ms: number, isSo: () => bool
 const hasLeft = (cluster: ClusterByHand, { name, isUp }: Machine): boolean =>
   !isUp && said(cluster, 'Stopped').some((message) => message.includes(`An operator has removed ${name}`))
 
-/** Three replicas that an operator has made, at this cluster version. */
-const madeByHand = async (
-  cluster: ClusterByHand,
-  version: number,
-  options: Partial<ReplicaOptions> = {},
-): Promise<ReadonlyArray<Machine>> => {
-  cluster.version = version
-  const machines = founders.map((id) => cluster.machine(id, options))
+/** Three replicas that an operator has made. */
+const madeByHand = async (cluster: ClusterByHand): Promise<ReadonlyArray<Machine>> => {
+  const machines = founders.map((id) => cluster.machine(id))
   for (const machine of machines) {
-    await cluster.init(machine, { ...votersOnly(founders.map(nodeId)), version })
+    await cluster.init(machine, votersOnly(founders.map(nodeId)))
     start(machine)
   }
   await expectVoters(cluster, founders)
@@ -382,28 +376,8 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     }
   },
 
-  'before cluster version 3, statuses spread a removal, and the operator is warned': async (cluster) => {
-    await madeByHand(cluster, 2, { heal: { removeAfterMs: 4_000 } })
-    const [n4] = startAll(cluster, ['n4']) as [Machine]
-    ok(await cluster.until(() => isReady(n4)))
-    kill(n4)
-    ok(await cluster.until(() => !cluster.isMember(n4)))
-    start(n4)
-    ok(await cluster.until(() => isReady(n4)))
-    storeOf(cluster.leader()!).raft.changeMembership({ remove: ['n4'] })
-    await cluster.wait(5_000)
-    const { configuration } = cluster.committed!
-    equal([hasLeft(cluster, n4), versionOf(configuration), 'expelled' in configuration], [true, 2, false])
-    match(said(cluster, 'Notice').join(), /^The log cannot record that n4 must stay out, because n\d, n\d and n4 did not report/)
-  },
-
   'a replica that an operator has added again is no longer expelled': async (cluster) => {
     await running(cluster, founders, { heal: { removeAfterMs: 8_000 } })
-    await expectReturn(cluster)
-  },
-
-  'before cluster version 3, a replica that an operator has added again is no longer expelled': async (cluster) => {
-    await madeByHand(cluster, 2, { heal: { removeAfterMs: 8_000 } })
     await expectReturn(cluster)
   },
 
@@ -511,7 +485,7 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
   },
 
   'a cluster that an operator made keeps its members, unless healing is asked for': async (cluster) => {
-    const machines = await madeByHand(cluster, newestVersion)
+    const machines = await madeByHand(cluster)
     const [n4] = startAll(cluster, ['n4']) as [Machine]
     await cluster.wait(8_000)
     equal([said(cluster, 'Founding'), changes(cluster)], [[], []])
@@ -617,16 +591,6 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     await expectAlways(cluster, 8_000, () => isReady(n4) && !isReady(n5))
   },
 
-  'under a leader of a former release, a learner waits for a likely vote only for a while': async (cluster) => {
-    cluster.version = 4
-    await running(cluster, founders, { heal: { maxVoters: 3 } })
-    const n4 = start(cluster.machine('n4'))
-    ok(await cluster.until(() => isReady(n4), 1_500))
-    const n5 = start(cluster.machine('n5'))
-    await expectAlways(cluster, 4_000, () => isReady(n4) && !isReady(n5))
-    ok(await cluster.until(() => isReady(n5), 3_000))
-  },
-
   'replicas without a vote dispatch, are never promoted, and hold up no learner': async (cluster) => {
     await running(cluster)
     const further = [...startAll(cluster, ['b1', 'b2'], { mayVote: false }), ...startAll(cluster, ['n4'])]
@@ -638,17 +602,6 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     cluster.passes = (from, _, message) => !further.includes(from) || message !== undefined
     await cluster.wait(8_000)
     equal(said(cluster, 'Promoted'), [])
-  },
-
-  'a replica without a vote joins only when no leader would promote it': async (cluster) => {
-    const machines = await madeByHand(cluster, 4, { heal: true })
-    const b1 = start(cluster.machine('b1', { mayVote: false }))
-    await expectAlways(cluster, 5_000, () => !cluster.isMember(b1))
-    match(b1.whyNotReady()!, /`mayVote: false` needs .* upgrade them first/)
-    cluster.version = newestVersion
-    for (const machine of machines) kill(machine)
-    for (const machine of machines) start(machine)
-    ok(await cluster.until(() => isReady(b1)))
   },
 
   'a voter that returns with mayVote: false loses its vote': async (cluster) => {

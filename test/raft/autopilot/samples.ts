@@ -40,6 +40,14 @@ export const emptyStatus = (id: NodeId): Status => ({
   referrals: [],
   expelled: [],
   failureTolerance: null,
+  clusterVersion: 8,
+  mayVote: true,
+  isPrompt: false,
+  missingSlices: 0,
+  prospects: [],
+  rank: 0,
+  stores: true,
+  unreached: [],
 })
 
 export const statusWithData = (id: NodeId, more: Partial<Status> = {}): Status => ({ ...emptyStatus(id), founding, hasData: true, ...more })

@@ -1,21 +1,13 @@
 import type { BesideOf, Content } from '../../../src/raft/beside/messages.js'
 import type { PureProtocol, Tell } from '../../../src/raft/beside/protocol.js'
 import { type NodeId, term } from '../../../src/raft/ids.js'
-import { logFrom } from '../../../src/raft/state/chunkedLog.js'
-import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Transition } from '../../../src/transition.js'
-import { n1, n2, n3 } from '../servers.js'
+import { n1 } from '../servers.js'
 
 /** The content as n1 receives it. */
 export const from = <C extends Content>(sender: NodeId, content: C, T = 1): C & BesideOf<C['_tag']> =>
   ({ ...content, from: sender, to: n1, term: term(T) }) as C & BesideOf<C['_tag']>
-
-/** The same server in a cluster of three whose version has no notices. */
-export const withoutNotices = (server: Server): Server => {
-  const { base } = server.log
-  return { ...server, log: logFrom({ ...base, configuration: { ...votersOnly([n1, n2, n3]), version: 1 } }, [...server.log]) }
-}
 
 /** An event, with the state of Raft and the time at which it happens. The default time is 0. */
 export type Happening<Event> = readonly [event: Event, server: Server, now?: number]

@@ -5,7 +5,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { Notice } from '../../../src/raft/notices.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { after, appendEntries, appendEntriesReply, follower, heartbeatDue, leader, n2, n3, progress, received } from '../servers.js'
-import { from, type Happening, play, withoutNotices } from './cases.js'
+import { from, type Happening, play } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<DrainEvent>>
 
@@ -50,7 +50,6 @@ describe('a leader', () => {
     ['and again in the next', [drains(leading), drains(leader({ T: 2, settings }))], toAll(closing)],
     ['tells them of each pause', [pauses(leading), pauses(leading)], toAll(pause(100))],
     ['says nothing if they forward nothing', [drains(leader())], []],
-    ['or in a cluster without notices', [pauses(withoutNotices(leading))], []],
   ])('%s', (_, happenings, effects) => {
     expect(play(drainProtocol, happenings)[1]).toEqual(effects)
   })

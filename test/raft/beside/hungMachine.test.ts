@@ -4,7 +4,7 @@ import { tell } from '../../../src/raft/beside/protocol.js'
 import { logIndex, type NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { after, appendEntries, follower, leader, n2, n3, received } from '../servers.js'
-import { from, type Happening, play, withoutNotices } from './cases.js'
+import { from, type Happening, play } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<HungMachineEvent>>
 
@@ -28,7 +28,6 @@ it.each<[string, Happenings, ReadonlyArray<object>]>([
   ['the sixth check warns, and tells a voter', checks(6), [warning, hung(n3)]],
   ['the seventh check tells the next voter', checks(7), [hung(n2)]],
   ['a follower only warns', checks(6, at(7, following)), [warning]],
-  ['a cluster of a version without notices only warns', checks(6, withoutNotices(leading)), [warning]],
   ['a follower that got further returns the notice', [notice(n2, at(8, following))], [hung(n2)]],
   ['a follower that hangs too does not', [notice(n2, at(7, following))], []],
   ['a follower returns it only to its leader', [notice(n3, at(8, following))], []],

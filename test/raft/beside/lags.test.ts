@@ -6,7 +6,7 @@ import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { Follower, type Leader } from '../../../src/raft/state/role.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { follower, leader, n1, n2, n3, progress } from '../servers.js'
-import { from, type Happening, play, withoutNotices } from './cases.js'
+import { from, type Happening, play } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<LagEvent>>
 
@@ -34,7 +34,7 @@ describe('a replica', () => {
       play(lagProtocol, at(server, [turned(600), 1_000], [turned(0), now]))[1].filter(({ _tag }) => _tag === 'Tell')
     const content = { _tag: 'Lag', ms: 600, agoMs: 200, hasLed: false, recurringMs: 0, handOvers: 0 }
     expect(notices(1_200)).toEqual([n2, n3].map((to) => ({ _tag: 'Tell', to, content })))
-    expect([notices(1_199), notices(1_200, withoutNotices(following))]).toEqual([[], []])
+    expect(notices(1_199)).toEqual([])
   })
 
   it.each([
@@ -210,7 +210,7 @@ describe('a leader', () => {
     expect([0, 1, 2].map((handOvers) => dueAfter(ofVersion(8), told(n2, { ms: 0, handOvers })))).toEqual([31, 61, 121])
   })
 
-  it('stays if another voter is busy too, or may be of a release that does not tell', () => {
-    expect([dueAfter(ofVersion(8), busy(n2)), dueAfter(ofVersion(7))]).toEqual([null, null])
+  it('stays if another voter is busy too', () => {
+    expect(dueAfter(ofVersion(8), busy(n2))).toBeNull()
   })
 })

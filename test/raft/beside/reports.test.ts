@@ -7,7 +7,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { fit, type Fitness } from '../../../src/raft/successors.js'
 import { appendEntries, follower, leader, n2, n3, progress } from '../servers.js'
-import { from, type Happening, play, withoutNotices } from './cases.js'
+import { from, type Happening, play } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<ReportEvent>>
 type Own = Partial<Extract<ReportEvent, { readonly _tag: 'LeaderHeard' }>>
@@ -41,7 +41,6 @@ describe('a follower', () => {
     ['keeps that priority after the condition', [heard(0, unwell), heard(9_999)], [fitness({ electionPriority: 0 })]],
     ['for ten seconds', [heard(0, unwell), heard(10_000)], []],
     ['without entries says nothing', [heard(0, unwell, follower({ T: 1 }))], []],
-    ['in a cluster without notices says nothing', [heard(0, unwell, withoutNotices(following))], []],
   ])('%s', (_, happenings, effects) => {
     expect(play(protocol, happenings)[1]).toEqual(effects)
   })

@@ -7,7 +7,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { after, appendEntries, follower, type Given, leader, n2, n3, n4, n5, readRequested, received } from '../servers.js'
-import { from, type Happening, play, withoutNotices } from './cases.js'
+import { from, type Happening, play } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<TakeOverEvent>>
 
@@ -69,7 +69,6 @@ describe('a follower tries its links', () => {
     ['not while the leader is blocked again and again', stream(0, 4_000, asking, 1_000), []],
     ['not amid a long message, whose bytes it cannot count', [...stream(0, 3_750), part], []],
     ['not if it is the only follower', stream(0, 4_000, after(following({ of: 2 }), readRequested(1))), []],
-    ['not in a cluster of a version without notices', stream(0, 4_000, withoutNotices(asking)), []],
     ['again after four seconds', stream(0, 8_000), ['LinkTried n3']],
     ['but not after four more', stream(0, 12_000), []],
   ])('%s', (_, happenings, outcome) => expect(outcomeOf(happenings)).toEqual(outcome))

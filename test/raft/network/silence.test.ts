@@ -33,7 +33,7 @@ describe('a keep-alive', () => {
 
   it.each([
     ['no server tells', []],
-    ['group 0 tells, as version 4 reads it', [[0, 2 ** 40]]],
+    ['only group 0 tells', [[0, 2 ** 40]]],
     [
       'several groups tell',
       [

@@ -155,7 +155,6 @@ describe('the next round', () => {
     ['if the round trip is short', settled(), one, [60, 2]],
     ['at the bound', settled(), upTo(8).map((askedAt) => ({ askedAt })), [60]],
     ['without the setting', leader(), one, [60]],
-    ['before cluster version 7', under({ ...votersOnly([n1, n2, n3]), version: 6 }), one, [60]],
   ])('waits for an answer %s', (_, server, inFlight, roundTrips) => {
     expect(nextRoundInMs(server, inFlight, roundTrips, 200)).toBeNull()
   })

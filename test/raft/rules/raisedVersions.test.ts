@@ -85,8 +85,8 @@ describe('the versions of a cluster', () => {
   })
 
   it.each([
-    ['one server has an older build', { n2: newest, n3: {} }, [1, 1]],
-    ['one server was never heard', { n2: newest }, [1, 1]],
+    ['one server had an older release, with which it cannot return', { n2: newest, n3: {} }, [8, 1]],
+    ['one server was never heard', { n2: newest }, [8, 1]],
     ['one state machine is older', { n2: newest, n3: { ...newest, stateMachineVersion: 2 } }, [newestVersion, 2]],
     [
       'later builds run too',
@@ -97,8 +97,8 @@ describe('the versions of a cluster', () => {
     expect(versions(beat(leading(others)))).toEqual(expected)
   })
 
-  it('rise when the last old server comes back with a newer build', () => {
-    const mixed = beat(leading({ n2: newest, n3: {} }))
+  it('rise when the last old server comes back with a newer state machine', () => {
+    const mixed = beat(leading({ n2: newest, n3: {} }, { configuration: { ...old, version: newestVersion } }))
     expect(versions(beat(after(mixed, heard(n3, newest))))).toEqual([newestVersion, 3])
   })
 
@@ -129,7 +129,7 @@ describe('the versions of a cluster', () => {
     const server = leading({ n2: newest, n3: newest }, { configuration })
     const answered = after(server, from(appendEntriesReply({ from: n4, re: server.counters.messages })))
     const named = beat(answered)
-    expect(named.log.configuration).toMatchObject({ version: 1, learners: [{ id: n4, incarnation: disk(n4) }] })
+    expect(named.log.configuration).toMatchObject({ learners: [{ id: n4, incarnation: disk(n4) }] })
     const committed = after(
       named,
       persisted(named.writeProgress.written),
@@ -144,7 +144,7 @@ describe('the versions of a cluster', () => {
   })
 
   it('are the lowest of all', () => {
-    expect(commonVersions([{ version: 2 }, { version: 3, stateMachineVersion: 5 }])).toEqual({ version: 2, stateMachineVersion: 1 })
+    expect(commonVersions([{ version: 9 }, { version: 10, stateMachineVersion: 5 }])).toEqual({ version: 9, stateMachineVersion: 1 })
   })
 })
 

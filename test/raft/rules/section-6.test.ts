@@ -18,7 +18,7 @@ import {
 } from '../../../src/raft/state/configuration.js'
 import { isCaughtUp } from '../../../src/raft/rules/membership.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
-import { commandEntry, configurationBytes, configurationOf as decoded } from '../../../src/raft/state/entry.js'
+import { commandEntry, configurationOf as decoded } from '../../../src/raft/state/entry.js'
 import { changed, type MembershipChange, type NewMember } from '../../../src/raft/state/membershipChange.js'
 import { fresh, restart, type Server } from '../../../src/raft/state/server.js'
 import { defaultSettings, figure2Settings } from '../../../src/raft/settings.js'
@@ -62,18 +62,6 @@ it('thesis §4.2.1: a server has caught up when one message can bring the rest',
 describe('the data directories that were removed for good', () => {
   const named: Simple = { ...votersOnly([]), voters: [n1, n2, n3].map((id, i) => member(id, disk(i + 1))) }
   const then = (before: Simple, change: MembershipChange): Configuration => either.toUnion(changed(before, change)) as Configuration
-
-  it.each<[string, Partial<Simple>, MembershipChange, ReadonlyArray<Incarnation>]>([
-    ['include a member that leaves', { expelled: [disk(9)] }, { remove: [n2] }, [disk(9), disk(2)]],
-    ['include all that leave in a joint change', {}, { remove: [n2, n3] }, [disk(2), disk(3)]],
-    ['include one that is replaced', {}, { remove: [n2], add: [{ id: n2 }] }, [disk(2)]],
-    ['do not include one that may return', {}, { remove: [n2], mayReturn: true }, []],
-    ['forget one that was added again', { expelled: [disk(2)] }, { remove: [n2], mayReturn: true }, []],
-    ['are not recorded before cluster version 3', { version: 2 }, { remove: [n2] }, []],
-  ])('%s', (_, before, change, expelled) => {
-    const read = either.toUnion(decoded(configurationBytes(then({ ...named, ...before }, change))))
-    expect(expelledIn(read as Configuration)).toEqual(expelled)
-  })
 
   it('are the latest 64', () => {
     const expelled = Array.from({ length: 64 }, (_, i) => String(i).padStart(32, 'f') as Incarnation)

@@ -1,7 +1,8 @@
 import { map, mergeMap, of, timer } from 'rxjs'
-import { nodeId } from '../../../src/raft/ids.js'
+import { logIndex, nodeId, term } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
-import { createRaft, memoryStorage, type scanMachine, type ScanRaft } from '../../../streams/index.js'
+import { commandEntry } from '../../../src/raft/state/entry.js'
+import { createRaft, json, memoryStorage, type scanMachine, type ScanRaft } from '../../../streams/index.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import { reporting } from '../../../streams/raft/server/reports.js'
@@ -12,6 +13,7 @@ import type { Network } from '../../../streams/raft/network/network.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { Gate } from '../../../streams/testing/simulate/gate.js'
 import { virtualTime } from '../../virtualTime.js'
+import { persist } from '../servers.js'
 import { now } from '../server/cluster.js'
 
 export type Server = ScanRaft<unknown, unknown, unknown, unknown, unknown>
@@ -37,13 +39,6 @@ export const createOf = (build: Library, isReplica = false): Create => {
   if (build.createRaft !== createRaft) return build.createRaft as unknown as Create
   return isReplica ? asReplica() : thisRelease
 }
-
-/** Stands in for 0.5.0: while a follower reports cluster version 5, the leader appends commands without outcomes. */
-export const asVersion5: Create = ({ network, ...options }) =>
-  thisRelease({
-    ...options,
-    network: (message$, user) => network(message$, { ...user!, run: () => ({ ...user!.run!(), version: 5 }) }),
-  })
 
 /** Three processes in virtual time. `block` stalls the process whose code calls it, while the others go on. */
 export const scanCluster = ({
@@ -90,6 +85,20 @@ export const scanCluster = ({
   const leader = () => servers.find(({ role$, stopped$ }) => now(role$) === 'Leader' && now(stopped$) === undefined)
   return {
     ...{ scheduler, random, network, servers, disks, warnings, stops, run, block, start, leader },
+    /** Writes committed commands without outcomes to every disk, as a leader of 0.5.0 did. No server may run. */
+    writeWithoutOutcomes: (commands: ReadonlyArray<unknown>) => {
+      const entries = commands.map((command) => commandEntry(term(1), json().encode(command)))
+      const hardState = { currentTerm: term(1), votedFor: null }
+      const write = persist(1, { firstIndex: logIndex(1), entries, hardState, commitIndex: logIndex(entries.length) })
+      const writing = disks.map((disk) =>
+        disk
+          .open()
+          .pipe(mergeMap((open) => open.write([write])))
+          .subscribe(),
+      )
+      run(10)
+      for (const one of writing) one.unsubscribe()
+    },
     wipe: (i: number) => (disks[i] = newDisk([])),
     /** Restarts all servers at once, and lets n1 lead. */
     deploy: (options: object | ((i: number) => object), create?: Create) => {

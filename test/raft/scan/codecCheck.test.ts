@@ -64,7 +64,7 @@ const beats = (count: number): ReadonlyArray<Move> => Array.from({ length: count
 const needs = (replica: Replica): CodecEvent => ({ _tag: 'VerdictNeeded', replica })
 const writes = (replica: Replica): CodecEvent => ({ _tag: 'WriteDue', replica })
 const fails = (replica: Replica): CodecEvent => ({ _tag: 'ResultRefused', replica })
-const asked = (index = 5, T = 1): CodecEvent => from(n2, { _tag: 'LossWanted', index, erases: false }, T)
+const asked = (index = 5, T = 1): CodecEvent => from(n2, { _tag: 'LossWanted', index }, T)
 const checkDue: CodecEvent = { _tag: 'CheckDue', committed: 0 }
 
 type Case = [what: string, server: Server, applied: Replica, moves: ReadonlyArray<Move>, verdict: string, checks: number]
@@ -137,7 +137,7 @@ it.each<[string, Server, ReadonlyArray<Move>, ReadonlyArray<object>]>([
     'an erasing leader asks each voter, and says that it erases',
     leading,
     ['erases', needs(small), ...beats(1)],
-    [n2, n3].map((to) => tell(to, { _tag: 'LossWanted', index: 0, erases: true })),
+    [n2, n3].map((to) => tell(to, { _tag: 'LossWanted', index: 0 })),
   ],
   ['an answer wakes the leader', leading, ['erases', needs(small), from(n2, { _tag: 'Loss', loss: 0 })], [{ _tag: 'Wake' }]],
 ])('%s', (_, server, moves, effects) => {

@@ -61,15 +61,12 @@ describe('a codec that would erase stored fields', () => {
     expect(all.flatMap((conditions) => conditions.all)).toEqual([])
   })
 
-  it.each([
-    ['keeps the fields', wide, ann],
-    ['is narrow too', narrow, { plan: 'gold' }],
-  ])('offers the lead to a voter that does not answer and %s', (_, third, expected) => {
+  it('does not wait for ever for voters that do not answer', () => {
     const { deploy, send, run, values } = clusterWithAnn()
-    deploy((i) => (i === 2 ? third : narrow), mute)
+    deploy(narrow, mute)
     run(30_000)
     expect(send(0, [{ bob }])).toMatchObject([{ _tag: 'Applied' }])
-    expect(values()[2]).toEqual({ users: { ann: expected, bob } })
+    expect(values()[2]).toEqual({ users: { ann: { plan: 'gold' }, bob } })
   })
 
   it('holds commands only for a limited time if the better voter cannot take over', () => {

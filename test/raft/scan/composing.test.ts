@@ -4,16 +4,15 @@ import { map, take } from 'rxjs'
 import { json, scanMachine } from 'rxraft'
 import { answer, decline } from 'rxraft/store'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
-import { newestVersion } from '../../../src/raft/state/version.js'
 import { decide } from '../../../src/scan/decide.js'
 import { follow } from '../../../src/scan/follow.js'
 import { firstReplica } from '../../../src/scan/replica.js'
 import { restoreReplica, snapshotOf } from '../../../src/scan/snapshot.js'
 import { userCodeOf } from '../../../streams/raft/scan/userCode.js'
 import { seen } from '../server/cluster.js'
-import { asVersion5, scanCluster } from './cluster.js'
+import { scanCluster } from './cluster.js'
 
-describe.each([5, newestVersion])('the outcomes of a reducer in cluster version %d', (version) => {
+describe('the outcomes of a reducer', () => {
   const stateMachine = scanMachine(
     (state: { account: { cents: number } }, cents: number) => {
       state.account.cents += cents
@@ -23,8 +22,8 @@ describe.each([5, newestVersion])('the outcomes of a reducer in cluster version 
     { account: { cents: 0 } },
   )
   const started = () => {
-    const cluster = scanCluster({ version })
-    const restart = () => cluster.deploy({ stateMachine }, version === 5 ? asVersion5 : undefined)
+    const cluster = scanCluster()
+    const restart = () => cluster.deploy({ stateMachine })
     restart()
     return { ...cluster, restart }
   }
@@ -104,7 +103,7 @@ it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the stat
       let leader = firstReplica(code)
       let follower = leader
       for (const state of states) {
-        const decided = decide(code, leader, codecFitOf(code, leader), { command: json().encode(state), re: undefined, acceptsEdit: true })
+        const decided = decide(code, leader, codecFitOf(code, leader), { command: json().encode(state), re: undefined })
         leader = decided.replica
         const { replica } = follow(code, follower, decided.entry)
         follower = restoreReplica(code, snapshotOf(code, replica))

@@ -6,7 +6,10 @@ import { z } from 'zod'
 import { annotate } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { now, seen } from '../server/cluster.js'
-import { asVersion5, scanCluster } from './cluster.js'
+import { lacksOutcome } from '../../../src/raft/annotated.js'
+import { logIndex } from '../../../src/raft/ids.js'
+import { versionOf } from '../../../src/raft/state/configuration.js'
+import { scanCluster } from './cluster.js'
 
 const thrice = <T>(value: T) => [value, value, value]
 const print = (change: Change<unknown>) => (change._tag === 'Command' ? change.command : { state: json().decode(change.data) })
@@ -19,9 +22,8 @@ const mended = scanMachine((sum: number, n: number) => sum + n, 0)
 
 describe('an upgrade from cluster version 5', () => {
   it('keeps the log, and fixes its outcomes without a further command', () => {
-    const { deploy, send, values, servers, run } = scanCluster({ version: 5 })
-    deploy({ stateMachine: buggy }, asVersion5)
-    send(0, [1, 500, 2])
+    const { deploy, writeWithoutOutcomes, values, servers, run } = scanCluster({ version: 5 })
+    writeWithoutOutcomes([1, 500, 2])
     deploy({ stateMachine: buggy })
     const changes = seen(servers[1]!.changes(), print)
     run(10)
@@ -31,19 +33,30 @@ describe('an upgrade from cluster version 5', () => {
     expect(values()).toEqual(thrice(3))
   })
 
-  it('writes only what 0.5.0 reads until then', () => {
-    const { deploy, send, disks } = scanCluster({ version: 5 })
-    deploy({ stateMachine: mended, snapshots: { everyEntries: 3 } }, asVersion5)
-    send(0, [1, 2, 3])
-    send(1, [4])
-    expect([disks[0]!.storedSnapshot()!, [...disks[0]!.stored().log][0]!.command].map(json().decode)).toEqual([6, 4])
+  it('takes snapshots that 0.5.0 reads, until a leader has raised the log', () => {
+    const { start, run, writeWithoutOutcomes, disks } = scanCluster({ version: 5 })
+    writeWithoutOutcomes([1, 2, 3])
+    start(0, { stateMachine: mended, snapshots: { everyEntries: 3 } })
+    run(3_000)
+    expect(json().decode(disks[0]!.storedSnapshot()!)).toBe(6)
+  })
+
+  it.each([true, false])('holds commands until the cluster version has risen (leaderNoop: %s)', (leaderNoop) => {
+    const { start, run, send, writeWithoutOutcomes, disks } = scanCluster({ version: 5 })
+    writeWithoutOutcomes([1])
+    for (const i of [0, 1, 2]) start(i, { stateMachine: mended, leaderNoop, leaderWaitMs: 5_000 })
+    expect(send(0, [2], 3_000)).toMatchObject([{ result: 3 }])
+    run(100)
+    const { log } = disks[0]!.stored()
+    const commands = [...log].flatMap(({ kind, command }, i) => (kind === 'command' && i > 0 ? { command, index: logIndex(i + 1) } : []))
+    const seen = commands.map(({ command, index }) => `${versionOf(log.configurationAt(index))} ${lacksOutcome(command)}`)
+    expect([...new Set(seen)]).toEqual(['8 false'])
   })
 
   it('gives servers that differ the state of the leader, and says so', () => {
-    const { deploy, send, values, warnings } = scanCluster({ version: 5 })
+    const { deploy, writeWithoutOutcomes, values, warnings } = scanCluster({ version: 5 })
     const mixed = (i: number) => ({ stateMachine: i === 2 ? mended : buggy })
-    deploy(mixed, asVersion5)
-    send(0, [1, 500])
+    writeWithoutOutcomes([1, 500])
     deploy(mixed)
     expect(values()).toEqual(thrice(1))
     expect(warnings.filter((line) => line.includes('differs'))).toEqual([expect.stringMatching(/^n3/)])

@@ -9,7 +9,7 @@ import type { Message } from '../../../src/raft/messages.js'
 import { decodeUtf8 } from '../../../src/platform.js'
 import { raftFamilies } from '../../../streams/raft/server/metricFamilies.js'
 import { now } from '../server/cluster.js'
-import { asVersion5, type Create, scanCluster, thisRelease } from './cluster.js'
+import { type Create, scanCluster, thisRelease } from './cluster.js'
 
 const seen = <T, S = T>(stream$: Observable<T>, print = (value: T) => value as unknown as S): S[] => {
   const values: S[] = []
@@ -372,20 +372,6 @@ describe('the table of keys', () => {
 })
 
 describe('a key that cannot be honoured', () => {
-  it('is refused until every member knows cluster version 8', () => {
-    const { start, run, servers, values } = scanCluster({ version: 5 })
-    const call = () => seen((servers[1] as ScanServer<number, unknown>).propose(1, { idempotencyKey: 'a' }))
-    for (const i of [0, 1, 2]) start(i, { stateMachine: sum }, i === 2 ? asVersion5 : thisRelease)
-    run(3_000)
-    const refused = call()
-    run(3_000)
-    expect([refused, values()]).toEqual([[{ _tag: 'NotInForce' }], [0, 0, 0]])
-    start(2, { stateMachine: sum })
-    const honoured = call()
-    run(3_000)
-    expect(honoured).toMatchObject([{ result: 1 }])
-  })
-
   it('is honoured as soon as a cluster that was upgraded all at once has a leader', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const { start, run, network } = scanCluster({ version: 7, seed, delayMs: { min: 20, max: 20 } })

@@ -4,7 +4,7 @@ import * as library from '../../../streams/index.js'
 import { decline } from '../../../streams/store.js'
 import { findings, spread, type Violation } from '../../harnesses/mutations/scenarios/scenario.js'
 import { now } from '../server/cluster.js'
-import { asVersion5, type Create, ids, type Library, scanCluster } from './cluster.js'
+import { type Create, ids, type Library, scanCluster } from './cluster.js'
 
 /*
  * Deploys random releases of a ledger under faults. The state lists each applied command with the amount that its
@@ -51,7 +51,7 @@ const machineOf = ({ scanMachine }: Library, release: number, style: number, blo
 
 export const checks = ['stopped', 'equal states', 'outcome', 'fields', 'projection', 'progress']
 
-/** `former` is a build of 0.5.0 for the runs that begin with it. `present` is the build under test. */
+/** `former` is a build of 0.5.0, which writes the log of an upgrade. `present` is the build under test. */
 export const runModel = (seed: number, former?: Library, present: Library = library): ReadonlyArray<Violation> => {
   const isUpgrade = seed % 3 === 0
   const faults = seed % 4 === 1 ? { loss: 0.02, duplication: 0.05, reordering: 0.05 } : {}
@@ -81,11 +81,7 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
   const start = (i: number, release = releases[i]!, isFormer = false) => {
     const build = (isFormer && former) || present
     const stateMachine = machineOf(build, (releases[i] = release), styles[release]!, (ms) => cluster.block(i, ms))
-    const server = cluster.start(
-      i,
-      { ...tuning, stateMachine },
-      isFormer ? ((former?.createRaft as Create | undefined) ?? asVersion5) : undefined,
-    )
+    const server = cluster.start(i, { ...tuning, stateMachine }, isFormer ? (former!.createRaft as unknown as Create) : undefined)
     const projection = projections[i]!
     server.changes({ after: projection.position }).subscribe({
       next: (change) => {
@@ -136,13 +132,23 @@ export const runModel = (seed: number, former?: Library, present: Library = libr
     }
   }
 
-  for (const i of ids.keys()) start(i, 0, isUpgrade)
+  const writeOldLog = () => {
+    if (former === undefined) {
+      const commands = Array.from({ length: 20 }, (_, i) => ({ id: i + 1, blockMs: 0, textLength: 0 }))
+      for (const { id } of commands) endings.set(id, { _tag: 'Indeterminate' })
+      cluster.writeWithoutOutcomes(commands)
+      return
+    }
+    for (const i of ids.keys()) start(i, 0, true)
+    run(3_000)
+    load(true)
+    for (const server of servers) server.kill()
+  }
+
+  if (isUpgrade) writeOldLog()
+  for (const i of ids.keys()) start(i)
   run(3_000)
   if (isUpgrade) {
-    for (const i of ids.keys()) {
-      load(true)
-      start(i)
-    }
     run(8_000)
     firstIndex = Math.max(...servers.map(({ state$ }) => now(state$)!.commitIndex))
   }

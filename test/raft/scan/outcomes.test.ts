@@ -9,7 +9,7 @@ import { firstReplica } from '../../../src/scan/replica.js'
 import { History } from '../../../streams/raft/scan/history.js'
 import { userCodeOf } from '../../../streams/raft/scan/userCode.js'
 import { now, seen } from '../server/cluster.js'
-import { asVersion5, scanCluster } from './cluster.js'
+import { scanCluster } from './cluster.js'
 
 enablePatches()
 
@@ -170,14 +170,13 @@ describe('outcomes()', () => {
   })
 
   it('reduces the commands of rxraft 0.5.0, which have no outcomes', () => {
-    const { start, run, send, servers } = scanCluster({ version: 5 })
+    const { deploy, run, writeWithoutOutcomes, servers } = scanCluster({ version: 5 })
     const stateMachine = scanMachine((total: number, n: number) => (n < 0 ? decline('no') : total + n), 0)
-    for (const i of [0, 1, 2]) start(i, { stateMachine }, asVersion5)
-    run(3_000)
-    send(0, [1, -1])
+    writeWithoutOutcomes([1, -1])
+    deploy({ stateMachine })
     const read = seen((servers[1] as ScanServer<number, number>).outcomes())
     run(10)
-    expect(read).toMatchObject([{ outcome: 'Applied', answer: undefined, state: 1 }, { outcome: 'Declined' }])
+    expect(read.slice(0, 2)).toMatchObject([{ outcome: 'Applied', answer: undefined, state: 1 }, { outcome: 'Declined' }])
   })
 
   it('fails for another history or a signal, and completes with its server', () => {

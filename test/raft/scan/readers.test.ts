@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 import { catchError, map, type Observable } from 'rxjs'
 import { type Change, type ChangesError, json, scanMachine } from 'rxraft'
 import { seen } from '../server/cluster.js'
-import { asVersion5, scanCluster } from './cluster.js'
+import { scanCluster } from './cluster.js'
 
 const print = (change: Change<unknown>) => (change._tag === 'Command' ? change.command : { state: json().decode(change.data) })
 const commandsIn = (message$: Observable<{ command: unknown }>) => seen(message$, ({ command }) => command)
@@ -38,12 +38,17 @@ describe('a command that the codec refuses', () => {
     expect([applied, stops, warnings]).toEqual([[1, 4], [], [expect.stringContaining('apply$ leaves out')]])
   })
 
-  it.each([
-    ['it has no outcome', 5, stateMachine],
-    ["a user's own state machine needs it", 6, map(({ index }: { index: number }) => ({ index, result: null }))],
-  ])('stops the server if %s', (_, version, machine) => {
-    const { deploy, send, servers, stops } = scanCluster({ version })
-    deploy((i) => (i === 1 ? { ...strict, stateMachine: machine } : { stateMachine }), version === 5 ? asVersion5 : undefined)
+  it('stops the server if it has no outcome', () => {
+    const { deploy, writeWithoutOutcomes, stops } = scanCluster({ version: 5 })
+    writeWithoutOutcomes(['2'])
+    deploy((i) => (i === 1 ? { ...strict, stateMachine } : { stateMachine }))
+    expect(stops).toEqual([expect.stringMatching(/^n2.*cannot be decoded/)])
+  })
+
+  it("stops the server if a user's own state machine needs it", () => {
+    const { deploy, send, servers, stops } = scanCluster()
+    const own = map(({ index }: { index: number }) => ({ index, result: null }))
+    deploy((i) => (i === 1 ? { ...strict, stateMachine: own } : { stateMachine }))
     commandsIn(servers[1]!.apply$)
     send(0, ['2'])
     expect(stops).toEqual([expect.stringMatching(/^n2.*cannot be decoded/)])

@@ -7,7 +7,7 @@ import { isNotice } from '../../../src/raft/notices.js'
 import { acceptsTrace } from '../../../streams/testing/trace/figure2/accepts.js'
 import { lineOf } from '../../../streams/testing/trace/lineOf.js'
 import { now, seen } from '../server/cluster.js'
-import { asVersion5, type Create, scanCluster, thisRelease } from './cluster.js'
+import { type Create, scanCluster, thisRelease } from './cluster.js'
 
 const counted = (length: number, first = 1) => Array.from({ length }, (_, i) => ({ _tag: 'Applied', result: first + i }))
 
@@ -204,9 +204,8 @@ describe('changes beyond the limits on bytes', () => {
   })
 
   it('include the whole state at an upgrade', () => {
-    const { deploy, send } = scanCluster({ version: 5 })
-    deploy({ ...limits, stateMachine: lists(20_000) }, asVersion5)
-    send(0, [1])
+    const { deploy, send, writeWithoutOutcomes } = scanCluster({ version: 5 })
+    writeWithoutOutcomes([1])
     deploy({ ...limits, stateMachine: lists(20_000) })
     expect(send(1, [1], 5_000)).toMatchObject(counted(1, 2))
   })

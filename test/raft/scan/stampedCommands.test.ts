@@ -71,15 +71,6 @@ it.each([
   expect(bytes).toBeLessThan(150)
 })
 
-it('a follower that would ignore the edit gets the whole result, also right after its rollback', () => {
-  const { propose, warnings, start, run, options } = stamping(withStamp)
-  expect(propose(1).bytes).toBeLessThan(250)
-  start(1, options, asFormerFollower)
-  run(1_000)
-  expect(propose(1).bytes).toBeGreaterThan(20_000)
-  expect(warnings).toEqual([expect.stringContaining('Upgrade rxraft on every member')])
-})
-
 it('the log holds the whole result if JSON would change the edit, and the leader warns', () => {
   const { propose, warnings } = stamping(
     ({ items }, { at }) => ({ at: at instanceof Date ? at.getTime() : null, items }),

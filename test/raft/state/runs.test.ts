@@ -19,7 +19,13 @@ import { after, appendEntries, n1, n2, n3, n4, on, persisted, requestVote, reque
 
 const hex = (n: number): string => n.toString(16).padStart(32, '0')
 const disk = (id: NodeId): Incarnation => hex(id.charCodeAt(1)) as Incarnation
-const run = (number: number, found: number, written = found, nonce = number): Run => ({ number, nonce: hex(nonce), found, written })
+const run = (number: number, found: number, written = found, nonce = number): Run => ({
+  number,
+  nonce: hex(nonce),
+  found,
+  written,
+  version: 8,
+})
 const known = run(4, 70, 90)
 
 it('a run has whole numbers, and 32 hexadecimal digits of its own', () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { configurationEntry, type Entry, isEntryKind, kindOf, knownKinds, numberOf } from '../../../src/raft/state/entry.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
-import { allows, clusterVersion, newestVersion } from '../../../src/raft/state/version.js'
+import { clusterVersion, newestVersion } from '../../../src/raft/state/version.js'
 import { Message } from '../../../src/raft/messages.js'
 import { after, appendEntries, entry, follower, n1, n2, n3, on, persisted, received, termsOf } from '../servers.js'
 
@@ -11,13 +11,6 @@ describe('the version of a cluster', () => {
     expect(clusterVersion([3, 1, 2])).toBe(1)
     expect(clusterVersion([4, 4])).toBe(4)
     expect(clusterVersion([])).toBe(newestVersion)
-  })
-
-  it('allows features of this version and of earlier ones', () => {
-    for (const kind of knownKinds) {
-      expect(allows(0, kind)).toBe(false)
-      expect(allows(newestVersion, kind)).toBe(true)
-    }
   })
 
   it('of a new cluster is the newest that this build knows', () => {

@@ -9,7 +9,7 @@ import { stepWriter } from '../../../src/store/archive/writer.js'
 import { initialWriterState, roundDueAt } from '../../../src/store/archive/writerState.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { present } from '../../../streams/base/rx/present.js'
-import { type ArchiveHealth, archiveHealthOf } from '../../../streams/open/archive/health.js'
+import { type ArchiveHealth } from '../../../streams/open/archive/health.js'
 import { unpackSegment } from '../../../streams/open/archive/objects.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { counter, ids, storeCluster } from '../cluster.js'
@@ -419,11 +419,5 @@ describe('the step', () => {
       state = stepWriter(state, { _tag: 'Applied', checkpoint, entries: [{ ...last, previous, version, commands: 1, appliedAt: 0 }] }, 0)[0]
     }
     expect(effectsAt(state, 0)).toMatchObject([{ message: expect.stringContaining('migration to version 2') }, { _tag: 'WriteBase' }])
-  })
-
-  it('writes only occasional bases before format 4, and the health says so', () => {
-    const state = applied(3, 3)
-    expect([effectsAt(state, 299), effectsAt(state, 300)]).toMatchObject([[], [{ _tag: 'WriteBase' }]])
-    expect(archiveHealthOf(state, 0).problem).toMatch(/only bases/)
   })
 })

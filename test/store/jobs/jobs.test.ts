@@ -247,13 +247,12 @@ describe('the log', () => {
     expect(tokens).toEqual([8, 50])
   })
 
-  it('of an older release gets no entry of a job, which waits for the next version and says so', () => {
-    const warned = warnings()
+  it('of an older release gets no entry of a job, which waits for the newest format', () => {
     const entries: unknown[] = []
-    const replica$ = new BehaviorSubject({ version: 1, logFormat: 1 } as ReplicaState)
-    jobLog((entry) => (entries.push(entry), NEVER), replica$, 1)(claim('job')).subscribe()
-    expect([entries, warned]).toEqual([[], [[expect.stringContaining('give every server `version: 2`')]]])
-    replica$.next({ version: 2, logFormat: 2 } as ReplicaState)
+    const replica$ = new BehaviorSubject({ version: 1, logFormat: 5 } as ReplicaState)
+    jobLog((entry) => (entries.push(entry), NEVER), replica$)(claim('job')).subscribe()
+    expect(entries).toEqual([])
+    replica$.next({ version: 1, logFormat: 6 } as ReplicaState)
     expect(entries).toEqual([claim('job')])
   })
 

@@ -38,7 +38,7 @@ const apply = (replica: ReplicaState, entries: ReadonlyArray<Uint8Array>) =>
   )
 
 const begun = (logFormat: number) => {
-  const begin = encodeEntry({ _tag: 'Begin', ...makeVersionSpec(rootReducer, 1, true), logFormat, maxStateBytes: 8 * minBudget })
+  const begin = encodeEntry({ _tag: 'Begin', ...makeVersionSpec(rootReducer, 1), logFormat, maxStateBytes: 8 * minBudget })
   return apply(emptyReplica(rootReducer), [begin, encodeEntry({ _tag: 'Register' })]).store
 }
 
@@ -64,10 +64,6 @@ const entriesOf = (replica: ReplicaState, batches: ReadonlyArray<ReadonlyArray<S
 }
 
 const burst = [0, 1, 2, 3, 4, 5].map((n) => notes.framed(n))
-
-it('a split waits for its format', () => {
-  expect([4, 5].map((logFormat) => decodeEntry(entriesOf(begun(logFormat), [burst])[0]!)?._tag)).toEqual(['Changes', 'Split'])
-})
 
 it('a split and another try of its batch give one answer, in either order and across a snapshot', () => {
   const replica = begun(5)

@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { map } from 'rxjs'
 import { reduceEntry } from '../../../src/store/log/entry.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { applyMarker, gracesOf, poisonProblem } from '../../../src/store/log/attempts.js'
@@ -10,9 +9,6 @@ import { internalsOfStore } from '../../../streams/store/internals.js'
 import { last, record } from '../../kv/server/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import { machinesOf } from '../machines.js'
-import { nodeId } from '../../../src/raft/ids.js'
-import { votersOnly } from '../../../src/raft/state/configuration.js'
-import { handedOverTerms } from '../../../streams/store/lead/handOvers.js'
 import { handOvers } from '../../harnesses/mutations/scenarios/handOvers.js'
 
 /** `strike` is called with the server at which the reducer `bad` runs. */
@@ -150,19 +146,4 @@ it('each slow command of a burst has its own grace period', () => {
 
 it('hand-overs in a row fail no quick command, whatever the pause between them', () => {
   for (let seed = 1; seed <= 30; seed++) expect(handOvers.run(seed)).toEqual([])
-})
-
-it.each([
-  [5, 0],
-  [6, 1],
-])('a cluster of version %d leaves out %d term for a hand-over, since all members must keep the same markers', (version, count) => {
-  const { startAll, leader, followers, run, scheduler } = storeCluster({ counter: slice({ name: 'counter', initial: 0, reducers: {} }) })
-  startAll()
-  run(1_000)
-  const log = { configurationAt: () => ({ ...votersOnly(ids.map(nodeId)), version }) }
-  const step$ = leader().raft.inspect$.pipe(map((step) => ({ ...step, before: { ...step.before, log: log as never } })))
-  const { values } = record(handedOverTerms(step$, scheduler))
-  leader().raft.transferLeadership(followers()[0]!.id)
-  run(1_000)
-  expect(values.at(-1)).toHaveLength(count)
 })

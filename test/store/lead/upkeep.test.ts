@@ -6,15 +6,13 @@ import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { Role } from '../../../src/raft/state/role.js'
 import type { Proposal, ProposalEvent } from '../../../streams/raft/sinks/proposal.js'
 import { proposeUntilApplied } from '../../../streams/store/dispatch/executor.js'
-import { missingTimeProblem } from '../../../src/store/log/former/context.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { emptyReplica, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { noSweeps } from '../../../src/store/log/sweeps.js'
 import { slice } from '../../../streams/store/define/slice.js'
-import { table } from '../../../src/store/table/table.js'
 import { fromJson } from '../../../src/store/values/json.js'
 import { proposeSweeps } from '../../../streams/store/lead/sweeping.js'
-import { performDuties, timeWarnings, type UpkeepOptions } from '../../../streams/store/lead/upkeep.js'
+import { performDuties, type UpkeepOptions } from '../../../streams/store/lead/upkeep.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { record } from '../../kv/server/cluster.js'
@@ -33,13 +31,18 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
   const scheduler = new VirtualScheduler()
   const role$ = new BehaviorSubject<Role['_tag']>('Follower')
   const known$ = new BehaviorSubject(members)
-  const cluster$ = new BehaviorSubject(2)
+  const cluster$ = new BehaviorSubject(8)
   const [proposed, said] = [[] as unknown[], [] as string[]]
   const propose = (bytes: Uint8Array): Proposal<StoreResult> => {
     proposed.push({ at: scheduler.now(), entry: fromJson(utf8.decode(bytes)) })
     return EMPTY as never
   }
-  const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(rootReducer), version, logFormat: version === 0 ? 1 : 2 })
+  const store$ = new BehaviorSubject<ReplicaState>({
+    ...emptyReplica(rootReducer),
+    version,
+    logFormat: version === 0 ? 1 : 6,
+    paths: new Set(['counter']),
+  })
   const isCurrent$ = role$.pipe(map((role) => role === 'Leader'))
   const become = (next: Partial<ReplicaState>): void => store$.next({ ...store$.value, ...next })
   const state$ = combineLatest([known$, cluster$], (stateMachineVersion, version) => {
@@ -64,7 +67,7 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
     said,
     become,
     runUntil: (ms: number): void => scheduler.runUntil(ms),
-    reach: (next: number): void => become({ version: next }),
+    reach: (next: number): void => become({ version: next, logFormat: 6 }),
   }
 }
 
@@ -75,7 +78,7 @@ describe('a leader', () => {
     expect(proposed).toEqual([])
     role$.next('Leader')
     runUntil(200)
-    const entry = { _tag: 'Begin', version: 3, initial, logFormat: 2 }
+    const entry = { _tag: 'Begin', version: 3, initial, logFormat: 6, maxStateBytes: 5_000, tables: [], indexes: [] }
     expect(proposed).toEqual([
       { at: 50, entry },
       { at: 150, entry },
@@ -97,23 +100,22 @@ describe('a leader', () => {
     reach(3)
     runUntil(2_000)
     expect(proposed).toEqual([
-      { at: 500, entry: { _tag: 'Raise', version: 2, initial, logFormat: 2 } },
-      { at: 1_000, entry: { _tag: 'Raise', version: 3, initial, logFormat: 2 } },
+      { at: 500, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [], indexes: [] } },
+      { at: 1_000, entry: { _tag: 'Raise', version: 3, initial, logFormat: 3, tables: [], indexes: [] } },
     ])
   })
 
-  it('raises the format once every member knows it, and before the version', () => {
-    const { role$, known$, cluster$, proposed, runUntil, become } = raftWith(1, 1)
+  it('raises the format only after the cluster version, and before the version of the application', () => {
+    const { role$, cluster$, proposed, runUntil, become } = raftWith(1, 2)
+    become({ logFormat: 5 })
+    cluster$.next(5)
     role$.next('Leader')
     runUntil(500)
-    cluster$.next(3)
-    known$.next(2)
-    proposed.length = 1
-    become({ logFormat: 3, maxStateBytes: 5_000 })
-    runUntil(550)
-    expect(proposed).toEqual([
-      { at: 500, entry: { _tag: 'Format', logFormat: 3, maxStateBytes: 5_000 } },
-      { at: 500, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [], indexes: [] } },
+    cluster$.next(8)
+    become({ logFormat: 6 })
+    expect(proposed).toMatchObject([
+      { at: 500, entry: { _tag: 'Format', logFormat: 6 } },
+      { at: 500, entry: { _tag: 'Raise', version: 2 } },
     ])
   })
 
@@ -122,40 +124,10 @@ describe('a leader', () => {
     [5_000, []],
     [9_000, [{ at: 0, entry: { _tag: 'Limit', maxStateBytes: 9_000 } }]],
   ])('changes the limit of the log only if its program names another one: %s', (maxStateBytes, entries) => {
-    const { role$, cluster$, proposed, become } = raftWith(3, 3, { maxStateBytes, defaultMaxStateBytes: 7_000 })
-    become({ logFormat: 3, maxStateBytes: 5_000 })
-    cluster$.next(3)
+    const { role$, proposed, become } = raftWith(3, 3, { maxStateBytes, defaultMaxStateBytes: 7_000 })
+    become({ maxStateBytes: 5_000 })
     role$.next('Leader')
     expect(proposed).toEqual(entries)
-  })
-
-  it('waits with tables for an older member, and names it', () => {
-    const rows = slice({ name: 'rows', initial: table<number>(), reducers: () => ({}) })
-    const { role$, cluster$, proposed, said, runUntil } = raftWith(0, 1, { rootReducer: new RootReducer({ rows }) })
-    role$.next('Leader')
-    runUntil(6_000)
-    expect([proposed, said]).toEqual([[], [expect.stringContaining('Upgrade or start n2.')]])
-    cluster$.next(3)
-    expect(proposed).toMatchObject([{ entry: { _tag: 'Begin', logFormat: 3, initial: { rows: {} }, tables: [['rows']] } }])
-  })
-
-  it('names the member for which commands have no time', () => {
-    const { raft, role$ } = raftWith(1, 1)
-    const replicas = [null, missingTimeProblem, missingTimeProblem].map((problem) => ({ logFormat: 2, changes: [{ problem }] }) as never)
-    const { values } = record(timeWarnings(raft, from(replicas)))
-    role$.next('Leader')
-    expect(values).toEqual([`${missingTimeProblem} Upgrade or start n2.`])
-  })
-
-  it('names the member for which deleted values stay, until the format has sweeps', () => {
-    const { raft } = raftWith(1, 1)
-    const scheduler = new VirtualScheduler()
-    const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(rootReducer), version: 1, logFormat: 5 })
-    const { values } = record(proposeSweeps({ ...sweeping, raft, store$, scheduler }))
-    scheduler.runUntil(1_000)
-    store$.next({ ...store$.value, logFormat: 6 })
-    scheduler.runUntil(200_000)
-    expect(values).toEqual([expect.stringMatching(/keeps copies of deleted values .* Upgrade or start n2\.$/)])
   })
 
   it.each([

@@ -5,6 +5,8 @@ import { applyEntries } from '../../../src/store/log/apply.js'
 import { encodeEntry, rolloutEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
+import { newPathsOf } from '../../../src/store/values/initialPaths.js'
+import { makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { slice } from '../../../streams/store.js'
 
 const codeOf = (initial: object) => ({
@@ -20,64 +22,71 @@ const later = codeOf({ sum: 0, seed: 1, tax: 19, tip: 5 })
 const apply = (replica: ReplicaState, entry: StoreEntry, code = former) =>
   applyEntries(code, replica, [{ index: replica.appliedIndex + 1, term: 1, command: encodeEntry(entry) }]).store
 
-/** The replica after all duties of a leader with this code, whose members know this format. */
-const ledBy = (code: typeof former, logFormat: number, replica = emptyReplica(code.rootReducer)): ReplicaState => {
+/** The replica after all duties of a leader with this code. */
+const ledBy = (code: typeof former, replica: ReplicaState, isRaised = true): ReplicaState => {
   const check = { _tag: 'CheckHashes', voters: [], members: [] } as const
-  const duty = nextDuty(code, replica, { version: code.version, logFormat, check, since: 0, isCompacted: false })
-  return duty._tag === 'Propose' ? ledBy(code, logFormat, apply(replica, duty.entry, code)) : replica
+  const duty = nextDuty(code, replica, { version: code.version, isRaised, check, since: 0, isCompacted: false })
+  return duty._tag === 'Propose' ? ledBy(code, apply(replica, duty.entry, code)) : replica
 }
 
-describe('the step from format 4 to 5', () => {
+/* The entries that the leaders of older releases wrote. */
+const begun = (logFormat: number) =>
+  apply(emptyReplica(former.rootReducer), { _tag: 'Begin', ...makeVersionSpec(former.rootReducer, 1), logFormat })
+const raised = (replica: ReplicaState, code: typeof former) =>
+  apply(replica, { _tag: 'Raise', ...makeVersionSpec(code.rootReducer, 2) }, { ...code, version: 2 })
+const extended = (replica: ReplicaState, { rootReducer: { initial } }: typeof former) =>
+  apply(replica, { _tag: 'Extend', version: replica.version, paths: newPathsOf(initial, replica.paths), initial, tables: [] })
+
+describe.each([4, 5])('the step from format %d', (logFormat) => {
   // Commands have deleted `seed`, and the `tip` of the later release.
-  const before = { ...ledBy(later, 4, ledBy(former, 4)), state: { shop: { sum: 0, tax: 19 } }, conversions: [1] }
+  const before = { ...extended(begun(logFormat), later), state: { shop: { sum: 0, tax: 19 } }, conversions: [1] }
   const during = (_tag: 'Trying' | 'Migrating') =>
     apply(before, rolloutEntry({ _tag: 'Enter', since: 0, stage: { _tag, version: 2, members: ['n1'] } }))
 
-  it('waits until all members know it', () => {
-    expect([4, 5].map((known) => ledBy(former, known, before).logFormat)).toEqual([4, 5])
+  it('waits for the cluster version', () => {
+    expect([false, true].map((isRaised) => ledBy(former, before, isRaised).logFormat)).toEqual([logFormat, 6])
   })
 
   it('keeps the known paths, so that no deleted field returns', () => {
-    const after = ledBy(former, 5, before)
+    const after = ledBy(former, before)
     expect(after.paths).toEqual(before.paths)
-    expect(ledBy(later, 5, after).state).toEqual(before.state)
+    expect(ledBy(later, after).state).toEqual(before.state)
   })
 
   it('keeps a running rollout and the conversions, and invalidates the entries in flight', () => {
     const trying = during('Trying')
-    const after = ledBy(former, 5, trying)
-    expect(after).toMatchObject({ logFormat: 5, rollout: trying.rollout, conversions: [1] })
+    const after = ledBy(former, trying)
+    expect(after).toMatchObject({ logFormat: 6, rollout: trying.rollout, conversions: [1] })
     expect(after.stateId).not.toBe(trying.stateId)
   })
 
-  it('does not come between the last trial of a migration and its `Raise`', () => {
+  it('does not come between the last trial of a migration and its `Raise`, so that trial begins again', () => {
     const paused = during('Migrating')
-    expect(ledBy(former, 5, paused)).toBe(paused)
-    expect(apply(paused, { _tag: 'Format', logFormat: 5, maxStateBytes: 1e6 }).logFormat).toBe(4)
-    expect(ledBy({ ...former, version: 2 }, 5, paused)).toMatchObject({ version: 2, logFormat: 5 })
+    expect(apply(paused, { _tag: 'Format', logFormat: 6, maxStateBytes: 1e6 }).logFormat).toBe(logFormat)
+    expect(ledBy(former, paused)).toMatchObject({ version: 1, logFormat: 6, rollout: { stage: { _tag: 'Trying', version: 2 } } })
   })
 })
 
 describe('a migration', () => {
-  const deleted = (logFormat: number) => ({ ...ledBy(former, logFormat), state: { shop: { sum: 0 } } })
+  const deleted = (logFormat: number) => ({ ...begun(logFormat), state: { shop: { sum: 0 } } })
 
   it.each([
     [4, { sum: 0 }],
     [5, { sum: 0, tax: 19, tip: 5 }],
   ])('is followed by the fields that it lacks only from format 5 on: %d', (logFormat, shop) => {
-    expect(ledBy({ ...later, version: 2 }, logFormat, deleted(logFormat)).state).toEqual({ shop })
+    expect(extended(raised(deleted(logFormat), later), later).state).toEqual({ shop })
   })
 
   it.each([
     [4, { sum: 0, seed: 1 }],
     [5, { sum: 0 }],
   ])('remembers a deleted field that its release lacks only from format 5 on: %d', (logFormat, shop) => {
-    const migrated = ledBy({ ...codeOf({ sum: 0 }), version: 2 }, logFormat, deleted(logFormat))
-    expect(ledBy({ ...former, version: 2 }, logFormat, migrated).state).toEqual({ shop })
+    const migrated = raised(deleted(logFormat), codeOf({ sum: 0 }))
+    expect(extended(migrated, former).state).toEqual({ shop })
   })
 })
 
 it('the step from format 3 names the fields that it takes as deleted', () => {
   const entry = { _tag: 'Format', logFormat: 5, maxStateBytes: 1e6, paths: ['shop', 'shop/sum', 'shop/tax'] } as const
-  expect(warningAboutPaths(later.rootReducer.initial, ledBy(former, 3), entry)).toContain('lacks shop.tax of')
+  expect(warningAboutPaths(later.rootReducer.initial, begun(3), entry)).toContain('lacks shop.tax of')
 })

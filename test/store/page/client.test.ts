@@ -10,8 +10,19 @@ const answer: ClientEvent = { _tag: 'Answer', isUnsure: false, result: { _tag: '
 const connected = (snapshot: object = {}): ReadonlyArray<ClientEvent> => [
   { _tag: 'Connecting', page: { phase: 'Received', user: null, history: 'a', appliedIndex: 10 } },
   { _tag: 'Opened', token: null },
-  { _tag: 'Welcome', heartbeatMs: 1, maxCommandBytes: 1, isResumed: false },
-  { _tag: 'Snapshot', history: 'a', appliedIndex: 11, version: 1, place: null, reduced: null, parts: 1, text: '', ...snapshot },
+  { _tag: 'Welcome', heartbeatMs: 1, maxCommandBytes: 1, user: null, isResumed: false, isRolledBack: false },
+  {
+    _tag: 'Snapshot',
+    history: 'a',
+    appliedIndex: 11,
+    version: 1,
+    place: null,
+    reduced: null,
+    hasSession: true,
+    parts: 1,
+    text: '',
+    ...snapshot,
+  },
 ]
 
 const effectsOf = (tag: ClientEffect['_tag'], events: ReadonlyArray<ClientEvent>): ReadonlyArray<ClientEffect> => {

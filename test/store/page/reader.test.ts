@@ -5,7 +5,7 @@ import { outvotedText } from '../../../src/store/page/messages.js'
 import { fromJson, toJson } from '../../../src/store/values/json.js'
 
 const alive = { _tag: 'Alive' }
-const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place: null, reduced: null, parts: 2 }
+const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place: null, reduced: null, hasSession: true, parts: 2 }
 
 it('a page hears a snapshot when all of its parts are there, and reads on after it', () => {
   const read = createMessageReader()
@@ -15,9 +15,9 @@ it('a page hears a snapshot when all of its parts are there, and reads on after 
   for (const strange of ['{', '{"_tag":"Later"}']) expect(() => read(strange)).toThrow('load the page again')
 })
 
-it.each([outvotedText, '{"_tag":"Outvoted"}'])('a page takes %s for no state, and for no message', (text) => {
+it('a page takes `Outvoted` for no state, and for no message', () => {
   for (const before of [[], [toJson({ ...snapshot, parts: 1 })], [toJson(snapshot), '{"counter":']])
-    expect(() => [...before, text].map(createMessageReader())).toThrow(WrongState)
+    expect(() => [...before, outvotedText].map(createMessageReader())).toThrow(WrongState)
 })
 
 it('a page of an older release cannot read what an outvoted server sends', () => expect(() => fromJson(outvotedText)).toThrow())

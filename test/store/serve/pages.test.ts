@@ -85,6 +85,17 @@ describe('a page', () => {
     expect(page.getState()).toEqual(store.getState())
   })
 
+  it.each([
+    ['0.5.0', { ...hello, logFormat: 5 }],
+    ['0.1.0', { _tag: 'Hello', format: 1, token: null, session: null, has: null }],
+  ])('of %s is told to load again', async (_, older) => {
+    const { url } = await clusterOf(['n1']).start('n1')
+    const page = await stranger(url)
+    page.say(older)
+    const [code, reason] = (await once(page.socket, 'close')) as [number, Buffer]
+    expect([code, reason.toString()]).toEqual([4400, expect.stringContaining('load the page again')])
+  })
+
   it('that reads slowly has no backlog: it gets the state instead of many changes', async () => {
     const cluster = clusterOf(['n1'], { maxRingBytes: 1 << 20, maxBufferedBytes: 1 << 16 })
     const { store, url } = await cluster.start('n1')
@@ -96,7 +107,7 @@ describe('a page', () => {
     const changes = 60 // Half of them are long: 9 MB, more than the system keeps for a page that does not read.
     for (let i = 0; i < changes; i++) await store.dispatch(i % 2 === 0 ? todos.added({ id: 'a', text }) : todos.cleared()).result()
     let received = 0
-    slow.socket.on('message', () => received++)
+    slow.socket.on('message', (data: Buffer) => (received += Number(data.toString().startsWith('{"_tag"'))))
     slow.socket.resume()
     const { appliedIndex } = await slow.next('Snapshot')
     expect(appliedIndex).toBeGreaterThan(0)
@@ -105,8 +116,8 @@ describe('a page', () => {
 })
 
 describe('a server that a page cannot follow', () => {
-  const welcome = '{"_tag":"Welcome","heartbeatMs":10,"maxCommandBytes":1000}'
-  const snapshot = '{"_tag":"Snapshot","history":"h","appliedIndex":1,"version":1,"place":null,"reduced":null,"parts":1}'
+  const welcome = '{"_tag":"Welcome","heartbeatMs":10,"maxCommandBytes":1000,"user":null,"isResumed":false,"isRolledBack":false}'
+  const snapshot = '{"_tag":"Snapshot","history":"h","appliedIndex":1,"version":1,"place":null,"reduced":null,"hasSession":true,"parts":1}'
 
   /** A page at a server that answers a greeting with these texts. */
   const pageAt = async (texts: ReadonlyArray<string>) => {

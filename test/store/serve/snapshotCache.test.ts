@@ -14,7 +14,7 @@ const texts = () => {
   }
   const texts = new SnapshotCache({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as ReplicaState, ring })
   const take = () => {
-    const share = texts.share(null)
+    const share = texts.share(new Set(['count']))
     return { text: atOnce(share.text), leave: () => share.release() }
   }
   return { ring, take, written: () => written, idle: () => texts.onIdle() }

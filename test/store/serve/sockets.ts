@@ -34,7 +34,17 @@ export const recordedSockets = (): RecordedSockets => {
   return { webSocket: Recorded, heard, said$, cut: () => latest?.terminate() }
 }
 
-export const hello = { _tag: 'Hello', format: 1, token: null, session: null, has: null }
+export const hello = {
+  _tag: 'Hello',
+  format: 1,
+  token: null,
+  session: null,
+  has: null,
+  proof: null,
+  slices: ['todos', 'counter'],
+  logFormat: 6,
+  inherits: true,
+}
 
 /** A page that says what it likes. `next` waits for a message of that kind. */
 export const stranger = async (url: string, options: ClientOptions = {}) => {

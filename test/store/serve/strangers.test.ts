@@ -20,9 +20,10 @@ const serverWith = async (options: Parameters<typeof servedCluster>[1] = {}) => 
   return { ...cluster, ...(await cluster.start('n1')) }
 }
 
-const register = { _tag: 'Propose', proof: null, entry: { _tag: 'Register' } }
+const register = { _tag: 'Propose', isRetry: false, proof: null, entry: { _tag: 'Register' } }
 const reduce = (session: unknown, proof: unknown, ...commands: unknown[]) => ({
   _tag: 'Propose',
+  isRetry: false,
   proof,
   entry: { _tag: 'Reduce', session, serial: 0, commands },
 })
@@ -121,9 +122,9 @@ it('a page whose server reaches no majority is sent to another one', async () =>
 
 describe('a page that comes back', () => {
   /** A page that has the changes up to an entry. */
-  const returned = async (url: string, has: unknown, session: number | null = null) => {
+  const returned = async (url: string, has: unknown, session: number | null = null, proof: string | null = null) => {
     const page = await stranger(url)
-    page.say({ ...hello, session, has })
+    page.say({ ...hello, session, proof, has })
     return page
   }
 
@@ -132,7 +133,7 @@ describe('a page that comes back', () => {
     const page = await registered(url)
     page.say(reduce(page.session, page.proof, counter.added(7)))
     await page.next('Answer')
-    const again = await returned(url, null, page.session)
+    const again = await returned(url, null, page.session, page.proof)
     await expect(again.next('Snapshot')).resolves.toMatchObject({ reduced: { session: page.session, serial: 0 } })
   })
 
@@ -208,7 +209,10 @@ describe('what a page sends', () => {
   it.each([
     ['two greetings', [hello]],
     ['a request while another one is in flight', [register, register]],
-    ['an entry that is not for pages', [{ _tag: 'Propose', proof: null, entry: { _tag: 'Expire', unusedSince: 1_000, limit: 9 } }]],
+    [
+      'an entry that is not for pages',
+      [{ _tag: 'Propose', isRetry: false, proof: null, entry: { _tag: 'Expire', unusedSince: 1_000, limit: 9 } }],
+    ],
   ])('%s: the connection ends, and the server goes on', async (_, messages) => {
     const { url, store } = await serverWith()
     const page = await stranger(url)

@@ -133,12 +133,12 @@ describe('a command of a user', () => {
     const ben = await stranger(url)
     ben.say({ ...hello, token: 'ben', session: entry.session, proof, has: { history, place } })
     await expect(ben.next('Snapshot')).resolves.toMatchObject({ reduced: null })
-    ben.say({ _tag: 'Propose', proof, entry })
+    ben.say({ _tag: 'Propose', isRetry: false, proof, entry })
     await expect(ben.next('Answer')).resolves.toMatchObject({ result: { _tag: 'UnknownSession' } })
-    ben.say({ _tag: 'Propose', proof: null, entry: { _tag: 'Register' } })
+    ben.say({ _tag: 'Propose', isRetry: false, proof: null, entry: { _tag: 'Register' } })
     const own = (await ben.next('Answer'))['result'] as { session: number; proof: string }
     const commands = [{ ...notes.added('forged'), user: 'ann' }]
-    ben.say({ _tag: 'Propose', proof: own.proof, entry: { _tag: 'Reduce', session: own.session, serial: 0, commands } })
+    ben.say({ _tag: 'Propose', isRetry: false, proof: own.proof, entry: { _tag: 'Reduce', session: own.session, serial: 0, commands } })
     await ben.next('Answer')
     expect(store.getState().notes.at(-1)).toMatchObject({ text: 'forged', owner: 'ben' })
   })

@@ -124,7 +124,16 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
   const rules = { rootReducer, version: 1, migrations: {} }
   const indexes = indexesOf(rootReducer.tables)
   const begin = { _tag: 'Begin', version: 1, initial: rootReducer.initial, logFormat: 3, tables: [['box', 'bookings']], indexes }
-  const header = { _tag: 'Snapshot', history: 'h', appliedIndex: 2, version: 1, place: null, reduced: null, parts: 1 } as const
+  const header = {
+    _tag: 'Snapshot',
+    history: 'h',
+    appliedIndex: 2,
+    version: 1,
+    place: null,
+    reduced: null,
+    hasSession: true,
+    parts: 1,
+  } as const
   const pageOf = (state: State): PageState =>
     receiveSnapshot(loadingState({}), { ...header, text: atOnce(toJsonChunks(state, 4)).join('') }, null, rootReducer.tables)
   fc.assert(

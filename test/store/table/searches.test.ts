@@ -1,7 +1,6 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import assert from 'node:assert'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { keepCursorsCompatible } from '../../../src/store/log/former/cursors.js'
 import { runMigrations } from '../../../src/store/versions/migration.js'
 import { newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import { internals } from '../../../src/store/values/tableInternals.js'
@@ -24,13 +23,9 @@ const mistakes: ReadonlyArray<[string, () => { readonly size: number }, string]>
   ['swapped keys', () => goods.range({ from: 'z', to: 'a', reverse: true }), 'swap the two'],
 ]
 
-it.each([
-  [3, 'ttea\ta'],
-  [4, 'i:name\tttea\ta'],
-])('a replica of format %i gives the cursor that the release of that format takes', (logFormat, after) => {
+it.each(['ttea\ta', 'i:name\tttea\ta'])('takes the cursor %j, which may lack the name as those of 0.3.0 do', (after) => {
   const rows = tableFrom({ a: { name: 'tea' }, b: { name: 'tea' } }).index('name')
-  keepCursorsCompatible({ logFormat, state: { rows } })
-  expect([rows.range('name', { limit: 1 }).next, keysOf(rows.range('name', { after }))]).toEqual([after, 'b'])
+  expect([rows.range('name', { limit: 1 }).next, keysOf(rows.range('name', { after }))]).toEqual(['i:name\tttea\ta', 'b'])
 })
 
 it('a range with swapped bounds and without `reverse` finds nothing, and is warned of once', () => {

@@ -115,14 +115,6 @@ describe('a second service', () => {
     expect(counters()).toEqual([301, 301, 301, 301])
   })
 
-  it('does not abstain beside members of 0.5.0, which would send no snapshot', () => {
-    const { deploy, leader, run, counters } = withSecondService({ clusterVersion: 5 })
-    deploy(broken.migrations![2]!)
-    run(5_000)
-    expect(leader().activation()).toMatchObject({ _tag: 'Failed', member: 'n4' })
-    expect(counters()).toEqual([3, 3, 3, 3])
-  })
-
   it('does not abstain while it has a vote', () => {
     const { deploy, leader, run } = withSecondService()
     leader().raft.changeMembership({ promote: ['n4'] })
@@ -136,8 +128,8 @@ describe('a second service', () => {
 it('the leader waits for a majority of the voters, however many learners have passed', () => {
   const learners = ['billing', 'mail']
   const triers = [...ids, ...learners]
-  const members = triers.map((id) => ({ id, version: 2, isAble: true, canTry: true }))
-  const deployment: Deployment = { leader: 'n1', active: 1, isManual: false, members, triers, learners }
+  const members = triers.map((id) => ({ id, version: 2, isAbsent: false }))
+  const deployment: Deployment = { leader: 'n1', active: 1, isManual: false, members, learners }
   const moveWithout = (...busy: ReadonlyArray<string>) =>
     nextMove({ stage: { _tag: 'Migrating', version: 2, members: busy }, since: 7 }, deployment)
   expect(moveWithout('n2', 'n3')).toBeNull()

@@ -208,10 +208,10 @@ describe('the pause of a migration', () => {
       entries.map((entry, i) => ({ index: logIndex(replica.appliedIndex + i + 1), term: term(1), command: encodeEntry(entry) })),
     )
   const batch = (serial: number): StoreEntry => ({ _tag: 'Reduce', session: 2, serial, commands: [counter.added(3)] })
-  const raise: StoreEntry = { _tag: 'Raise', since: 4, ...makeVersionSpec(rules.rootReducer, 2, true) }
+  const raise: StoreEntry = { _tag: 'Raise', since: 4, ...makeVersionSpec(rules.rootReducer, 2) }
   const { store: paused } = apply(
     emptyReplica(rules.rootReducer),
-    { _tag: 'Begin', ...makeVersionSpec(rules.rootReducer, 1, true) },
+    { _tag: 'Begin', ...makeVersionSpec(rules.rootReducer, 1) },
     { _tag: 'Register' },
     batch(0),
     rolloutEntry({ _tag: 'Enter', since: 0, stage: { _tag: 'Migrating', version: 2, members: ids } }),
@@ -228,8 +228,8 @@ describe('the pause of a migration', () => {
   })
 
   it('is ended by a leader that has the former code', () => {
-    const members = ids.map((id) => ({ id, version: 1, isAble: true, canTry: true }))
-    const deployment: Deployment = { leader: 'n1', active: 1, isManual: false, members, triers: ids, learners: [] }
+    const members = ids.map((id) => ({ id, version: 1, isAbsent: false }))
+    const deployment: Deployment = { leader: 'n1', active: 1, isManual: false, members, learners: [] }
     expect(nextMove(paused.rollout, deployment)).toEqual({ _tag: 'Enter', since: 4, stage: null })
   })
 })

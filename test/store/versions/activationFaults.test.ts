@@ -1,5 +1,4 @@
 import { describe, expect, it } from '@jest/globals'
-import { type Deployment, nextMove, type Stage } from '../../../src/store/versions/rollout.js'
 import { inCents } from '../../testing/app/till.js'
 import { record } from '../../kv/server/cluster.js'
 import { seededRandom } from '../../virtualTime.js'
@@ -33,24 +32,6 @@ describe.each(['Trying', 'Migrating'])('a leader that is lost in the stage %s', 
     expect(ends.flat().map(({ _tag }) => _tag)).toEqual(ends.map(() => 'Reduced'))
     expect(counters()).toEqual(ids.map(() => 300 + 100 * ends.length))
     expect(each((store) => store.activation())).toEqual([null, null, null])
-  })
-})
-
-describe('beside an older release', () => {
-  const members = ids.map((id) => ({ id, version: 2, isAble: true, canTry: id !== 'n3' }))
-  const deployment: Deployment = { leader: 'n2', active: 1, isManual: false, members, triers: ['n2'], learners: [] }
-
-  it.each<Stage>([
-    { _tag: 'Trying', version: 2, members: ['n1'] },
-    { _tag: 'Migrating', version: 2, members: ['n1'] },
-    { _tag: 'Failed', version: 2, member: 'n1', problem: 'A row has no price.' },
-  ])('a new leader does not pass over the trial of the former one: $_tag', (stage) => {
-    expect(nextMove({ stage, since: 7 }, deployment)).toBeNull()
-  })
-
-  it('a leader waits for no trial of that release', () => {
-    const stage: Stage = { _tag: 'Trying', version: 2, members: ['n3'] }
-    expect(nextMove({ stage, since: 7 }, deployment)).toMatchObject({ stage: { _tag: 'Migrating', members: ['n2'] } })
   })
 })
 

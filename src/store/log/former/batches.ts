@@ -68,7 +68,7 @@ const watchCodeSkew = ({ rootReducer: { initial }, version }: MachineConfig, dra
 const missingReducerError = (type: string, index: number): CannotApply =>
   new CannotApply(
     `The code of this server has no reducer for ${type} (entry ${index}), which a former release of rxraft wrote into the log. ` +
-      'Put that reducer back until `status` says that no member needs it. Nothing is lost.',
+      'Put that reducer back until `status` says that no member needs it. Nothing is lost. If that reducer is gone, write one of that name that does nothing, and lose its commands.',
   )
 
 /** A slice of an old release may be deeper than the stack. */

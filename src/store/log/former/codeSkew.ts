@@ -56,5 +56,5 @@ const mentions = (value: unknown, key: string | undefined): boolean =>
 
 export const codeSkewWarning = ({ index, type, path }: CodeSkew): string =>
   `${type} (entry ${index}) has thrown, and the state lacks ${path} of \`initial\`. If this code is newer than the log, acknowledged ` +
-  'commands are missing here: put the former reducers and `initial` back at once, and upgrade rxraft alone first (docs/former-releases.md). ' +
+  'commands are missing here: put the former reducers and `initial` back at once, and upgrade rxraft alone first (docs/upgrade.md). ' +
   'If the code is unchanged, a command has deleted that field: remove it from `initial`.'

@@ -78,7 +78,7 @@ export const advice = (code: RefusalCode | null, id: NodeId, peer: NodeId): stri
     case 'token':
       return `${peer} does not accept the token of ${id}: give ${id} one that the function authenticate of ${peer} accepts.`
     case 'version':
-      return `${peer} speaks another version of the protocol: run versions of rxraft that understand each other.`
+      return `${peer} runs a release of rxraft that cannot share a cluster with that of ${id}: follow docs/upgrade.md.`
     case 'cluster':
       return `${peer} belongs to another cluster: correct its address. If your cluster was recovered under a new name, ${id} needs a new data directory: see docs/lost-data.md.`
     case 'name':

@@ -46,7 +46,7 @@ export class Serializer {
     for (const name of Object.keys({ ...before, ...after }))
       if (before[name] !== after[name])
         slices.push(yield* this.memoize(name, before[name], after[name], () => serializePatches(name, before, after[name])))
-    return slices.filter(({ count }) => count > 0)
+    return slices.filter(({ text }) => text !== '')
   }
 
   private memoize<T>(name: string, before: unknown, after: unknown, write: () => TimeSliced<T>): TimeSliced<T> {
@@ -67,5 +67,5 @@ function* serializePatches(name: string, state: State, after: unknown): TimeSlic
   }, state)
   const patches = diff(before[name], after, [name])
   const pieces = yield* toJsonChunks(patches, patches.length > 1 ? 1 : depthOf(name) + 2)
-  return sliceText(name, patches, pieces.join(''))
+  return sliceText(name, pieces.join(''))
 }

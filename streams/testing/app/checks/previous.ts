@@ -78,7 +78,7 @@ export class PreviousReducerCheck {
     const { migrations = {}, version: newest = 1 } = this.app
     try {
       const before = { version, logFormat: newestLogFormat, state }
-      const { state: migrated } = atOnce(runMigrations({ migrations }, before, makeVersionSpec(this.own, newest, true), Infinity))
+      const { state: migrated } = atOnce(runMigrations({ migrations }, before, makeVersionSpec(this.own, newest), Infinity))
       return paths.filter((path) => textAt(state, path) !== textAt(migrated, path))
     } catch {
       return [] // The activation reports a migration that throws.

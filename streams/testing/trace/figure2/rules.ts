@@ -22,7 +22,7 @@ import {
 import { thesisSettings } from './settings.js'
 import { signOfLife } from './signOfLife.js'
 import { heartbeatDue, isOfNextTerm, stuck } from './thesis.js'
-import { versionsRaised } from './versions.js'
+import { isOfOlderRelease, versionsRaised } from './versions.js'
 
 /* "Rules for Servers" (Figure 2), applied to the event of a line. A rule changes the model and returns what it did. */
 
@@ -76,7 +76,7 @@ export const happen = (model: Model, server: ModelServer, line: TraceLine): Done
       return done()
     case 'RunHeard': {
       const { id, incarnation, run } = event.heard
-      if (isOfCopy(server, id, incarnation, run)) return done()
+      if (isOfOlderRelease(run) || isOfCopy(server, id, incarnation, run)) return done()
       learnRun(server, id, incarnation, run)
       return event.isArriving === true ? signOfLife(server, id, incarnation, line) : done()
     }
@@ -177,7 +177,7 @@ const received = (model: Model, server: ModelServer, line: TraceLine, event: Tra
   must(model.sent.has(keyOf(message)) || isOfScan(model, message), `no server has sent this ${message._tag}`)
   if (message.to !== server.id || message.from === server.id) return done()
   const run = event.run ?? null
-  if (isOfCopy(server, message.from, incarnation, run)) return done()
+  if (isOfOlderRelease(run) || isOfCopy(server, message.from, incarnation, run)) return done()
   if (!isBelieved(server, message, incarnation)) return followed(server, line)
   const refusal = stuck(server, message, line)
   if (refusal !== null) return refusal

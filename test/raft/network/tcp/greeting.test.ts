@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { either } from 'fp-ts'
+import { runsOlderRelease } from '../../../../src/raft/state/version.js'
 import { BehaviorSubject } from 'rxjs'
 import { type Incarnation, type NodeId, nodeId } from '../../../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../../../src/raft/state/configuration.js'
@@ -43,7 +44,7 @@ describe('a greeting', () => {
         .subarray(5)
         .toString(),
     ).toBe(
-      '{"rxraft":5,"oldest":4,"clusterId":"test","from":"n1","incarnation":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa","to":"n2",' +
+      '{"rxraft":5,"oldest":5,"clusterId":"test","from":"n1","incarnation":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa","to":"n2",' +
         '"constants":{"electionTimeoutMinMs":300,"maxFrameBytes":16777216}}',
     )
   })
@@ -65,13 +66,13 @@ describe('a greeting', () => {
       'another version, whatever else it says',
       bytes({ rxraft: 2, hello: 'n1' }),
       'version',
-      'n1 speaks versions 4 to 5 of the protocol and was greeted in version 2: run versions of rxraft that understand each other.',
+      `n1 speaks version 5 of the protocol and was greeted in version 2: the other server ${runsOlderRelease}.`,
     ],
     [
       'only later versions',
       bytes({ ...good, rxraft: 9, oldest: 6 }),
       'version',
-      'n1 speaks versions 4 to 5 of the protocol and was greeted in versions 6 to 9: run versions of rxraft that understand each other.',
+      'n1 speaks version 5 of the protocol and was greeted in versions 6 to 9: run versions of rxraft that understand each other.',
     ],
   ])('that is %s is refused', (_, payload, code, reason) => {
     expect(readGreeting(payload, settings)).toEqual(either.left({ code, reason }))
@@ -284,4 +285,11 @@ describe('a refusal', () => {
       'the reason that n1 gave is not understood: run versions of rxraft that understand each other.',
     )
   })
+})
+
+it('a greeting is refused if its run is of a release before 0.8.0, and never for the lack of a run', () => {
+  const run = { number: 1, nonce: 'a'.repeat(32), found: 0, written: 0 }
+  const refusal = { code: 'version', reason: expect.stringMatching(/to 0\.8\.0 first, or stop all/) }
+  const runs = [run, { ...run, version: 7 }, { ...run, version: 8 }, undefined]
+  expect(runs.map((run) => checkGreeting({ ...good, ...(run && { run }) }, settings))).toEqual([refusal, refusal, null, null])
 })

@@ -37,7 +37,7 @@ afterEach(() => {
   closeAll()
 })
 
-const run = { number: 1, nonce: 'b'.repeat(32), found: 3, written: 5 }
+const run = { number: 1, nonce: 'b'.repeat(32), found: 3, written: 5, version: 8 }
 const member: NetworkUser = { incarnation: null, configuration$: of(named({ n1: 'a', n2: 'a' })) }
 
 /** Another server of the machine of `peer`. */
@@ -172,18 +172,6 @@ describe('the server of group 0 comes back to a machine', () => {
     await until(() => heard(here).length > 0)
     expect(heard(n1)).toEqual([])
   })
-
-  it('and a server of version 4 is greeted anew', async () => {
-    const n1 = await start('n1', {}, {}, inRun(1))
-    join(n1, 7)
-    const n2 = call(n1.address)
-    n2.write(hello({ ...greeting, rxraft: 4 }))
-    await n2.frame(frameType.welcome)
-    n1.stop()
-    join(n1, 0, inRun(2))
-    await n2.closed
-    expect(n2.frames.map(({ type }) => type)).toEqual([frameType.welcome])
-  })
 })
 
 describe('several groups on one port', () => {
@@ -279,19 +267,6 @@ describe('several groups on one port', () => {
     n2.write(messageFrame(vote('n2', 'n1', 72), 7))
     await until(() => heard(here).length > 0)
     expect(here.events).toMatchObject([{ _tag: 'RunHeard', heard: { run: { written: 6 } } }, { _tag: 'Received' }])
-  })
-
-  it('are not reported to a server of version 4, which gets the messages of group 0', async () => {
-    const n1 = await start('n1', {}, {}, member)
-    const here = join(n1, 7)
-    const n2 = call(n1.address)
-    n2.write(hello({ ...greeting, rxraft: 4 }))
-    await n2.frame(frameType.welcome)
-    here.send(vote('n1', 'n2', 70))
-    n1.send(vote('n1', 'n2', 1))
-    await n2.frame(frameType.message)
-    await until(() => here.events.some(({ _tag }) => _tag === 'Unreachable'))
-    expect(n2.frames.map(({ type }) => type)).toEqual([frameType.welcome, frameType.message])
   })
 
   it('each ask their own configuration whose messages count before the first leader', async () => {

@@ -103,7 +103,7 @@ describe('a caller that is not a server', () => {
       'version',
       { ...greeting, rxraft: 2, oldest: undefined },
       'version',
-      /^n1 speaks versions 4 to 5 of the protocol and was greeted in version 2/,
+      /^n1 speaks version 5 of the protocol and was greeted in version 2/,
     ],
     ['cluster', { ...greeting, clusterId: 'shop' }, 'cluster', /^n1 belongs to cluster "test" and n2 to cluster "shop"/],
     ['receiver', { ...greeting, to: 'n3' }, 'name', /^this is n1, but n2 meant to reach "n3"/],
@@ -125,7 +125,7 @@ describe('an accepted server', () => {
     n2.write(hello(options.maxFrameBytes === undefined ? greeting : { ...greeting, constants: { maxFrameBytes: options.maxFrameBytes } }))
     expect(await n2.json(frameType.welcome)).toMatchObject({
       rxraft: 5,
-      oldest: 4,
+      oldest: 5,
       clusterId: 'test',
       from: 'n1',
       to: 'n2',

@@ -109,12 +109,6 @@ describe('the outbox', () => {
     expect([7, 7, 8].map((group) => outbox.offer(append(1), group))).toEqual([true, false, true])
   })
 
-  it('to a peer that knows no group but 0 takes messages of that one only, until it is cleared', () => {
-    const outbox = new Outbox(limits)
-    for (const group of [0, 7, 8]) outbox.offer(append(group), group)
-    expect([outbox.onlyFirst(), outbox.offer(append(9), 7), outbox.clear(), outbox.offer(append(9), 7)]).toEqual([2, false, 1, true])
-  })
-
   it('says when it is no longer empty, and only then', () => {
     const outbox = new Outbox(limits)
     let filled = 0

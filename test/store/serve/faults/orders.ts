@@ -37,7 +37,7 @@ const modelLog = () => {
 }
 
 const outbox: Property = (random) => {
-  const context = { version: 1, appliedIndex: 0, maxPending: 8, maxCommandBytes: 170, whyNoUsers: null, lingerMs: oneOf(random, [0, 2]) }
+  const context = { version: 1, appliedIndex: 0, maxPending: 8, maxCommandBytes: 170, lingerMs: oneOf(random, [0, 2]) }
   const { sessions, applied, arrive } = modelLog()
   const commands: Numbered[] = []
   const lostTries: Batch<Numbered>[] = []
@@ -108,9 +108,10 @@ const client: Property = (random) => {
   for (let i = 0; i < 150; i++) {
     const index = Math.max(0, page.appliedIndex + oneOf(random, [-3, -1, 0, 1, 2]))
     const event = oneOf<ClientEvent>(random, [
-      { _tag: 'Welcome', heartbeatMs: 1, maxCommandBytes: 1, isResumed: random() < 0.5 },
+      { _tag: 'Welcome', heartbeatMs: 1, maxCommandBytes: 1, user: null, isResumed: random() < 0.5, isRolledBack: false },
       {
         _tag: 'Snapshot',
+        hasSession: true,
         history: random() < 0.9 ? page.history : `${i}`,
         appliedIndex: index,
         version: 1,
@@ -143,10 +144,10 @@ const server: Property = (random) => {
   const users = new Set<string>()
   for (let i = 0; i < 150; i++) {
     const event = oneOf<ServerEvent<{ readonly id: string }>>(random, [
-      { _tag: 'Hello', format: 1, token: null, session: null, has: null },
+      { _tag: 'Hello', format: 1, token: null, session: null, has: null, proof: null, slices: [], logFormat: 6, inherits: false },
       { _tag: 'Granted', user: { id: oneOf(random, ['ann', 'ben']) } },
       { _tag: 'CaughtUp', log: 'Same' },
-      { _tag: 'Propose', entry: { _tag: 'Register' }, proof: null },
+      { _tag: 'Propose', entry: { _tag: 'Register' }, proof: null, isRetry: false },
       { _tag: 'Answer', result: { _tag: 'Fenced' }, isUnsure: false },
       { _tag: 'Heard' },
       { _tag: 'HeartbeatDue' },
