@@ -12,7 +12,7 @@ const boostDocument = (address, word, { title, titles }) => {
     // Many interfaces have a member of the same name. Those of a server and of a store matter most.
     return /^(Raft|Store)$/.test(titles[2]) ? 1 : 0.2
   }
-  if (/CHANGELOG|CONTRIBUTING|inside\/|marbles|upgrade|former-releases/.test(address)) return 0.3
+  if (/CHANGELOG|CONTRIBUTING|inside\/|marbles|upgrade/.test(address)) return 0.3
   // The beginning of a page names its subject.
   return titles.length === 0 ? 1.5 : 1
 }
