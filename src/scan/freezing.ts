@@ -6,10 +6,10 @@ import { isRecord } from '../store/values/state.js'
  * stops only at the parts that a frozen `previous` has too.
  */
 export const freezeState = <S>(state: S, previous?: S): S => {
-  const ancestors: unknown[] = []
+  const ancestors = new Set<unknown>()
   const visit = (value: unknown, former?: unknown): void => {
-    if (value === former || typeof value !== 'object' || !isDraftable(value) || ancestors.includes(value)) return
-    ancestors.push(freeze(value))
+    if (value === former || typeof value !== 'object' || !isDraftable(value) || ancestors.has(value)) return
+    ancestors.add(freeze(value))
     if (Array.isArray(value)) {
       const items: ReadonlyArray<unknown> = Array.isArray(former) ? former : []
       // A queue moves all of its items by one place.
@@ -18,7 +18,7 @@ export const freezeState = <S>(state: S, previous?: S): S => {
       const fields = isRecord(former) ? former : {}
       for (const key of Object.keys(value)) visit(value[key], fields[key])
     } else (value as Partial<ReadonlySet<unknown>>).forEach?.((part) => visit(part))
-    ancestors.pop()
+    ancestors.delete(value)
   }
   visit(state, Object.isFrozen(previous) ? previous : undefined)
   return state

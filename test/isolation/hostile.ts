@@ -64,21 +64,24 @@ export interface Hostile {
   readonly make: (draft?: unknown) => never
 }
 
-/** Each leaf alone, and once more within two wrappers that the seed chooses. */
-export const hostileValues = (seed: number): ReadonlyArray<Hostile> => {
-  const random = seeded(seed)
-  const pick = () => Object.keys(wrappers)[Math.floor(random() * Object.keys(wrappers).length)]!
-  return Object.entries(leaves).flatMap(([name, leaf]) =>
-    [[], [pick(), pick()].slice(Math.floor(random() * 2))].map((path) => ({
-      name: [name, ...path].join(' in '),
-      make: (draft) => path.reduce((part, wrapper) => wrappers[wrapper]!(part), leaf(draft)) as never,
-    })),
-  )
-}
+const random = seeded(Number(process.env['SEED'] ?? 1))
+const pick = (choices: object): string => Object.keys(choices)[Math.floor(random() * Object.keys(choices).length)]!
+
+const hostile = (leaf: string, ...path: string[]): Hostile => ({
+  name: [leaf, ...path].join(' in '),
+  make: (draft) => path.reduce((part, wrapper) => wrappers[wrapper]!(part), leaves[leaf]!(draft)) as never,
+})
+
+/** Each leaf alone, and each wrapper around a leaf that the seed chooses. Half of those get a second wrapper. */
+const hostileValues = (): ReadonlyArray<Hostile> => [
+  ...Object.keys(leaves).map((leaf) => hostile(leaf)),
+  ...Object.keys(wrappers).map((wrapper) => hostile(pick(leaves), wrapper, ...(random() < 0.5 ? [] : [pick(wrappers)]))),
+]
 
 /** The user's code, which misbehaves at one place at a time. Elsewhere `at` returns the usual value. */
 export const saboteur = (place: string, how: 'throws' | 'returns') => {
   const self = {
+    values: hostileValues(),
     value: null as Hostile | null,
     hits: 0,
     at: <T>(here: string, usual: T, draft?: unknown): T => {

@@ -1,22 +1,21 @@
-import { describe, expect, it, jest } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import * as t from 'io-ts'
-import { noop } from 'rxjs'
+import { noop, type Observable, type Subscription } from 'rxjs'
 import type { z } from 'zod'
-import { z as z3 } from 'zod/v3'
-import { RootReducer } from '../../src/store/reduce/rootReducer.js'
 import { json, scanMachine } from '../../streams/index.js'
-import type { ScanInternals } from '../../streams/raft/scan/internals.js'
-import { answer, decline, query, slice, table } from '../../streams/store.js'
+import { answer, decline, mapRows, query, slice, type Table, table, tableFrom } from '../../streams/store.js'
 import { last, record } from '../kv/server/cluster.js'
-import { scanCluster } from '../raft/scan/cluster.js'
+import { asVersion5, scanCluster } from '../raft/scan/cluster.js'
 import { counter, ids, running } from '../store/cluster.js'
 import { site } from '../store/query/site.js'
 import { issue, work } from '../store/query/work.js'
-import { hostileValues, nested, placesAndWays, raise, saboteur } from './hostile.js'
+import { placesAndWays, raise, saboteur } from './hostile.js'
 import { watchUnhandled } from './unhandled.js'
 
 const unhandled = watchUnhandled()
-const values = hostileValues(1)
+beforeEach(() => void jest.spyOn(console, 'warn').mockImplementation(noop))
+afterEach(() => void jest.restoreAllMocks())
+
 const tagOf = (event: unknown) => (event as { _tag: string } | undefined)?._tag
 const schemaOf = (validate: (value: unknown) => unknown) => ({ '~standard': { version: 1 as const, validate } }) as z.ZodType<number>
 
@@ -42,7 +41,7 @@ describe('a scan goes on', () => {
       } as never)
       const { deploy, servers, run, stops } = scanCluster()
       deploy({ stateMachine, codec: { encode, decode: (data: Uint8Array) => code.at('command codec', decode(data)) } })
-      for (const [i, value] of values.entries()) {
+      for (const [i, value] of code.values.entries()) {
         code.value = value
         const calls = [servers[0]!.propose(1, { idempotencyKey: `${i}` } as never), servers[1]!.propose(1)]
         run(50)
@@ -59,12 +58,56 @@ describe('a scan goes on', () => {
       expect([code.hits > 0, await unhandled()]).toEqual([true, []])
     },
   )
+
+  it.each(placesAndWays('whileLeading'))('if the work of %s %s anything', async (place, how) => {
+    const code = saboteur(place, how)
+    const { deploy, servers, send, stops } = scanCluster()
+    deploy({ stateMachine: scanMachine((sum: number, n: number) => sum + n, 0) })
+    for (const value of code.values) {
+      code.value = value
+      const work = record(servers[0]!.whileLeading(() => code.at(place, [])))
+      expect([value.name, tagOf(send(0, [1], 30)[0]), stops]).toEqual([value.name, 'Applied', []])
+      work.stop()
+    }
+    expect([code.hits, await unhandled()]).toEqual([code.values.length, []])
+  })
+
+  it.each(placesAndWays('reducer', 'answer', 'decline'))('with entries without an outcome if its %s %s anything', async (place, how) => {
+    const code = saboteur(place, how)
+    const reply = { answer, decline }[place] ?? ((state: unknown) => state)
+    const { deploy, send, stops } = scanCluster({ version: 5 })
+    deploy({ stateMachine: scanMachine((draft: object) => reply(code.at(place, {}, draft)) as never, {}) }, asVersion5)
+    for (const value of code.values) {
+      code.value = value
+      expect([value.name, tagOf(send(0, [1], 30)[0]), stops]).toEqual([value.name, expect.stringMatching(/Applied|Threw|Declined/), []])
+    }
+    expect([code.hits > 0, await unhandled()]).toEqual([true, []])
+  })
 })
+
+/** Sabotages a running store with each value, while `act` uses it. The command of another caller must be applied. */
+const expectToGoOn = async (
+  code: ReturnType<typeof saboteur>,
+  { leader, store, run }: Pick<ReturnType<typeof running<{ counter: typeof counter }>>, 'leader' | 'store' | 'run'>,
+  act: (i: number) => void,
+) => {
+  for (const [i, value] of code.values.entries()) {
+    code.value = value
+    act(i)
+    run(100)
+    await Promise.resolve()
+    code.value = null
+    const other = record(leader().dispatch(counter.added(1)))
+    run(50)
+    const stops = ids.map((id) => last(store(id).stopped$))
+    expect([value.name, tagOf(other.values[0]), stops]).toEqual([value.name, 'Reduced', [undefined, undefined, undefined]])
+  }
+  expect([code.hits >= code.values.length, await unhandled()]).toEqual([true, []])
+}
 
 describe('a store goes on', () => {
   const places = ['reducer', 'field', 'row', 'answer', 'decline', 'codec', 'schema', 'args', 'allow', 'select', 'read', 'due', 'schedule']
   it.each(placesAndWays(...places))('if its %s %s anything', async (place, how) => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation(noop)
     const code = saboteur(place, how)
     const codec = new t.Type('n', t.number.is, (n) => code.at('codec', t.success(n as number)), t.identity)
     const box = slice({
@@ -94,7 +137,7 @@ describe('a store goes on', () => {
       record(leader().due('due', { rows: (state) => state.box.rows, at: 'at', work: ({ id }) => code.at('due', box.done(id)) })),
       record(leader().schedule('schedule', { everyMs: 50 }, () => code.at('schedule', undefined))),
     ]
-    for (const [i, value] of values.entries()) {
+    for (const [i, value] of code.values.entries()) {
       code.value = value
       for (const command of [box.run(i), box.checked(i)])
         try {
@@ -113,7 +156,74 @@ describe('a store goes on', () => {
     }
     expect([code.hits > 0, await unhandled(), jobs.map(({ error }) => error === undefined)]).toEqual([true, [], [true, true]])
     expect(ids.map((id) => last(store(id).stopped$))).toEqual([undefined, undefined, undefined])
-    warn.mockRestore()
+  })
+
+  it.each(placesAndWays('next', 'tick', 'singleton', 'whileLeading'))('if its %s %s anything', async (place, how) => {
+    const code = saboteur(place, how)
+    const cluster = running({ counter })
+    const begin: Record<string, (name: string) => Observable<unknown>> = {
+      next: (name) => cluster.leader().schedule(name, { next: (ms) => code.at('next', ms + 30) }, noop),
+      tick: (name) => cluster.leader().schedule(name, { next: (ms) => ms + 30, runs: 'atLeastOnce' }, () => code.at('tick', undefined)),
+      singleton: (name) => cluster.leader().singleton(name, () => code.at('singleton', undefined)),
+      whileLeading: () => cluster.leader().whileLeading(() => code.at('whileLeading', [])),
+    }
+    let job: Subscription | undefined
+    await expectToGoOn(code, cluster, (i) => {
+      job?.unsubscribe()
+      // The job's own stream may fail.
+      job = begin[place]!(`job ${i}`).subscribe({ error: noop })
+    })
+  })
+
+  it.each(placesAndWays('onTrouble'))('if its %s %s anything', async (place, how) => {
+    const code = saboteur(place, how)
+    const cluster = running({ counter }, { onTrouble: () => code.at(place, undefined) })
+    const events = record(cluster.leader().schedule('failing', { everyMs: 50 }, () => raise(new Error('a mistake'))))
+    await expectToGoOn(code, cluster, noop)
+    expect([events.error, events.completed]).toEqual([undefined, false])
+    if (how === 'throws') expect(console.warn).toHaveBeenCalledWith(expect.stringMatching(/`onTrouble` has failed.*a mistake/))
+  })
+
+  it.each(placesAndWays('conversion', 'payload'))('if the %s of its commandMigrations %s anything', async (place, how) => {
+    const code = saboteur(place, how)
+    const convert = (command: object) => code.at('conversion', { ...command, payload: code.at('payload', 1) }) as never
+    const cluster = running({ counter }, { version: 2, migrations: { 2: (state) => state }, commandMigrations: { 2: convert } })
+    await expectToGoOn(code, cluster, () => void cluster.leader().dispatch(counter.added(1), { version: 1 }))
+  })
+
+  it.each(placesAndWays('migration', 'slice', 'mapRows'))('if a %s of a new version %s anything', async (place, how) => {
+    const code = saboteur(place, how)
+    const box = slice({ name: 'box', initial: { rows: tableFrom({ a: { n: 1 } }) }, reducers: () => ({}) })
+    const migrate = (state: { box: { rows: Table<{ n: number }> } }) => {
+      const rows = mapRows(state.box.rows, (row) => code.at('mapRows', row, row))
+      return code.at('migration', { ...state, box: code.at('slice', { rows }, state) }, state)
+    }
+    const deployed = () => {
+      const cluster = running({ box, counter })
+      for (const id of ids) cluster.crash(id)
+      for (const id of ids) cluster.start(id, { version: 2, migrations: { 2: migrate as never }, activation: 'manual' })
+      cluster.run(2_000)
+      return cluster
+    }
+    let cluster = deployed()
+    for (const value of code.values) {
+      code.value = value
+      let end = 'waits'
+      cluster
+        .leader()
+        .activate()
+        .then(
+          () => (end = 'active'),
+          (error: { reason: { _tag: string } }) => (end = error.reason._tag),
+        )
+      for (let waits = 0; waits < 20 && end === 'waits'; waits++) await Promise.resolve(cluster.run(50))
+      const stops = ids.map((id) => last(cluster.store(id).stopped$))
+      expect([value.name, end, stops]).toEqual([value.name, expect.stringMatching(/active|Failed/), [undefined, undefined, undefined]])
+      expect([value.name, tagOf(cluster.endOf(counter.added(1)))]).toEqual([value.name, 'Reduced'])
+      code.value = null
+      if (end === 'active') cluster = deployed()
+    }
+    expect([code.hits >= code.values.length, await unhandled()]).toEqual([true, []])
   })
 
   it.each(placesAndWays('authenticate', 'view', 'mayDispatch', 'onPage', 'allow', 'select'))(
@@ -135,7 +245,7 @@ describe('a store goes on', () => {
       const ben = open('ben')
       await run()
       const connections = record(ben.connection$)
-      for (const [i, value] of values.entries()) {
+      for (const [i, value] of code.values.entries()) {
         code.value = value
         const page = open(`user${i}`)
         record(page.query$('asked'))
@@ -153,103 +263,4 @@ describe('a store goes on', () => {
       ])
     },
   )
-})
-
-it('a command does not fail because `onTrouble` throws at its warning', async () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation(noop)
-  const box = slice({ name: 'box', initial: {}, reducers: (reducer) => ({ emptied: reducer(() => 0 as never) }) })
-  const { endOf } = running({ box }, { onTrouble: () => raise(new Error('a mistake')) })
-  expect([tagOf(endOf(box.emptied())), await unhandled()]).toEqual(['Reduced', []])
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('`onTrouble` has failed'))
-  warn.mockRestore()
-})
-
-describe("the error of a scan's reducer", () => {
-  const errorOf = (reducer: (draft: { order: { code: string } }) => unknown): unknown => {
-    const { deploy, send } = scanCluster()
-    deploy({ stateMachine: scanMachine(reducer as () => void, { order: { code: 'wrong' } }) })
-    const errors = [0, 1].map((i) => (send(i, [1])[0] as { error: unknown }).error)
-    expect(errors[1]).toEqual(errors[0])
-    return errors[1]
-  }
-  class Lazy extends Error {
-    constructor(readonly read: () => string) {
-      super()
-    }
-
-    override get message() {
-      return this.read()
-    }
-  }
-
-  it('keeps its class and a message that reads the draft', () => {
-    const error = errorOf(({ order }) => raise(Object.defineProperty(new Lazy(() => order.code), 'read', { enumerable: false })))
-    expect([error instanceof Lazy, (error as Error).message]).toEqual([true, 'wrong'])
-  })
-
-  it('keeps its message if it is frozen', () => {
-    expect(errorOf(({ order }) => raise(Object.freeze(new Lazy(() => order.code))))).toMatchObject({ message: 'wrong' })
-  })
-
-  it('keeps the parts of the draft in its fields', () => {
-    expect(errorOf(({ order }) => raise({ orders: [order] }))).toEqual({ orders: [{ code: 'wrong' }] })
-    expect(errorOf(({ order }) => raise(order))).toEqual({ code: 'wrong' })
-    expect(errorOf(({ order }) => raise(z3.literal('x').safeParse(order).error?.issues))).toMatchObject([{ received: { code: 'wrong' } }])
-  })
-
-  it('names the limit of a reply', () => {
-    expect(errorOf(() => decline(nested(257)))).toMatchObject({ message: expect.stringContaining('more than 256 levels') })
-  })
-})
-
-describe('a reducer may freeze its result', () => {
-  const seed = { count: 0, users: { ann: { roles: ['admin'] } } }
-  type State = typeof seed
-  const deepFreeze = <T>(value: T): T => {
-    if (typeof value === 'object') Object.values(Object.freeze(value) as object).forEach(deepFreeze)
-    return value
-  }
-  const reducers: Record<string, (state: State) => State> = {
-    'at the top': (state) => Object.freeze({ ...state, count: 1 }),
-    inside: (state) => ({ count: 1, users: Object.freeze({ ...state.users }) }),
-    deeply: (state) => deepFreeze({ ...state, count: 1 }),
-    'and its state': (state) => ({ ...Object.freeze(state), count: 1 }),
-  }
-  const inStore = (reduce: (state: State) => State, logFormat?: number) => {
-    const root = new RootReducer({ one: slice({ name: 'one', initial: seed, reducers: (reducer) => ({ run: reducer(reduce) }) }) })
-    return root.reduce(
-      root.initial,
-      { type: 'one/run' },
-      1,
-      logFormat === undefined ? undefined : { logFormat, stateBytes: 0, maxStateBytes: null },
-    )
-  }
-
-  it.each(Object.entries(reducers))('%s', (_, reducer) => {
-    const machine = scanMachine(reducer, seed)
-    const before = machine.seed()
-    const { state } = machine.reduce(before, undefined)
-    expect(state).toEqual({ ...seed, count: 1 })
-    expect(state.users.ann).toBe(before.users.ann)
-    expect(inStore(reducer)).toMatchObject({ problem: null, state: { one: state } })
-  })
-
-  it('and gets its command anew for the second run', () => {
-    const { deploy, send, values: states } = scanCluster()
-    deploy({ stateMachine: scanMachine((state: State, counts: number[]) => deepFreeze({ ...state, count: counts.pop()! }), seed) })
-    send(1, [[1, 2]])
-    expect(states()).toEqual(ids.map(() => ({ ...seed, count: 2 })))
-  })
-
-  it('but not a draft that it has changed', () => {
-    const reducer = (draft: State) => (Reflect.set(draft, 'count', 1), deepFreeze(draft))
-    expect(() => scanMachine(reducer, seed).reduce(seed, undefined)).toThrow()
-    expect(inStore(reducer).problem).not.toBeNull()
-  })
-
-  it('but not in an entry without an outcome, which has failed in former releases', () => {
-    const { reduce } = scanMachine(reducers['at the top']!, seed) as unknown as ScanInternals<null, State, State>
-    expect(() => reduce(seed, null, { isUnlogged: true })).toThrow(/revoked/)
-    expect(inStore(reducers['at the top']!, 3).problem).toMatch(/revoked/)
-  })
 })

@@ -9,6 +9,7 @@ import { resultIsTooLarge } from '../format/size.js'
 import { CannotApply } from '../format/cannotApply.js'
 import type { VersionSpec } from '../format/versioned.js'
 import { supports } from '../format/formats.js'
+import { isInstance, unlessThrown } from '../../thrown.js'
 import { purityAdvice } from './rollout.js'
 import { type AppCode, decodeInitial, hashOfResult, type MigrationResult, type MigrationSource, runMigrations } from './migration.js'
 
@@ -173,7 +174,7 @@ const maxProblem = 500
 
 /** What a trial has thrown, without the advice for a server that has stopped. */
 export const problemOfMigration = (error: unknown): string => {
-  const thrown = error instanceof CannotApply ? (error.cause ?? error) : error
-  const { message = thrown } = Object(thrown) as { readonly message?: unknown }
+  const thrown = isInstance(error, CannotApply) ? (error.cause ?? error) : error
+  const message = unlessThrown(() => (thrown as { readonly message?: unknown }).message) ?? thrown
   return typeof message === 'string' ? message.slice(0, maxProblem) : 'It threw a value that is no error.'
 }

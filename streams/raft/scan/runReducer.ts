@@ -32,14 +32,15 @@ export const runReducer = <S, C>(
   command: C,
   { complete = identity, decodeAgain = () => command, isUnlogged }: ReduceOptions<S>,
 ): ReducerRun<S, C> => {
+  const maxLevels = isUnlogged ? Infinity : maxDepth
   let reduced = command
   let answer: ReducerRun<S, C>['answer']
   let replacement: unknown
   const reduce = (draft: unknown): unknown => {
     let returned = withoutPollution(() => refusePromise(reducer(draft as never, reduced)), true, usePrefix)
     if (isReply(returned)) {
-      if (isDecline(returned)) throw new Declination(copyOfReply(returned.value, maxDepth))
-      answer = { value: copyOfReply(returned.value, isUnlogged ? Infinity : maxDepth) }
+      if (isDecline(returned)) throw new Declination(copyOfReply(returned.value, maxLevels))
+      answer = { value: copyOfReply(returned.value, maxLevels) }
       returned = returned.state === undefined ? draft : returned.state
     }
     if (returned !== draft) replacement = returned
