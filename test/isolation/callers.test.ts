@@ -155,6 +155,16 @@ describe.each(Object.keys(scenes))('a caller of a %s notices nothing', (name) =>
   })
 })
 
+it('a reader of `changes` cannot change those of another, also if nothing else reads the store', async () => {
+  const { store, run, dispatch } = await site()
+  store.changes({ fromNow: true }).subscribe(spoil)
+  const other = record(store.changes({ fromNow: true }))
+  await run()
+  await dispatch(work.filed({ f: issue(60) }))
+  expect(JSON.stringify(other.values)).toContain('"rank":60')
+  expect(JSON.stringify(other.values)).not.toMatch(/spoilt|,true]/)
+})
+
 it('a caller that changes the arguments of its query changes no result of another', async () => {
   const { store, dispatch } = await site()
   const args = { of: 'acme' }

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it, jest } from '@jest/globals'
+import { expect, it, jest } from '@jest/globals'
 import { firstValueFrom, noop } from 'rxjs'
 import { openStore } from '../../streams/node.js'
 import { offlineStorage } from '../../streams/store.js'
@@ -12,24 +12,23 @@ import { site } from '../store/query/site.js'
 import { work } from '../store/query/work.js'
 import { emptyDatabases, IDBFactory } from '../store/serve/databases.js'
 import { placesAndWays, raise, saboteur } from './hostile.js'
-import { watchUnhandled } from './unhandled.js'
+import { watchUnhandled, watchWarnings } from './unhandled.js'
 
 /* The hooks for messages that need a disk or a database. userCode.test.ts has the others. */
 
 ignoreStalls()
 lockAsBrowsersDo()
 const unhandled = watchUnhandled()
-beforeEach(() => void jest.spyOn(console, 'warn').mockImplementation(noop))
-afterEach(() => void jest.restoreAllMocks())
+const hasWarned = watchWarnings()
 
 it.each(placesAndWays('log'))('a replica goes on if its %s %s anything', async (place, how) => {
   const code = saboteur(place, how)
   const data = mkdtempSync(join(tmpdir(), 'rxraft-hooks-'))
   let told = noop
   const log = ({ message }: { message: string }) => {
-    if (!message.includes('a mistake')) return undefined
+    if (!message.includes('a mistake')) return null
     told()
-    return code.at(place, undefined)
+    return code.at(place, null)
   }
   const store = await openStore({ id: 'n1', peers: 'local', data, log, slices: { counter } })
   try {
@@ -62,4 +61,5 @@ it.each(placesAndWays('onTrouble'))('a page goes on if the %s of its offlineStor
     expect([value.name, end]).toEqual([value.name, 'Reduced'])
   }
   expect([code.hits >= code.values.length, await unhandled()]).toEqual([true, []])
+  expect([how, hasWarned(/`onTrouble` has failed.*no database/)]).not.toEqual(['throws', false])
 })

@@ -1,6 +1,6 @@
-import { afterEach, beforeEach } from '@jest/globals'
+import { afterEach, beforeEach, jest } from '@jest/globals'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { config } from 'rxjs'
+import { config, noop } from 'rxjs'
 
 /** Collects what RxJS reports in each test, which would end a process. The function returns it. */
 export const watchUnhandled = (): (() => Promise<unknown[]>) => {
@@ -10,4 +10,11 @@ export const watchUnhandled = (): (() => Promise<unknown[]>) => {
   beforeEach(() => void (config.onUnhandledError = (error) => errors.push(error)))
   afterEach(() => take().then(() => void (config.onUnhandledError = null)))
   return take
+}
+
+/** Keeps the console quiet in each test. The function tells whether a warning has matched. */
+export const watchWarnings = (): ((pattern: RegExp) => boolean) => {
+  beforeEach(() => void jest.spyOn(console, 'warn').mockImplementation(noop))
+  afterEach(() => void jest.restoreAllMocks())
+  return (pattern) => jest.mocked(console.warn).mock.calls.some(([line]) => pattern.test(String(line)))
 }

@@ -1,20 +1,19 @@
-import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { noop, type Observable, type Subscription } from 'rxjs'
 import type { z } from 'zod'
 import { json, scanMachine } from '../../streams/index.js'
-import { answer, decline, mapRows, query, slice, type Table, table, tableFrom } from '../../streams/store.js'
+import { type ActivationError, answer, decline, mapRows, query, slice, type Table, table, tableFrom } from '../../streams/store.js'
 import { last, record } from '../kv/server/cluster.js'
 import { asVersion5, scanCluster } from '../raft/scan/cluster.js'
 import { counter, ids, running } from '../store/cluster.js'
 import { site } from '../store/query/site.js'
 import { issue, work } from '../store/query/work.js'
 import { placesAndWays, raise, saboteur } from './hostile.js'
-import { watchUnhandled } from './unhandled.js'
+import { watchUnhandled, watchWarnings } from './unhandled.js'
 
 const unhandled = watchUnhandled()
-beforeEach(() => void jest.spyOn(console, 'warn').mockImplementation(noop))
-afterEach(() => void jest.restoreAllMocks())
+const hasWarned = watchWarnings()
 
 const tagOf = (event: unknown) => (event as { _tag: string } | undefined)?._tag
 const schemaOf = (validate: (value: unknown) => unknown) => ({ '~standard': { version: 1 as const, validate } }) as z.ZodType<number>
@@ -181,7 +180,7 @@ describe('a store goes on', () => {
     const events = record(cluster.leader().schedule('failing', { everyMs: 50 }, () => raise(new Error('a mistake'))))
     await expectToGoOn(code, cluster, noop)
     expect([events.error, events.completed]).toEqual([undefined, false])
-    if (how === 'throws') expect(console.warn).toHaveBeenCalledWith(expect.stringMatching(/`onTrouble` has failed.*a mistake/))
+    expect([how, hasWarned(/`onTrouble` has failed.*a mistake/)]).not.toEqual(['throws', false])
   })
 
   it.each(placesAndWays('conversion', 'payload'))('if the %s of its commandMigrations %s anything', async (place, how) => {
@@ -214,9 +213,12 @@ describe('a store goes on', () => {
         .activate()
         .then(
           () => (end = 'active'),
-          (error: { reason: { _tag: string } }) => (end = error.reason._tag),
+          (error: unknown) => (end = (error as ActivationError).reason._tag),
         )
-      for (let waits = 0; waits < 20 && end === 'waits'; waits++) await Promise.resolve(cluster.run(50))
+      for (let waits = 0; waits < 20 && end === 'waits'; waits++) {
+        cluster.run(50)
+        await Promise.resolve()
+      }
       const stops = ids.map((id) => last(cluster.store(id).stopped$))
       expect([value.name, end, stops]).toEqual([value.name, expect.stringMatching(/active|Failed/), [undefined, undefined, undefined]])
       expect([value.name, tagOf(cluster.endOf(counter.added(1)))]).toEqual([value.name, 'Reduced'])
