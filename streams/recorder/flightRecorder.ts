@@ -109,8 +109,9 @@ const groupsOf = ({ raft, servers$ }: Pick<ShardedServer, 'raft' | 'servers$'>):
 const recorded = ({ inspect$, stopped$ }: Recorded, recorder: Recorder): Observable<never> =>
   new Observable((subscriber) => {
     const steps = plainSteps(inspect$).subscribe((step) => recorder.see(step))
-    steps.add(stopped$.subscribe(() => subscriber.complete()))
     steps.add(() => recorder.end())
+    // The steps end before the server has stopped.
+    subscriber.add(stopped$.subscribe(() => subscriber.complete()))
     return steps
   })
 

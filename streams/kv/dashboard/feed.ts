@@ -1,4 +1,5 @@
-import { type Draft, enablePatches, Immer, type Patch } from 'immer'
+import { type Draft, Immer, type Patch } from 'immer'
+import { loadPatches } from '../../base/immerPatches.js'
 
 /** The update that brings a reader from its state to the current one. */
 export type FeedEvent<State> =
@@ -20,7 +21,7 @@ export class Feed<State extends object> {
     private readonly name: string,
     private readonly maxSteps: number,
   ) {
-    enablePatches()
+    loadPatches()
   }
 
   change(recipe: (draft: Draft<State>) => void): void {

@@ -132,7 +132,7 @@ const partsOf = (options: KvStateMachineOptions): TimeSlicedMachineOptions<KvSto
   const { limits, scheduler, maxAppliesPerSlice } = tuned
   let unpackedBytes = 0
   return {
-    initial: emptyStore(limits),
+    initial: () => emptyStore(limits),
     *applying(store, msgs) {
       const { store: next, applied } = yield* applying(store, msgs)
       const results = applied.map(({ result }) => result)

@@ -5,7 +5,8 @@ import { TimeSlices } from './timeSlices.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */
 export interface TimeSlicedMachineOptions<S, R> {
-  readonly initial: S
+  /** Makes the first state. The options must not keep it, because a state may hold the later ones. */
+  readonly initial: () => S
   /**
    * Applies these commands. Other work gets a turn where it yields: a single command may take long. The server stops
    * with what it throws. It may end early, and then gets the commands without a result again.
@@ -48,7 +49,7 @@ export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R
 ): TimeSlicedMachine<S, R> => {
   const { applying, write, read, scheduler, maxAppliesPerSlice } = options
   const timeSlices = new TimeSlices(scheduler, maxAppliesPerSlice)
-  const store$ = new BehaviorSubject(options.initial)
+  const store$ = new BehaviorSubject(options.initial())
   /** The last index in a snapshot. */
   let covered = 0
   /** True while a snapshot is being read: commands wait for its store. */

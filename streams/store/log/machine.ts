@@ -100,7 +100,7 @@ export const createStoreMachine = (
     },
   })
   const machine = timeSlicedMachine({
-    initial: emptyReplica(config.rootReducer),
+    initial: () => emptyReplica(config.rootReducer),
     applying: (replica, msgs) => countSteps(byTime(scheduler, applyEntriesSliced(config, replica, msgs, budgetAfter(replica)))),
     write: (replica) => {
       appliedMs = 0

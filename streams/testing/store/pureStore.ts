@@ -1,4 +1,4 @@
-import { enablePatches, freeze, type Patch } from 'immer'
+import { freeze, type Patch } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { check, orNull, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
@@ -13,6 +13,7 @@ import type { Command, CommandTypeOf, StateOf } from '../../store/define/slice.j
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
 import { computeEdit } from '../../../src/store/changes/edits.js'
+import { loadPatches } from '../../base/immerPatches.js'
 
 /** The outcome of a command in a `PureStore`, and the state after it. Only `Reduced` can change the state. */
 export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
@@ -44,7 +45,7 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   app: Pick<StoreOptions<Slices>, 'slices' | 'version' | 'migrations'>,
 ): PureStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
   const { slices, version: newest, migrations } = tunedStore(app as StoreOptions<Slices>)
-  enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
+  loadPatches() // Programs give the patches of a store to immer's `applyPatches`.
   const rootReducer = new RootReducer(slices)
   const { initial } = rootReducer
 
