@@ -6,6 +6,7 @@ import type { Verdict } from './annotation.js'
 import { isBytes } from '../store/values/plain.js'
 import { compareSeed, type Fields, withEncodedFields, withFields } from './fields.js'
 import { isInstance } from '../thrown.js'
+import { unsharedBytes } from './unshared.js'
 
 /** The state of a `scanMachine` at one server, after one entry. */
 export interface Replica<S = unknown> {
@@ -45,6 +46,10 @@ export const firstReplica = <S>({ seed }: Code<S>): Replica<S> => ({
 
 /** The replica after an entry that leaves the state alone. */
 export const unchanged = <S>(replica: Replica<S>): Replica<S> => ({ ...replica, pieces: noPieces, isAnnotated: true })
+
+/** Estimates the memory that an older replica holds beyond a newer one. */
+export const bytesBeyond = (older: Replica, newer: Replica): number =>
+  unsharedBytes([older.stored, older.value, older.pieces], [newer.stored, newer.value, newer.pieces])
 
 export const storedOf = <S>({ isJson, encode }: Code<S>, state: S): unknown => (isJson ? state : encode(state))
 

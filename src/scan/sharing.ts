@@ -25,6 +25,8 @@ const rebuild = (like: unknown, parts: Parts): unknown => {
 
 /** `next` with the parts of `previous` that are equal. With `isNew`, the result itself is never `previous`. */
 export const shareParts = <S>(previous: unknown, next: S, isNew = false): S => {
+  // Two equal texts take twice the memory of one.
+  if (typeof next === 'string' && previous === next) return previous as S
   if (typeof next !== 'object' || (previous === next && !isNew) || classOf(previous) !== classOf(next)) return next
   const before = partsOf(previous)
   const after = partsOf(next)

@@ -14,7 +14,7 @@ import { writeFiles } from '../raft/storage/directoryText.js'
  * 3303dfab-scan.txt has the same with outcomes, and also the command -1, which its reducer declined.
  * 1cffdff3-scan.txt has that in cluster version 7.
  *
- * f0c41f3b-scan.txt has it in version 8. There each command has an idempotency key, and the reducer answers with the sum.
+ * f0c41f3b-scan.txt has it in version 8. Each command has an idempotency key, and the reducer answers with the sum.
  */
 
 let root: string

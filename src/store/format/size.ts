@@ -15,7 +15,7 @@ export const widthOf = (text: string): number => (/[\u0100-\uffff]/.test(text) ?
 export const bytesOfText = (text: string, width = widthOf(text)): number => 24 + text.length * width
 
 /** A `Uint8Array` is two objects beside its bytes. */
-export const bytesOfBytes = ({ length }: Uint8Array): number => 128 + length
+export const bytesOfBytes = ({ length }: Pick<Uint8Array, 'length'>): number => 128 + length
 
 export const inMiB = (bytes: number): string => `${Number((bytes / 2 ** 20).toPrecision(3))} MiB`
 

@@ -6,13 +6,9 @@ import { copyOfVerdict, type Verdict } from '../../../src/scan/annotation.js'
 import type { Code } from '../../../src/scan/code.js'
 import type { Followed } from '../../../src/scan/follow.js'
 import { patchesBetween } from '../../../src/scan/patches.js'
-import { firstReplica, type Replica } from '../../../src/scan/replica.js'
-
-/** The replica after an entry. A reader can replay the log from there. */
-export interface Checkpoint {
-  readonly index: LogIndex
-  readonly replica: Replica
-}
+import { bytesBeyond, firstReplica, type Replica } from '../../../src/scan/replica.js'
+import { unsharedBytes } from '../../../src/scan/unshared.js'
+import { type Checkpoint, Checkpoints } from './checkpoints.js'
 
 /** An applied entry, as all readers share it. */
 export interface Application {
@@ -21,114 +17,103 @@ export interface Application {
   readonly verdict: Pick<Verdict, 'answer' | 'declined' | 'threw'>
   /** Empty if the codec refuses either state. */
   readonly patches: () => ReadonlyArray<Patch>
-  readonly tookMs: number
 }
 
-const entriesPerBlock = 64
-const maxApplications = 1_024
-/** Each state holds copies of what its command has changed. The time of that command is a measure of their size. */
-const maxApplicationsMs = 250
+/** The place of one reader in the history. */
+export interface Place {
+  /** The reader has the state after the entry at `index`. */
+  readonly moveTo: (index: number) => void
+  readonly leave: () => void
+}
 
-const blockOf = (index: number): number => Math.floor(index / entriesPerBlock)
+interface Unread {
+  readonly application: Application
+  readonly bytes: number
+  /** The number of readers that have not passed it. */
+  readers: number
+}
+
+const maxApplications = 1_024
+/** The room for all applications but one. */
+const maxBytes = 32 << 20
 
 /**
- * The older states that the readers of `outcomes()` share. Checkpoints lie ever further apart towards the last
- * snapshot, one for each doubling of the distance. So a reader that resumes replays a few times as many entries as it
- * has missed.
- *
- *   snapshot               checkpoints                    present
- *   S-------------------------c-------------c------c---c-c-|
+ * The older states that the readers of `outcomes()` share. An application stays until the last reader has passed it, or
+ * until newer ones need its room. A reader that finds none applies the entry by itself.
  */
 export class History {
-  /** The states of the last two snapshots. The newer one may not be stored yet. */
-  #snapshots: ReadonlyArray<Checkpoint> = []
-  /** The first state in each block that has one. */
-  readonly #checkpoints = new Map<number, Checkpoint>()
-  readonly #applications = new Map<number, Application>()
-  #applicationsMs = 0
-  #readers = 0
+  readonly #unread = new Map<number, Unread>()
+  #bytes = 0
+  readonly #places = new Set<{ index: number }>()
   /** The history has seen every entry after this index. */
   readonly since: LogIndex
-  readonly seed: Checkpoint
+  readonly checkpoints: Checkpoints
 
   constructor(
     private readonly code: Code,
-    private present: Checkpoint,
+    present: Checkpoint,
   ) {
     this.since = present.index
-    this.seed = { index: logIndex(0), replica: firstReplica(code) }
-    this.note(present)
+    this.checkpoints = new Checkpoints({ index: logIndex(0), replica: firstReplica(code) }, present)
   }
 
   /** The server has applied an entry. */
-  applied(index: LogIndex, before: Replica, followed: Followed<unknown>, tookMs: number): void {
-    this.present = { index, replica: followed.replica }
-    this.note(this.present)
+  applied(index: LogIndex, before: Replica, { replica, verdict }: Followed<unknown>): void {
+    this.checkpoints.note({ index, replica })
+    if (this.#places.size === 0) return
     // The proposer gets the same answer, and may change it.
-    if (this.#readers > 0) this.share(index, before, { ...followed, verdict: copyOfVerdict(outcomeIn(followed.verdict)) }, tookMs)
+    this.#keep(index, applicationOf(this.code, before, { replica, verdict: copyOfVerdict(outcomeIn(verdict)) }), this.#places.size)
   }
 
-  /** The server has taken a snapshot, or a reader has read one. */
-  noteSnapshot(snapshot: Checkpoint): void {
-    if (snapshot.index <= (this.#snapshots.at(-1)?.index ?? 0)) return
-    this.#snapshots = [...this.#snapshots.slice(-1), snapshot]
-    if (snapshot.index > this.present.index) this.present = snapshot
-    this.#thinOut()
-  }
-
-  /** Keeps a state that a reader or the server has passed, if it is due as a checkpoint. */
-  note(checkpoint: Checkpoint): void {
-    const block = blockOf(checkpoint.index)
-    if (this.#checkpoints.has(block) || !this.#isDue(checkpoint)) return
-    this.#checkpoints.set(block, checkpoint)
-    this.#thinOut()
-  }
-
-  /** The latest state up to this index. The seed serves if there is no other. */
-  checkpointAt(index: number): Checkpoint {
-    let latest = this.seed
-    for (const checkpoint of [...this.#snapshots, ...this.#checkpoints.values(), this.present])
-      if (checkpoint.index <= index && checkpoint.index > latest.index) latest = checkpoint
-    return latest
-  }
-
-  applicationAt(index: number): Application | undefined {
-    return this.#applications.get(index)
-  }
-
-  /** Keeps an application for the other readers, if it is recent. */
-  share(index: LogIndex, before: Replica, followed: Followed<unknown>, tookMs: number): Application {
-    const application = applicationOf(this.code, before, followed, tookMs)
-    if (index <= this.present.index - maxApplications || this.#applications.has(index)) return application
-    this.#applications.set(index, application)
-    this.#applicationsMs += tookMs
-    for (const [oldest, kept] of this.#applications) {
-      if (oldest === index || (this.#applications.size <= maxApplications && this.#applicationsMs <= maxApplicationsMs)) break
-      this.#applications.delete(oldest)
-      this.#applicationsMs -= kept.tookMs
-    }
+  /** A reader has applied an entry by itself. The other readers get a recent one from here. */
+  replayed(index: LogIndex, before: Replica, followed: Followed<unknown>): Application {
+    this.checkpoints.note({ index, replica: followed.replica })
+    const application = applicationOf(this.code, before, followed)
+    const isRecent = index > this.checkpoints.present.index - maxApplications
+    const readers = isRecent ? [...this.#places].filter((place) => place.index < index).length : 0
+    if (readers > 1) this.#keep(index, application, readers)
     return application
   }
 
-  /** Returns the function with which the reader leaves. Without readers, only the checkpoints stay. */
-  join(): () => void {
-    this.#readers++
-    return () => {
-      if (--this.#readers > 0) return
-      this.#applications.clear()
-      this.#applicationsMs = 0
+  applicationAt(index: number): Application | undefined {
+    return this.#unread.get(index)?.application
+  }
+
+  /** A new reader stands at the present. */
+  join(): Place {
+    const place: { index: number } = { index: this.checkpoints.present.index }
+    this.#places.add(place)
+    const moveTo = (index: number): void => {
+      if (!this.#places.has(place)) return
+      const from = place.index
+      place.index = index
+      for (const at of index === from + 1 ? [index] : this.#unread.keys()) this.#count(at, Number(index < at) - Number(from < at))
+    }
+    const leave = (): void => {
+      moveTo(Infinity)
+      this.#places.delete(place)
+    }
+    return { moveTo, leave }
+  }
+
+  /** Readers that keep up leave one application at a time, so the first one is not weighed. */
+  #keep(index: LogIndex, application: Application, readers: number): void {
+    const { before, after, verdict } = application
+    const bytes = this.#unread.size === 0 ? 0 : bytesBeyond(before, after) + unsharedBytes(verdict, undefined)
+    this.#unread.set(index, { application, bytes, readers })
+    this.#bytes += bytes
+    for (const [oldest, unread] of this.#unread) {
+      if (oldest === index || (this.#unread.size <= maxApplications && this.#bytes <= maxBytes)) break
+      this.#count(oldest, -unread.readers)
     }
   }
 
-  /** A block whose number is an odd multiple of a power of two stays until it is twice that power behind. */
-  #isDue({ index }: Checkpoint): boolean {
-    const block = blockOf(index)
-    const isInLog = this.#snapshots.length < 2 || index >= this.#snapshots[0]!.index
-    return isInLog && blockOf(this.present.index) - block < 2 * (block & -block)
-  }
-
-  #thinOut(): void {
-    for (const [block, checkpoint] of this.#checkpoints) if (!this.#isDue(checkpoint)) this.#checkpoints.delete(block)
+  /** Changes the number of readers that wait for an application, and drops it with the last one. */
+  #count(index: number, change: number): void {
+    const unread = this.#unread.get(index)
+    if (unread === undefined || (unread.readers += change) > 0) return
+    this.#unread.delete(index)
+    this.#bytes -= unread.bytes
   }
 }
 
@@ -138,7 +123,7 @@ const outcomeIn = ({ answer, declined, threw }: Verdict): Application['verdict']
   ...(threw && { threw }),
 })
 
-const applicationOf = (code: Code, before: Replica, { replica: after, verdict }: Followed<unknown>, tookMs: number): Application => {
+const applicationOf = (code: Code, before: Replica, { replica: after, verdict }: Followed<unknown>): Application => {
   const patches = (): ReadonlyArray<Patch> =>
     either.isRight(before.value) && either.isRight(after.value) ? patchesBetween(code, before.value.right, after.value.right) : []
   return {
@@ -146,6 +131,5 @@ const applicationOf = (code: Code, before: Replica, { replica: after, verdict }:
     after,
     verdict: freeze(outcomeIn(verdict), true),
     patches: lazy(() => Object.freeze(patches().map((patch) => freeze({ ...patch, path: freeze(patch.path) })))),
-    tookMs,
   }
 }

@@ -8,15 +8,15 @@ import { follow } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import { restoreReplica } from '../../../src/scan/snapshot.js'
 import { CursorObservable, type Step } from '../../base/rx/cursor.js'
-import { wallNowOf } from '../../base/time/clock.js'
 import { changesOptions, type ChangesSources, isFromNow } from '../server/changes.js'
 import { refusedCommand, refusedState } from '../server/changesError.js'
 import { LogCursor, type LogReading } from '../server/logCursor.js'
 import { entryPosition, firstIndexAfter, statePosition } from '../server/position.js'
 import type { ScanChangesOptions, ScanOutcome } from '../server/scanRaft.js'
 import type { Snapshot } from '../storage/storage.js'
+import type { Checkpoint } from './checkpoints.js'
 import { afterReadIndex } from './fromNow.js'
-import type { Application, Checkpoint, History } from './history.js'
+import type { Application, History, Place } from './history.js'
 import type { RunningScan } from './runningScan.js'
 
 type AnyOutcome = ScanOutcome<unknown, unknown, unknown, unknown>
@@ -35,8 +35,10 @@ export const outcomesOf = (
   const read = ({ last = Infinity, ...start }: Start): CursorObservable<AnyOutcome> =>
     new CursorObservable((reader) => {
       const history = scan.keepHistory()
-      const { ofState, ofEntry } = new Replay(scan, history, sources, start.first)
-      reader.lifetime.add(history.join())
+      const place = history.join()
+      if (start.first > 0) place.moveTo(history.checkpoints.at(start.first - 1).index)
+      reader.lifetime.add(place.leave)
+      const { ofState, ofEntry } = new Replay(scan, history, place, sources, start.first)
       const reading: LogReading<AnyOutcome, Checkpoint> = {
         ...start,
         ofState: (state, position) => (state.index > last ? 'ended' : ofState(state, position)),
@@ -47,8 +49,8 @@ export const outcomesOf = (
 
   /** One replay makes the checkpoints from before the first call. Otherwise each reader would replay the whole log. */
   const backfill$ = defer(() => {
-    const { since, seed } = scan.keepHistory()
-    return read({ first: since, last: since - 1, after: null, signal: undefined, firstState$: of(seed) })
+    const { since, checkpoints } = scan.keepHistory()
+    return read({ first: since, last: since - 1, after: null, signal: undefined, firstState$: of(checkpoints.seed) })
   }).pipe(
     ignoreElements(),
     catchError(() => EMPTY), // Each reader meets the same error by itself.
@@ -57,7 +59,7 @@ export const outcomesOf = (
   const checkpointBefore = (first: number): Observable<Checkpoint> =>
     concat(
       defer(() => (first > 1 && first <= scan.keepHistory().since ? backfill$ : EMPTY)),
-      defer(() => of(scan.keepHistory().checkpointAt(first - 1))),
+      defer(() => of(scan.keepHistory().checkpoints.at(first - 1))),
     )
   const present$ = afterReadIndex(sources.readIndex, sources.scheduler).pipe(map(() => ({ index: scan.index, replica: scan.replica })))
 
@@ -72,27 +74,28 @@ export const outcomesOf = (
 /** The replica of one reader. It passes the entries before the index `first` in silence. */
 class Replay {
   #replica: Replica
-  readonly #now: () => number
 
   constructor(
     private readonly scan: RunningScan,
     private readonly history: History,
+    private readonly place: Place,
     private readonly sources: ChangesSources<unknown>,
     private readonly first: number,
   ) {
-    this.#replica = history.seed.replica
-    this.#now = wallNowOf(sources.scheduler)
+    this.#replica = history.checkpoints.seed.replica
   }
 
   readonly ofState = (state: Checkpoint | Snapshot, position: string): Step<AnyOutcome> => {
     const { index } = state
     this.#replica = 'replica' in state ? state.replica : this.#restore(state)
+    this.place.moveTo(index)
     return index < this.first ? 'skipped' : this.#stateAt(position, index, true)
   }
 
   readonly ofEntry = (index: LogIndex, entry: Entry): Step<AnyOutcome> => {
     const { before, after, verdict, patches } = this.history.applicationAt(index) ?? this.#apply(index, entry)
     this.#replica = after
+    this.place.moveTo(index)
     if (index < this.first) return 'skipped'
     if (kindIn(entry.command) === Kind.State) return this.#stateAt(statePosition(index, entry.term), index, false)
     if (!hasCommand(entry.command)) return 'skipped'
@@ -121,18 +124,15 @@ class Replay {
   }
 
   #restore({ index, data }: Snapshot): Replica {
-    const known = this.history.checkpointAt(index)
+    const known = this.history.checkpoints.at(index)
     const replica = known.index === index ? known.replica : restoreReplica(this.scan.code, data)
-    this.history.noteSnapshot({ index, replica })
+    this.history.checkpoints.noteSnapshot({ index, replica })
     return replica
   }
 
   #apply(index: LogIndex, entry: Entry): Application {
-    const begunAt = this.#now()
     try {
-      const followed = follow(this.scan.code, this.#replica, entry.command)
-      this.history.note({ index, replica: followed.replica })
-      return this.history.share(index, this.#replica, followed, Math.max(0, this.#now() - begunAt))
+      return this.history.replayed(index, this.#replica, follow(this.scan.code, this.#replica, entry.command))
     } catch (cause) {
       throw refusedCommand(index, entry, cause)
     }

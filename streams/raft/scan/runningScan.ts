@@ -90,7 +90,7 @@ export class RunningScan<S = unknown> {
       this.replayMs = 0
       const { code, index, replica, keys } = this
       if (!canSnapshot(replica)) return EMPTY
-      this.history?.noteSnapshot({ index, replica })
+      this.history?.checkpoints.noteSnapshot({ index, replica })
       const data$ =
         keys === noKeys ? of(snapshotOf(code, replica)) : inTimeSlices(this.scheduler, () => snapshotWithKeys(code, replica, keys))
       return data$.pipe(map((data) => ({ index, data })))
@@ -127,7 +127,7 @@ export class RunningScan<S = unknown> {
     this.replica = restoreReplica(this.code, data)
     this.setKeys(restoreKeys(data))
     if (this.hasBegun && !this.replica.isAnnotated) this.keysLostAt = this.scheduler.now()
-    this.history?.noteSnapshot({ index, replica: this.replica })
+    this.history?.checkpoints.noteSnapshot({ index, replica: this.replica })
     this.applied$.next({ index, data })
   }
 
@@ -144,11 +144,10 @@ export class RunningScan<S = unknown> {
     const followed = own?.followed ?? this.follow(before, index, entry)
     const { replica, verdict } = followed
     if (verdict.keys !== undefined) this.setKeys(own?.keys ?? tableAfter(this.keys, verdict))
-    const tookMs = own?.tookMs ?? Math.max(0, this.now() - begunAt)
-    this.replayMs += tookMs
+    this.replayMs += own?.tookMs ?? Math.max(0, this.now() - begunAt)
     this.index = index
     this.replica = replica
-    this.history?.applied(index, before, followed, tookMs)
+    this.history?.applied(index, before, followed)
     if (this.applied$.observed) this.applied$.next({ index, term, entry, before, followed })
     if ('thrown' in followed) this.failedEntries.add(entry)
     if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)

@@ -235,10 +235,10 @@ describe('a resume', () => {
     const replica = firstReplica(code)
     const history = new History(code as never, { index: logIndex(0), replica })
     for (let index = 1; index <= 100_000; index++) {
-      history.applied(logIndex(index), replica, { replica, verdict: {} }, 0)
+      history.applied(logIndex(index), replica, { replica, verdict: {} })
       if (index % 997 > 0) continue
       const wanted = Array.from({ length: Math.floor(index / 61) }, (_, i) => index - 61 * i)
-      const found = wanted.map((at) => history.checkpointAt(at).index)
+      const found = wanted.map((at) => history.checkpoints.at(at).index)
       expect(new Set(found).size).toBeLessThanOrEqual(13)
       expect(wanted.every((at, i) => at - found[i]! <= 4 * (index - at) + 128)).toBe(true)
     }
