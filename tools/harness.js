@@ -36,6 +36,7 @@ const harnesses = {
   lasting: { file: 'test/harnesses/lasting/main.ts', does: 'holds faults that never end, alone and in pairs, in virtual time' },
   manifests: { file: 'test/harnesses/kubernetes/manifests.ts', needsBuild, does: 'checks the manifests of the examples' },
   marbles: { file: 'marbles/main.ts', does: 'plays and draws the scenarios in marbles/' },
+  leaks: { file: 'test/harnesses/leaks/main.ts', does: 'repeats each call, route and subscription, and counts what stays' },
   memory: {
     file: 'test/harnesses/memory/main.ts',
     needsBuild,

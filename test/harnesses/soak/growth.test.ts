@@ -1,29 +1,13 @@
-import { describe, expect, it } from '@jest/globals'
-import { growthOf, type Sample, unsettled } from './growth.js'
+import { expect, it } from '@jest/globals'
+import { growthOf } from './growth.js'
 
-/** A figure each second for ten minutes. */
-const samplesOf = (bytesAt: (second: number) => number): ReadonlyArray<Sample> =>
-  Array.from({ length: 600 }, (_, second) => ({ ms: 5_000 + second * 1_000, bytes: bytesAt(second) }))
+const samples = (bytesAt: (i: number) => number) => Array.from({ length: 20 }, (_, i) => bytesAt(i))
 
-/** Rises and falls, as memory does between garbage collections. */
-const saw = (second: number): number => 1_000 * (second % 40)
+it('finds no growth in a warm-up, or in a figure that rises and falls', () => {
+  expect(growthOf(samples((i) => Math.min(i, 5) * 1_000))).toBe(0)
+  expect(growthOf(samples((i) => (i % 5) * 1_000))).toBe(0)
+})
 
-describe('the growth of a figure', () => {
-  it('is what its smallest values gain in a minute', () => {
-    expect(growthOf(samplesOf((second) => saw(second) + 500 * Math.floor(second / 60)))).toBeCloseTo(500)
-    expect(growthOf(samplesOf(saw))).toBe(0)
-  })
-
-  it('is not known after a minute', () => {
-    expect(growthOf(samplesOf(saw).slice(0, 60))).toBeNull()
-  })
-
-  it('may be at most a mebibyte a minute, and must be known', () => {
-    expect([-5, 2 ** 20, 2 ** 21, null].map(unsettled)).toEqual([
-      null,
-      null,
-      'grows by 2.0 MiB a minute',
-      'was watched for less than two minutes',
-    ])
-  })
+it('finds a slow growth beneath such a figure', () => {
+  expect(growthOf(samples((i) => (i % 5) * 1_000 + i))).toBe(10)
 })

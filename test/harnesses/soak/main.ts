@@ -1,24 +1,24 @@
-import { tell } from '../../../bench/report.js'
-import { amount, count, tool } from '../../../bench/tool.js'
+import { Option } from 'commander'
+import { count, tool } from '../../../bench/tool.js'
 import { killAll } from '../../e2e/processes.js'
-import { soak } from './run.js'
+import { type Kind, kinds, soak, type SoakOptions } from './run.js'
 
-/* `npm run harness -- soak`: see run.ts. Progress goes to stderr, and the report to stdout. */
+/* `npm run harness -- soak`: see run.ts. */
 
-interface Asked {
-  readonly minutes: number
-  readonly clients: number
-  readonly seed: number
-}
-const asked = tool('soak', 'Three real servers under a steady load. Exits with 1 if their memory or their disks do not settle.')
-  .option('--minutes <N>', 'time from a full history on', amount, 10)
-  .option('--clients <N>', 'clients, each with one operation in flight', count, 16)
+const { only, ...options } = tool('soak', 'Three real replicas of each kind under load. Exits with 1 if their memory or their disks grow.')
+  .option('--requests <N>', 'for each kind', count, 60_000)
+  .addOption(new Option('--only <KIND...>', 'the kinds of cluster').choices(kinds).default(kinds))
   .option('--seed <N>', 'decides what is asked', count, 1)
+  .option('--build <FOLDER>', 'a built checkout of rxraft', '.')
   .parse()
-  .opts<Asked>()
+  .opts<SoakOptions & { readonly only: ReadonlyArray<Kind> }>()
 
 process.once('SIGINT', () => void killAll().then(() => process.exit(130)))
 
-const report = await soak({ ...asked, tell })
-console.log(JSON.stringify(report, null, 2))
-process.exit(report.violations.length === 0 ? 0 : 1)
+let isSound = true
+for (const kind of only) {
+  const violations = await soak(kind, options)
+  console.log(`${kind}: ${violations.join('; ') || `nothing has grown in ${options.requests} requests, and all have closed`}`)
+  isSound &&= violations.length === 0
+}
+process.exit(isSound ? 0 : 1)

@@ -1,121 +1,132 @@
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { tell } from '../../../bench/report.js'
 import { seeded } from '../../../streams/testing.js'
-import { ask } from '../cluster/http.js'
-import { Servers } from '../cluster/servers.js'
-import { freePortBase, killAll } from '../../e2e/processes.js'
-import { agree, statusOf, until } from '../../e2e/servers.js'
-import { growthOf, mebibytes, type Sample, unsettled } from './growth.js'
+import { freePorts, killAll, run, Running } from '../../e2e/processes.js'
+import { growthOf, mebibytes } from './growth.js'
+import { askOnce, send } from './load.js'
+
+export const kinds = ['scan', 'store', 'service', 'shards'] as const
+export type Kind = (typeof kinds)[number]
 
 export interface SoakOptions {
-  /** The time from a full history on. */
-  readonly minutes: number
-  readonly clients: number
+  readonly requests: number
   readonly seed: number
-  readonly tell: (line: string) => void
+  /** A built checkout. */
+  readonly build: string
 }
 
-/** The metrics that must settle (docs/metrics.md). */
-const watched = {
-  heap: 'nodejs_heap_size_used_bytes',
-  disk: 'rxraft_storage_bytes',
-} as const
-type Watched = keyof typeof watched
-
-export interface Report {
-  readonly operations: number
-  /** For each server, the growth in bytes a minute; null if the run was too short. */
-  readonly growth: Readonly<Record<string, Readonly<Record<Watched, number | null>>>>
-  readonly violations: ReadonlyArray<string>
+interface Replica {
+  readonly id: string
+  readonly port: number
+  readonly running: Running
+  readonly heap: number[]
+  readonly disk: number[]
 }
 
-const keptRevisions = 100_000
-/** By this revision the history is as long as it gets: the leader forgets older ones once a minute. */
-const fullAt = 1.2 * keptRevisions
-const keys = 5_000
-const sampleMs = 2_000
+const rounds = 20
+const clients = 18
+const heapMiB = 128
+const maxGrowth = { heap: 2 << 20, disk: 8 << 20 }
+/** A replica drains for five seconds at most. */
+const closeMs = 10_000
+/** An election may fail some requests. */
+const maxFailedPart = 0.02
+
+/** Each process answers a message with the bytes that a collection has left. */
+const meter = `process.on('message', () => {
+  gc(), gc()
+  const { heapUsed, arrayBuffers } = process.memoryUsage()
+  process.send(heapUsed + arrayBuffers)
+}).channel.unref()`
+const execArgv = [`--max-old-space-size=${heapMiB}`, '--expose-gc', '--import', `data:text/javascript,${encodeURIComponent(meter)}`]
+
+const startReplicas = async (kind: Kind, build: string, cwd: string): Promise<ReadonlyArray<Replica>> => {
+  const ports = await freePorts(6)
+  const places = ['n1', 'n2', 'n3'].map((id, i) => ({ id, port: ports[i]!, peer: `${id}=127.0.0.1:${ports[3 + i]}` }))
+  const commandOf = async ({ id, port }: (typeof places)[number]): Promise<readonly [string, ...string[]]> => {
+    const peers = places.map(({ peer }) => peer).join()
+    if (kind === 'scan' || kind === 'store')
+      return [fileURLToPath(new URL('replica.js', import.meta.url)), build, kind, id, peers, `${port}`]
+    const program = join(build, 'bin/rxraft.js')
+    const where = ['--id', id, '--data', id, '--peers', places.map(({ peer, port }) => `${peer}/${port}`).join()]
+    await run(['init', ...where], { cwd, program })
+    const bounds = ['--snapshot-entries', '200', '--history-revisions', '200']
+    return [program, 'serve', ...where, ...bounds, ...(kind === 'shards' ? ['--shards', 'k1,k3'] : [])]
+  }
+  const commands = await Promise.all(places.map(commandOf))
+  return commands.map(([program, ...args], i) => {
+    const running = new Running(fork(program, args, { cwd, execArgv, silent: true }))
+    return { ...places[i]!, running, heap: [], disk: [] }
+  })
+}
+
+const untilServing = async ({ id, port }: Replica): Promise<void> => {
+  for (let tries = 0; (await send(port, 'PUT', '/v1/kv/k0', '')) === null || (await send(port, 'GET', '/readyz')) === null; tries++)
+    if ((await pause(200, tries)) > 300) throw new Error(`${id} has not become ready.`)
+}
+
+const measure = async ({ port, running, heap, disk }: Replica): Promise<void> => {
+  running.child.send('measure')
+  heap.push(((await once(running.child, 'message')) as [number])[0])
+  const metrics = (await send(port, 'GET', '/metrics')) ?? ''
+  disk.push([...metrics.matchAll(/^rxraft_storage_bytes\S* (\S+)$/gm)].reduce((sum, [, bytes]) => sum + Number(bytes), 0))
+}
+
+/** Sends the requests in rounds, and measures after each. Gives the number of those that have failed. */
+const work = async (replicas: ReadonlyArray<Replica>, kind: Kind, { requests, seed }: SoakOptions): Promise<number> => {
+  const random = seeded(seed)
+  let sent = 0
+  let failed = 0
+  await Promise.all(replicas.map(untilServing))
+  for (let round = 1; round <= rounds; round++) {
+    const client = async (): Promise<void> => {
+      while (sent < (requests * round) / rounds) if (!(await askOnce(replicas[sent++ % 3]!.port, kind === 'store', random))) failed++
+    }
+    await Promise.all(Array.from({ length: clients }, client))
+    await Promise.all(replicas.map(measure))
+    if (round % 5 === 0) tell(`${kind}: heaps of ${replicas.map(({ heap }) => mebibytes(heap.at(-1)!)).join(', ')} after ${sent} requests`)
+  }
+  return failed
+}
+
+const growthIn = (replica: Replica): ReadonlyArray<string> =>
+  (['heap', 'disk'] as const).flatMap((figure) => {
+    if (replica[figure].at(-1) === 0) return [`${replica.id} reports no ${figure}`]
+    const bytes = growthOf(replica[figure])
+    return bytes > maxGrowth[figure] ? [`the ${figure} of ${replica.id} has grown by ${mebibytes(bytes)}`] : []
+  })
+
+const close = async ({ id, running }: Replica): Promise<ReadonlyArray<string>> => {
+  const ran = await Promise.race([running.kill('SIGTERM'), pause(closeMs, null, { ref: false })])
+  if (ran === null) return [`${id} has not closed within ${closeMs} ms`]
+  return ran.code === 0 ? [] : [`${id} has closed with the exit code ${ran.code}: ${ran.stderr}`]
+}
 
 /**
- * Three real servers with a steady load on a fixed number of keys. First the history of the store fills up to its
- * bound. From then on, neither memory nor disks may grow any more.
+ * Three real replicas with a small heap take probes, scrapes, reads, writes, readers that come and go, and pages. Their
+ * logs and histories are short, so neither memory nor disks may grow. Gives a sentence for each violation.
  */
-export const soak = async ({ minutes, clients, seed, tell }: SoakOptions): Promise<Report> => {
+export const soak = async (kind: Kind, options: SoakOptions): Promise<ReadonlyArray<string>> => {
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-soak-'))
-  const ids = ['n1', 'n2', 'n3']
-  const over = new AbortController()
   try {
-    const servers = new Servers(directory, await freePortBase(), () => [
-      '--snapshot-entries',
-      '20000',
-      '--history-revisions',
-      String(keptRevisions),
-    ])
-    await servers.found(ids)
-    const urls = ids.map((id) => servers.urlOf(id))
-    await until(urls, agree)
-    const working = Promise.all(Array.from({ length: clients }, (_, client) => work(urls, client, seed, over.signal)))
-    const allRun = (): boolean => servers.failures.length === 0
-    while (allRun() && ((await statusOf(urls[0]!))?.revision ?? 0) < fullAt) await pause(sampleMs)
-    tell(`The history is full. The servers are watched for ${minutes} minutes.`)
-
-    const samples = new Map(ids.map((id) => [id, { heap: [] as Sample[], disk: [] as Sample[] }]))
-    const endMs = performance.now() + minutes * 60_000
-    while (allRun() && performance.now() < endMs) {
-      for (const [id, { heap, disk }] of samples) {
-        const text = await metricsOf(servers.urlOf(id))
-        if (text === null) continue
-        heap.push({ ms: performance.now(), bytes: metric(text, watched.heap) })
-        disk.push({ ms: performance.now(), bytes: metric(text, watched.disk) })
-        if (heap.length % 30 === 0) tell(`${id}: ${mebibytes(heap.at(-1)!.bytes)} of heap, ${mebibytes(disk.at(-1)!.bytes)} on disk`)
-      }
-      await pause(sampleMs)
-    }
-    over.abort()
-    const operations = (await working).reduce((sum, done) => sum + done, 0)
-    const growth = Object.fromEntries(Array.from(samples, ([id, { heap, disk }]) => [id, { heap: growthOf(heap), disk: growthOf(disk) }]))
-    return { operations, growth, violations: [...servers.failures, ...unsettledIn(growth)] }
+    const replicas = await startReplicas(kind, resolve(options.build), directory)
+    const deaths = replicas.map(({ id, running }) => running.exited.then(({ stderr }) => `${id} has died: ${stderr}`))
+    const failed = await Promise.race([work(replicas, kind, options), ...deaths])
+    if (typeof failed === 'string') return [failed]
+    const violations = [
+      ...replicas.flatMap(growthIn),
+      ...(failed > maxFailedPart * options.requests ? [`${failed} requests have failed`] : []),
+    ]
+    for (const replica of replicas) violations.push(...(await close(replica)))
+    return violations
   } finally {
-    over.abort()
     await killAll()
     await rm(directory, { recursive: true, force: true })
   }
-}
-
-/** Reads and writes until `signal` aborts, one request at a time. Gives the number of answers. */
-const work = async (urls: ReadonlyArray<string>, client: number, seed: number, signal: AbortSignal): Promise<number> => {
-  const random = seeded(seed + client)
-  const url = urls[client % urls.length]!
-  let done = 0
-  while (!signal.aborted) {
-    const path = `/v1/kv/${Math.floor(random() * keys)}`
-    const isRead = random() < 0.5
-    const { _tag } = await (isRead ? ask(url, 'GET', path) : ask(url, 'PUT', path, 'x'.repeat(1 + Math.floor(random() * 500))))
-    if (_tag === 'Done') done++
-    else await pause(20)
-  }
-  return done
-}
-
-/** The metrics of the server at this URL; null if it does not answer. */
-const metricsOf = (url: string): Promise<string | null> =>
-  fetch(`${url}/metrics`, { signal: AbortSignal.timeout(5_000) })
-    .then((response) => response.text())
-    .catch(() => null)
-
-/** A sentence for each figure that has not settled. */
-const unsettledIn = (growth: Report['growth']): ReadonlyArray<string> =>
-  Object.entries(growth).flatMap(([id, figures]) =>
-    Object.entries(figures).flatMap(([name, bytes]) => {
-      const why = unsettled(bytes)
-      return why === null ? [] : [`the ${name} of ${id} ${why}`]
-    }),
-  )
-
-/** The value of a metric without labels. */
-const metric = (text: string, name: string): number => {
-  const value = new RegExp(`^${name}(?:{[^}]*})? (\\S+)$`, 'm').exec(text)?.[1]
-  if (value === undefined) throw new Error(`/metrics has no ${name}`)
-  return Number(value)
 }
