@@ -4,7 +4,7 @@ import { RootReducer } from '../../src/store/reduce/rootReducer.js'
 import { scanMachine } from '../../streams/index.js'
 import type { ScanInternals } from '../../streams/raft/scan/internals.js'
 import { answer, decline, slice } from '../../streams/store.js'
-import { asVersion5, scanCluster } from '../raft/scan/cluster.js'
+import { scanCluster } from '../raft/scan/cluster.js'
 import { ids } from '../store/cluster.js'
 import { nested, raise } from './hostile.js'
 
@@ -46,13 +46,11 @@ describe("the error of a scan's reducer", () => {
   })
 })
 
-it.each<[string, (value: unknown) => unknown]>([
-  ['Applied', answer],
-  ['Declined', decline],
-])('an entry without an outcome ends as %s with a deep reply, as in former releases', (_tag, reply) => {
-  const { deploy, send, stops } = scanCluster({ version: 5 })
-  deploy({ stateMachine: scanMachine((_: object, levels: number) => reply(nested(levels)) as never, {}) }, asVersion5)
-  expect([send(0, [257]), stops]).toMatchObject([[{ _tag }], []])
+it('an entry without an outcome may have a deep reply, as in former releases', () => {
+  const replying = (reply: unknown) => () =>
+    (scanMachine((): never => reply as never, {}) as unknown as ScanInternals<null, object, unknown>).reduce({}, null, { isUnlogged: true })
+  expect(replying(answer(nested(257)))()).toMatchObject({ isAnswer: true })
+  expect(replying(decline(nested(257)))).toThrow(/^The reducer declined/)
 })
 
 describe('a reducer may freeze its result', () => {

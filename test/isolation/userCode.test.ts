@@ -5,7 +5,7 @@ import type { z } from 'zod'
 import { json, scanMachine } from '../../streams/index.js'
 import { type ActivationError, answer, decline, mapRows, query, slice, type Table, table, tableFrom } from '../../streams/store.js'
 import { last, record } from '../kv/server/cluster.js'
-import { asVersion5, scanCluster } from '../raft/scan/cluster.js'
+import { scanCluster } from '../raft/scan/cluster.js'
 import { counter, ids, running } from '../store/cluster.js'
 import { site } from '../store/query/site.js'
 import { issue, work } from '../store/query/work.js'
@@ -74,13 +74,17 @@ describe('a scan goes on', () => {
   it.each(placesAndWays('reducer', 'answer', 'decline'))('with entries without an outcome if its %s %s anything', async (place, how) => {
     const code = saboteur(place, how)
     const reply = { answer, decline }[place] ?? ((state: unknown) => state)
-    const { deploy, send, stops } = scanCluster({ version: 5 })
-    deploy({ stateMachine: scanMachine((draft: object) => reply(code.at(place, {}, draft)) as never, {}) }, asVersion5)
-    for (const value of code.values) {
-      code.value = value
-      expect([value.name, tagOf(send(0, [1], 30)[0]), stops]).toEqual([value.name, expect.stringMatching(/Applied|Threw|Declined/), []])
+    const reducer = (draft: object, i: number) => {
+      code.value = code.values[i] ?? null
+      return reply(code.at(place, {}, draft)) as never
     }
-    expect([code.hits > 0, await unhandled()]).toEqual([true, []])
+    const { deploy, send, stops } = scanCluster()
+    // Plain servers log no outcomes.
+    deploy({ codec: json() })
+    send(0, [...code.values.keys()])
+    deploy({ stateMachine: scanMachine(reducer, {}) })
+    expect([tagOf(send(0, [-1])[0]), stops]).toEqual([place === 'decline' ? 'Declined' : 'Applied', []])
+    expect([code.hits >= code.values.length, await unhandled()]).toEqual([true, []])
   })
 })
 
