@@ -7,6 +7,7 @@ import { count, tool } from '../../../bench/tool.js'
 import { bin, killAll } from '../../e2e/processes.js'
 import { buildOf } from './builds.js'
 import { type FeedingOptions, runFeeding } from './feeding.js'
+import { hasOpenStore, stopFirstStores } from './firstStores.js'
 import { runUpgrade } from './run.js'
 import { runScanUpgrade } from './scans.js'
 import { stopScans, stopServers, stopStores } from './stopAll.js'
@@ -58,7 +59,7 @@ try {
   tell(`Prepares ${from}.`)
   const options = { ...asked, from: buildOf(from, directory), to: bin, tell }
   const roll = store ? runStoreUpgrade : scan ? runScanUpgrade : runUpgrade
-  const stop = store ? stopStores : scan ? stopScans : stopServers
+  const stop = store ? (hasOpenStore(options.from) ? stopStores : stopFirstStores) : scan ? stopScans : stopServers
   const run = stopAll ? stop : roll
   const report = await (feed ? runFeeding({ ...options, state: feed }) : run(options))
   console.log(JSON.stringify({ from, ...report }, null, 2))
