@@ -13,7 +13,10 @@ interface Kept extends Checkpoint {
 }
 
 const entriesPerBlock = 64
-/** The room for all checkpoints but the newest. */
+/**
+ * The room for all checkpoints but the newest and the heaviest. States that a reader has replayed share nothing with
+ * those of the server, so one of them weighs as much as the whole state.
+ */
 const maxBytes = 32 << 20
 
 const blockOf = (index: number): number => Math.floor(index / entriesPerBlock)
@@ -31,6 +34,8 @@ export class Checkpoints {
   #snapshots: ReadonlyArray<LogIndex> = []
   /** The states of those snapshots, and the first state in each block that is due. The newest comes first. */
   #kept: ReadonlyArray<Kept> = []
+  /** The newest block that has found no room. A replay would otherwise weigh each of its states in vain. */
+  #crowdedOut = -1
 
   constructor(
     readonly seed: Checkpoint,
@@ -43,7 +48,8 @@ export class Checkpoints {
   note(checkpoint: Checkpoint): void {
     if (checkpoint.index > this.present.index) this.present = checkpoint
     const block = blockOf(checkpoint.index)
-    if (this.#isDue(checkpoint) && !this.#kept.some(({ index }) => blockOf(index) === block)) this.#keep(checkpoint)
+    if (block <= this.#crowdedOut || !this.#isDue(checkpoint)) return
+    if (!this.#kept.some(({ index }) => blockOf(index) === block)) this.#keep(checkpoint)
   }
 
   /** The server has taken a snapshot, or a reader has read one. */
@@ -70,10 +76,23 @@ export class Checkpoints {
     const wanted = [{ index, replica }, ...this.#kept.filter((kept) => kept.index !== index)]
       .filter((kept) => this.#snapshots.includes(kept.index) || this.#isDue(kept))
       .sort((a, b) => b.index - a.index)
-    let bytes = 0
-    const firstTooOld = wanted.findIndex((kept, i) => i > 0 && (bytes += weigh(kept, wanted[i - 1]!)) > maxBytes)
-    this.#kept = firstTooOld < 0 ? wanted : wanted.slice(0, firstTooOld)
+    this.#kept = withinRoom(wanted)
+    const dropped = wanted[this.#kept.length]
+    if (dropped !== undefined) this.#crowdedOut = Math.max(this.#crowdedOut, blockOf(dropped.index))
   }
+}
+
+/** The newest checkpoints that fit. */
+const withinRoom = (wanted: ReadonlyArray<Kept>): ReadonlyArray<Kept> => {
+  let bytes = 0
+  let heaviest = 0
+  for (let i = 1; i < wanted.length; i++) {
+    const weight = weigh(wanted[i]!, wanted[i - 1]!)
+    bytes += weight
+    heaviest = Math.max(heaviest, weight)
+    if (bytes - heaviest > maxBytes) return wanted.slice(0, i)
+  }
+  return wanted
 }
 
 const weigh = (kept: Kept, newer: Checkpoint): number => {

@@ -94,7 +94,36 @@ it('the oldest checkpoints go if the states are large, also those of snapshots',
     apply(8_100)
   }
   expect(small.checkpoints()).toEqual([0, 10, 4_096, 6_144, 7_168, 7_680, 7_936, 8_000, 8_064, 8_110])
-  expect(large.checkpoints()).toEqual([0, 7_680, 7_936, 8_000, 8_064, 8_110])
+  expect(large.checkpoints()).toEqual([0, 7_168, 7_680, 7_936, 8_000, 8_064, 8_110])
+})
+
+describe('a replay of a state that is larger than the room', () => {
+  const large = () => range(1, 5).map(ofMiB(8))
+  const replay = (stateAt: (index: number) => unknown) => {
+    const at = (index: number, state: unknown) => ({ index: logIndex(index), replica: { ...seed, value: either.right(state) } })
+    const { checkpoints } = new History(code as never, at(1_000, large()))
+    for (const index of range(1, 999)) checkpoints.note(at(index, stateAt(index)))
+    return [...new Set(range(1, 1_000).map((index) => checkpoints.at(index).index))]
+  }
+
+  it('leaves checkpoints, although they share nothing with the state of the server', () => {
+    const rows = large()
+    expect(replay((index) => ({ rows, index }))).toEqual([0, 512, 768, 896, 1_000])
+  })
+
+  it('weighs at most one state of each block', () => {
+    const weighed = new Set<number>()
+    const noting = (index: number) => ({
+      rows: large(),
+      get index() {
+        return weighed.add(index).size
+      },
+    })
+    const { checkpoints } = new History(code as never, { index: logIndex(1_000), replica: seed })
+    for (const index of [896, ...range(1, 895)])
+      checkpoints.note({ index: logIndex(index), replica: { ...seed, value: either.right(noting(index)) } })
+    expect([...weighed]).toEqual([896, 512, 768])
+  })
 })
 
 describe('unsharedBytes', () => {
