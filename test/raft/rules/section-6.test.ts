@@ -18,7 +18,7 @@ import {
 } from '../../../src/raft/state/configuration.js'
 import { isCaughtUp } from '../../../src/raft/rules/membership.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
-import { commandEntry, configurationOf as decoded } from '../../../src/raft/state/entry.js'
+import { commandEntry } from '../../../src/raft/state/entry.js'
 import { changed, type MembershipChange, type NewMember } from '../../../src/raft/state/membershipChange.js'
 import { fresh, restart, type Server } from '../../../src/raft/state/server.js'
 import { defaultSettings, figure2Settings } from '../../../src/raft/settings.js'
