@@ -44,7 +44,8 @@ const meter = `process.on('message', () => {
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   process.send(heapUsed + arrayBuffers)
 }).channel.unref()`
-const execArgv = [`--max-old-space-size=${heapMiB}`, '--expose-gc', '--import', `data:text/javascript,${encodeURIComponent(meter)}`]
+// A limit of only the old space leaves the young one too large for it, and each collection would be a full one.
+const execArgv = [`--max-heap-size=${heapMiB}`, '--expose-gc', '--import', `data:text/javascript,${encodeURIComponent(meter)}`]
 
 const startReplicas = async (kind: Kind, build: string, cwd: string): Promise<ReadonlyArray<Replica>> => {
   const ports = await freePorts(6)
@@ -90,7 +91,8 @@ const work = async (replicas: ReadonlyArray<Replica>, kind: Kind, { requests, se
     }
     await Promise.all(Array.from({ length: clients }, client))
     await Promise.all(replicas.map(measure))
-    if (round % 5 === 0) tell(`${kind}: heaps of ${replicas.map(({ heap }) => mebibytes(heap.at(-1)!)).join(', ')} after ${sent} requests`)
+    if (round % 4 === 0)
+      tell(`${kind}: heaps of ${replicas.map(({ heap }) => mebibytes(heap.at(-1)!)).join(', ')} after ${sent} requests, ${failed} failed`)
   }
   return failed
 }
