@@ -9,8 +9,8 @@ const fieldBytes = 6 * scalarBytes
 type Pair = readonly [part: unknown, other: unknown]
 
 /**
- * Estimates the memory that `value` holds beyond what it shares with `other`. Two states share their unchanged parts, so
- * this costs as much as their difference.
+ * Estimates the memory that `value` holds beyond what it shares with `other`. Two states share their unchanged parts,
+ * so this costs as much as their difference.
  */
 export const unsharedBytes = (value: unknown, other: unknown): number => {
   const seen = new Set<object>()

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { z as z3 } from 'zod/v3'
 import { RootReducer } from '../../src/store/reduce/rootReducer.js'
-import { scanMachine } from '../../streams/index.js'
+import { json, scanMachine } from '../../streams/index.js'
 import type { ScanInternals } from '../../streams/raft/scan/internals.js'
 import { answer, decline, slice } from '../../streams/store.js'
 import { scanCluster } from '../raft/scan/cluster.js'
@@ -83,6 +83,22 @@ describe('a reducer may freeze its result', () => {
     expect(state).toEqual({ ...seed, count: 1 })
     expect(state.users.ann).toBe(before.users.ann)
     expect(inStore(reducer)).toMatchObject({ problem: null, state: { one: state } })
+  })
+
+  it('also if the freeze first meets an array of one item', () => {
+    const machine = scanMachine((state) => deepFreeze({ ...state, count: 1 }), { count: 0, tags: ['a'] })
+    expect(machine.reduce(machine.seed(), undefined).state).toEqual({ count: 1, tags: ['a'] })
+  })
+
+  it('also if parts of the draft are inside a new Map', () => {
+    type Rows = { rows: Map<string, object> }
+    const codec = {
+      encode: ({ rows }: Rows) => json().encode([...rows]),
+      decode: (data: Uint8Array) => ({ rows: new Map(json<[string, object][]>().decode(data)) }),
+    }
+    const wrap = ({ rows }: Rows) => Object.freeze({ rows: new Map([...rows]).set('b', Object.freeze({ inner: rows.get('a') })) })
+    const machine = scanMachine(wrap, { rows: new Map([['a', { n: 1 }]]) } as Rows, { codec })
+    expect([...machine.reduce(machine.seed(), undefined).state.rows.values()]).toEqual([{ n: 1 }, { inner: { n: 1 } }])
   })
 
   it('and gets its command anew for the second run', () => {

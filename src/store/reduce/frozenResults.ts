@@ -9,6 +9,7 @@ import { wholeDraft } from '../values/current.js'
  */
 
 type Parts = Record<string, unknown>
+type Collection = ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>
 
 const isObject = (value: unknown): value is Parts => typeof value === 'object' && value !== null
 
@@ -24,7 +25,16 @@ export const thawed = (result: unknown, base: unknown): unknown => {
     if (!known.has(value)) known.set(value, null).set(value, thaw(value, isObject(former) ? former : {}))
     return known.get(value)!
   }
+  const thawCollection = (value: Collection, former: unknown): object | null => {
+    const formerAt = (key: unknown): unknown => (former instanceof Map ? former.get(key) : undefined)
+    const items = [...value.entries()].map(([key, part]) => ({ key, part, next: withDrafts(part, formerAt(key)) }))
+    if (items.every(({ next }) => next === null)) return null
+    if (!Object.isFrozen(value) && items.every(({ part, next }) => (next ?? part) === part)) return value
+    const copy = new Map(items.map(({ key, part, next }) => [key, next ?? part]))
+    return value instanceof Map ? copy : new Set(copy.values())
+  }
   const thaw = (value: Parts, former: Parts): object | null => {
+    if (value instanceof Map || value instanceof Set) return thawCollection(value, former)
     let found: object | null = null
     for (const key of Object.keys(value)) {
       const part = value[key]
@@ -50,16 +60,18 @@ export const allowingDeepFreeze = (draft: unknown, recipe: (draft: unknown) => u
   try {
     return recipe(draft)
   } catch (thrown) {
-    if (!isTypeError(thrown) || !isDraft(draft) || !isUnchanged(draft as object) || !hasFrozenDraft(draft as Parts)) throw thrown
+    if (!mayBeOfFreeze(thrown) || !isDraft(draft) || !isUnchanged(draft as object) || !hasFrozenDraft(draft as Parts)) throw thrown
   }
   const state: unknown = original(draft)
   const returned = again(state)
   return returned === undefined ? state : returned
 }
 
-/** A store has wrapped the reducer's error. */
-const isTypeError = (thrown: unknown): boolean =>
-  unlessThrown(() => thrown instanceof TypeError || (thrown as Error).cause instanceof TypeError) === true
+/** The engine refuses the freeze of a draft, or immer does. A store has wrapped that error. */
+const mayBeOfFreeze = (thrown: unknown): boolean =>
+  unlessThrown(() => [thrown, (thrown as Error).cause].some((error) => error instanceof TypeError || isOfImmer(error))) === true
+
+const isOfImmer = (error: unknown): boolean => error instanceof Error && error.message.startsWith('[Immer]')
 
 /** `current` would throw for a draft that a freeze has reached, so it gets a stand-in. */
 const isUnchanged = (draft: object): boolean =>

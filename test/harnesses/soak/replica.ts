@@ -9,7 +9,7 @@ import type * as Store from '../../../streams/store.js'
 import type * as Ws from '../../../streams/ws.js'
 import { appOf } from './app.js'
 
-/* One replica of a scan or a store, for run.ts. It offers three routes of the key/value service, so one load fits all. */
+/* One replica of a scan or a store, for run.ts. It has three routes of the key/value service, for the same load. */
 
 const [build, kind, id, peers, port] = process.argv.slice(2) as [string, string, string, string, string]
 const load = createRequire(join(build, 'package.json'))
