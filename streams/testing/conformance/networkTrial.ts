@@ -3,6 +3,7 @@ import { type Incarnation, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import type { Run } from '../../../src/raft/state/runs.js'
+import { newestVersion } from '../../../src/raft/state/version.js'
 import type { Network, NetworkEvent } from '../../raft/network/network.js'
 import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
@@ -55,7 +56,7 @@ export class Joined {
     trial: NetworkTrial,
     readonly incarnation = incarnationOf(id),
   ) {
-    this.run = { number: 3, nonce: incarnation, found: 5, written: 8, version: 2, stateMachineVersion: 7 }
+    this.run = { number: 3, nonce: incarnation, found: 5, written: 8, version: newestVersion, stateMachineVersion: 7 }
     const event$ = trial.join(id, incarnation)(this.message$, { incarnation, run: () => this.run, configuration$: of(configuration) })
     this.lifetime = from(event$).subscribe({
       next: (event) => this.events.push(event),
