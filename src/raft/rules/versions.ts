@@ -23,8 +23,8 @@ export const areNewest = ({ log: { configuration }, settings }: LeaderDraft): bo
  */
 export const raiseVersions = (leader: LeaderDraft): Decisions => {
   const { configuration } = leader.log
-  if (configuration._tag === 'Joint' || transferInProgress(leader) !== null) return []
-  if (tooEarly(leader) !== null) return isRaised(configuration.version) ? [] : openTerm(leader)
+  if (transferInProgress(leader) !== null) return []
+  if (configuration._tag === 'Joint' || tooEarly(leader) !== null) return isRaised(versionOf(configuration)) ? [] : openTerm(leader)
   const common = commonVersions(versionsOfAll(leader))
   const next = raised(
     withLearned(leader, configuration),

@@ -1,12 +1,14 @@
 import { expect, it } from '@jest/globals'
-import { of } from 'rxjs'
-import { logIndex } from '../../../src/raft/ids.js'
+import { concatMap, of } from 'rxjs'
+import { logIndex, nodeId, term } from '../../../src/raft/ids.js'
+import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { configurationEntry } from '../../../src/raft/state/entry.js'
 import { createRaft, memoryStorage, scanMachine } from '../../../streams/index.js'
 import { router } from '../../../streams/raft/loop/router.js'
 import type { Network } from '../../../streams/raft/network/network.js'
 import { record } from '../../kv/server/cluster.js'
 import { seededRandom, virtualTime } from '../../virtualTime.js'
-import { appendEntries } from '../servers.js'
+import { appendEntries, persist } from '../servers.js'
 import { now } from './cluster.js'
 
 const ids = ['n1', 'n2', 'n3']
@@ -52,4 +54,23 @@ it.each([
   const event$ = of({ _tag: 'Received', message: appendEntries({}), run } as const)
   const forRaft = record(event$.pipe(router({ value: null }, [{ watch: (arrived) => seen.push(arrived) }]))).values
   expect([seen.length, forRaft.length]).toEqual([count, 1])
+})
+
+it('a leader without `leaderNoop` raises an older log that ends in a joint configuration, since commands may wait for that', () => {
+  const { scheduler, random, network, run } = virtualTime(seededRandom(1))
+  const older = (...voters: ReadonlyArray<string>) => ({ ...votersOnly(voters.map(nodeId)), version: 5 })
+  const entries = [configurationEntry(term(1), { _tag: 'Joint', old: older('n1'), new: older(...ids) })]
+  const servers = ids.map((id) => {
+    const storage = memoryStorage(older('n1'))
+    const write = persist(1, { firstIndex: 1, entries, hardState: { currentTerm: term(1), votedFor: null } })
+    storage
+      .open()
+      .pipe(concatMap((open) => open.write([write])))
+      .subscribe()
+      .unsubscribe()
+    return createRaft({ id, network: network.join(id), storage, scheduler, random, leaderNoop: false })
+  })
+  for (const server of servers) server.start()
+  run(3_000)
+  expect(now(servers[0]!.configuration$)).toMatchObject({ _tag: 'Simple', version: 8 })
 })

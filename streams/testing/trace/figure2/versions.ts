@@ -25,7 +25,8 @@ export const versionsRaised = (server: ModelServer, { after }: TraceLine): Done 
   const { log, role, currentTerm: term, commitIndex, disks, settings, lastRuns, id } = server
   if (role !== 'Leader' || after.last.index === lastIndex(log)) return done()
   const before = configurationAt(log, lastIndex(log))
-  if (before._tag === 'Simple' && (before.version ?? 1) < oldestPeerVersion && termAt(log, lastIndex(log)) !== term)
+  const latest = before._tag === 'Simple' ? before : before.new
+  if ((latest.version ?? 1) < oldestPeerVersion && termAt(log, lastIndex(log)) !== term)
     return done([], { _tag: 'Entries', from: lastIndex(log) + 1, entries: [{ term, kind: 'noop', command: '' }] })
   must(termAt(log, commitIndex) === term, 'it raises versions before an entry of its own term is committed')
   must(before._tag === 'Simple' && configurationIndex(log) <= commitIndex, 'it raises versions before the last change is done')
