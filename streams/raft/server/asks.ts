@@ -24,7 +24,9 @@ export interface AsksOptions {
   readonly answer: Answering
   /** The most questions of others without an answer. The next one gets none. */
   readonly maxAsked: number
-  /** True for a group of a host. Its members all know `Ask`, which came before hosts. */
+  /** True if every member answers, so that its run need not say so. */
+  readonly allAnswer: boolean
+  /** True for a group of a host. */
   readonly isOfHost: boolean
 }
 
@@ -47,14 +49,14 @@ export class Asks implements Protocol {
 
   /**
    * Asks a member, or this server itself. Emits the answer, or completes without one if that was probably lost. Null if
-   * the member knows no asking.
+   * the member is not known to answer.
    */
   ask(to: NodeId, data: Uint8Array): Observable<Uint8Array> | null {
-    const { id, server } = this.options
+    const { id, server, allAnswer } = this.options
     const now = server()
     if (now === null) return null
     if (to === id) return this.#answerTo(data)
-    if (!this.#answers(now, to)) return null
+    if (!allAnswer && !this.#answers(now, to)) return null
     return new Observable((subscriber) => {
       // A former process of this server may have asked too, so the numbers go on from its own.
       this.#last = Math.max(this.#last, now.counters.messages) + 1

@@ -96,7 +96,7 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends WhileLeadi
    * Sends a question to another member over Raft's connections, and emits the reply of that member's option `answer`.
    * It completes without a value if a message was probably lost. Add a timeout, because it keeps waiting if the member
    * stays silent, or if a message is too long for the network. Returns null if either server lacks the option `answer`,
-   * or is too old for it.
+   * or if this server has not heard from the member yet.
    */
   ask(to: string, question: Uint8Array): Observable<Uint8Array> | null
   /** Hands the leadership to another voter. An aborted signal ends only the wait, and the transfer goes on. */

@@ -57,6 +57,8 @@ export interface Wiring extends SharedWiring {
   readonly scan?: ScanWiring
   /** The protocols that this kind of server runs beside those of every server. */
   readonly protocols?: ReadonlyArray<Protocol>
+  /** True if every member has the option `answer`. Default: a member is asked once its run has said so. */
+  readonly allAnswer?: boolean
   readonly store?: {
     /** True if the store raises `stateMachineVersion` itself, after the trials of a migration. */
     readonly holdsVersion: boolean

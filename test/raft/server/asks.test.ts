@@ -11,7 +11,7 @@ import { seededRandom } from '../../virtualTime.js'
 const ids = ['n1', 'n2', 'n3']
 const doubled: Answering = (question) => of(question.map((n) => n * 2))
 
-/** Three servers in virtual time. A null answers nothing, like a server of an older release. */
+/** Three servers in virtual time. A null lacks the option `answer`. */
 const started = (answers: Readonly<Record<string, Answering | null>> = {}) => {
   const scheduler = new VirtualScheduler()
   const random = seededRandom(1)
@@ -57,7 +57,7 @@ describe('a server asks another', () => {
     ])
   })
 
-  it('not if that one, or this one, has no answers: it may be of an older release', () => {
+  it('not if that one, or this one, has no answers', () => {
     const { n1, n3 } = started({ n3: null })
     expect([n1.ask('n3', Uint8Array.of(1)), n3.ask('n1', Uint8Array.of(1)), n1.ask('n9', Uint8Array.of(1))]).toEqual([null, null, null])
   })
