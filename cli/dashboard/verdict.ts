@@ -28,6 +28,7 @@ export const verdictOf = (members: ReadonlyArray<Surveyed>, figures: Figures): V
   if (witness === undefined) return unavailable([...ofMembers, whyNoLeader(answers), ...findings])
   const noCommits = witness.conditions.find(({ _tag }) => _tag === 'NoCommits')
   if (noCommits !== undefined) return unavailable([...ofMembers, noCommits.message, ...findings])
+  if (witness.conditions.some(({ _tag }) => _tag === 'FormerFormat')) return unavailable(findings)
   const voters = figures.members.flatMap(({ id, votes }) => (votes ? id : []))
   return { health: findings.length === 0 ? 'Healthy' : 'Degraded', summary: summaryOf(witness, answers, voters), findings }
 }

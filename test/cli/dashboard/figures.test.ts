@@ -42,6 +42,12 @@ const after = (polls: ReadonlyArray<ReadonlyArray<string | null>>, more = {}) =>
 it.each([
   [{ conditions: [{ _tag: 'NoCommits', message: 'Mend n2.' }] }, 'Unavailable', 'The cluster takes no commands.', ['Mend n2.']],
   [
+    { conditions: [{ _tag: 'FormerFormat', message: 'Wait.' }] },
+    'Unavailable',
+    'The cluster takes no commands.',
+    ['n1: Wait.', 'n2: Wait.', 'n3: Wait.'],
+  ],
+  [
     { conditions: [{ _tag: 'DiskFull', message: 'Full.' }] },
     'Degraded',
     'The leader n1 is unwell',
