@@ -30,7 +30,7 @@ export const nameOf = ({ id, incarnation }: ReplicaName): string => `${id} ${inc
 
 /**
  * True if the log has left format 3 without the hash of this replica, whose own reducers may have given it another
- * state. It sends `Saved` only afterwards, so later hash checks do not make it unverified again.
+ * state. It sends `Saved` only after its report. Until then, each later hash check makes this true again.
  */
 export const isUnverified = (
   { codeInLogs, hashCheck }: { readonly codeInLogs: CodeInLogs | null; readonly hashCheck: HashCheck | null },

@@ -1,6 +1,6 @@
-import { EMPTY, map, type Observable, type SchedulerLike, switchMap, timer } from 'rxjs'
+import { EMPTY, map, type Observable, type SchedulerLike, switchMap, takeWhile, timer } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
-import { isAlarmed, type ReplicaName } from '../../../src/service/hashCheck/hashCheck.js'
+import { isAlarmed, isSameReplica, type ReplicaName } from '../../../src/service/hashCheck/hashCheck.js'
 import { isWritable, supports } from '../../../src/store/format/formats.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { isUnverified } from '../../../src/store/versions/formerCode.js'
@@ -34,9 +34,15 @@ const unverified: Condition = {
   message: 'This replica has replayed a log of rxraft 0.3.0 or older, and does not lead until its state is compared with the others.',
 }
 
-/** Emits `FormerFormat` or `Unverified`, and null when that ends. */
+const isVerified = (replica: StoreMilestone, self: ReplicaName): boolean =>
+  isWritable(replica) && replica.hashCheck?.replicas.some((one) => isSameReplica(one, self) && one.hasReported) === true
+
+/** Emits `FormerFormat` or `Unverified`, and null when that ends. A replica that was verified once stays so. */
 export const formerFormatCondition = (store$: Observable<ReplicaState>, self: () => ReplicaName): Observable<Condition | null> =>
-  storeMilestones(store$).pipe(changesOf((replica) => whyUnwritable(replica) ?? (isUnverified(replica, self()) ? unverified : null)))
+  storeMilestones(store$).pipe(
+    takeWhile((replica) => !isVerified(replica, self()), true),
+    changesOf((replica) => whyUnwritable(replica) ?? (isUnverified(replica, self()) ? unverified : null)),
+  )
 
 /** A leader raises the format within a moment. Only a longer wait is reported. */
 const warnAfterMs = 10_000

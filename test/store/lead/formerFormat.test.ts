@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
-import { concatMap } from 'rxjs'
+import { BehaviorSubject, concatMap } from 'rxjs'
 import { z } from 'zod'
 import { type Incarnation, logIndex, nodeId, term } from '../../../src/raft/ids.js'
+import { beginCheck } from '../../../src/service/hashCheck/hashCheck.js'
 import { votersOnly, withIncarnations } from '../../../src/raft/state/configuration.js'
 import { commandEntry, configurationEntry, type Entry } from '../../../src/raft/state/entry.js'
 import { decodeEntry, encodeEntry, rolloutEntry, type StoreEntry } from '../../../src/store/log/entry.js'
@@ -9,6 +10,7 @@ import { memoryStorage } from '../../../streams/index.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { slice, type StoreOptions } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
+import { formerFormatCondition } from '../../../streams/store/log/formerFormat.js'
 import { record } from '../../kv/server/cluster.js'
 import { persist } from '../../raft/servers.js'
 import { ids, storeCluster } from '../cluster.js'
@@ -167,5 +169,18 @@ describe('in format 3', () => {
     run(8_000)
     expect([roles.includes('Leader'), reduces.slice(0, 2)]).toEqual([true, [true, false]])
     expect([conditions.get('n3')!.all.map(({ _tag }) => _tag), store('n1').getState().bank.total]).toEqual([end, 6])
+  })
+
+  it('a replica that has reported stays verified if the next hash check begins before its snapshot is written', () => {
+    const { start, replicaOf } = stopped(3, logOf(3))
+    start(['n1', 'n2'])
+    const { codeInLogs, hashCheck } = replicaOf('n1')
+    const raised = { ...replicaOf('n1'), codeInLogs: { ...codeInLogs!, saved: [] } }
+    const store$ = new BehaviorSubject(raised as ReturnType<typeof replicaOf>)
+    const conditionsOf = (id: string) => record(formerFormatCondition(store$, () => ({ id, incarnation: null }))).values
+    const [early, late] = [conditionsOf('n1'), conditionsOf('n3')]
+    const check = { _tag: 'CheckHashes', voters: hashCheck!.voters, members: hashCheck!.replicas } as const
+    store$.next({ ...raised, hashCheck: beginCheck(hashCheck, raised.appliedIndex + 1, check) })
+    expect([early, late]).toMatchObject([[null], [{ _tag: 'Unverified' }]])
   })
 })
