@@ -9,7 +9,7 @@ import type { Server } from './state/server.js'
  * know. It may be lost, so nothing that is safe depends on it.
  *
  * The notices of 0.6.0 and before are told apart by their lengths. Each later one is JSON with a tag, padded to a
- * length that no former release reads (docs/inside/formats.md).
+ * length that none of those has (docs/inside/formats.md).
  */
 
 /* Every server reads notices. The codecs of io-ts would add 3 kB to a page that has no other use for them. */

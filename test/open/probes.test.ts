@@ -13,7 +13,7 @@ const error = new Error('EMFILE: too many open files')
 const fail = (): never => {
   throw error
 }
-const healthy = () => ({ isReady: true, voters: [], failureTolerance: 0 }) as unknown as ReplicaHealth
+const healthy = () => ({ isReady: true, conditions: [], voters: [], failureTolerance: 0 }) as unknown as ReplicaHealth
 
 const get = async (url: string, health: () => ReplicaHealth) => {
   const [writeHead, reportBug] = [jest.fn(), jest.fn()]

@@ -19,7 +19,7 @@ export type ClockVerdict =
   | { readonly _tag: 'Wrong'; readonly aheadMs: number; readonly majority: ReadonlyArray<string> }
   /** It may be wrong, and the next answers will tell. A machine that was suspended also sees its clock jump. */
   | { readonly _tag: 'Pending' }
-  /** No majority agrees, as when voters are down or run an older release. */
+  /** No majority agrees, as when voters are down. */
   | { readonly _tag: 'Unknown' }
 
 export const isFar = (ms: number): boolean => Math.abs(ms) > maxClockSkewMs

@@ -59,7 +59,7 @@ export interface PackedResult {
   /** It has `PackedRows` in the place of each selection. */
   readonly value?: unknown
   readonly sources: ReadonlyArray<RowSource>
-  /** True if a field of the value was undefined, as after a `get` that has found nothing. Older releases lack it. */
+  /** True if a field of the value was undefined, as after a `get` that has found nothing. */
   readonly hasGap?: true
 }
 

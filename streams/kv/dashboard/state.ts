@@ -30,7 +30,7 @@ export const StatusMetrics = t.exact(
       write: Durations,
       followers: t.readonlyArray(t.strict({ id: t.string, behind: t.number })),
     }),
-    // Older releases have none.
+    // A member without an alarm leaves this out.
     t.partial({ hashAlarms: t.readonlyArray(t.strict({ message: t.string })) }),
   ]),
 )
