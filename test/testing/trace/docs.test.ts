@@ -21,7 +21,7 @@ describe('docs/inside/traces.md', () => {
     expect(again._tag).toBe('Same')
   })
 
-  it('has a row for every action in any trace, and for no other but the network’s', () => {
+  it('has a row for every action in any trace, and for no other but the network’s and the lag’s', () => {
     const rows = [...page.matchAll(/^\| `((?:rxraft\/)?[A-Z]\w+)` \|/gm)].map(([, action]) => action)
     const seen = new Set<string>()
     for (const [given, moves] of fc.sample(fc.tuple(settings, schedule), { numRuns: 40, seed: 1 })) {
@@ -31,7 +31,7 @@ describe('docs/inside/traces.md', () => {
       for (const { actions } of played) for (const action of actions) seen.add(action)
     }
     const network = ['DuplicateMessage', 'DropMessage', 'ReturnToFollowerState', 'rxraft/Ignored', 'rxraft/Ended']
-    expect([...rows].sort()).toEqual([...seen, ...network].sort())
+    expect([...rows].sort()).toEqual([...seen, ...network, 'rxraft/LagChanged'].sort())
   })
 
   it('has a row for every field of a line, and no other', () => {
