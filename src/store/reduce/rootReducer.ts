@@ -5,6 +5,7 @@ import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.
 import { withCloneAdvice } from '../values/cloneAdvice.js'
 import { stateIsFull } from '../format/size.js'
 import { addKnown, measureIfNew, measureOf } from '../values/measure.js'
+import { checkNextState } from '../../nextState.js'
 import { withoutPollution } from '../../pollution.js'
 import { runUnderFormat } from '../table/formerReads.js'
 import { checkReplicable } from '../values/replicable.js'
@@ -13,6 +14,7 @@ import { isRecord, type PlacedTable, type State, tablesIn, withField, withPartAt
 import { clonePlain, fromJson, jsonPieces, stateToJson, toJson } from '../values/json.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { InvalidOption } from '../../options/invalidOption.js'
+import { classOf } from '../../options/kind.js'
 import { explain } from '../../options/explain.js'
 import { validated } from '../../options/standardSchema.js'
 import { mutableCopy } from '../values/mutableCopy.js'
@@ -162,7 +164,10 @@ export class RootReducer {
         const transaction = { name, state, initial: this.initial, rules }
         const run = (): unknown => runInTransaction(context, transaction, () => ignoreRejection(recipe(draft, decoded.right, context)))
         const returned = runGuarded(run, rules)
-        if (!isReply(returned)) return returned
+        if (!isReply(returned)) {
+          if (isJudged(returned, state[name], rules)) checkNextState(returned, { draft, former: state[name], seed: this.initial[name] })
+          return returned
+        }
         replied = { reply: copyReply(returned, rules) }
         if (isDecline(returned)) throw new Error(declinedProblem) // Immer then discards the draft.
         return returned.state
@@ -174,6 +179,13 @@ export class RootReducer {
     }
   }
 }
+
+/**
+ * In a former format each replica reduces, so a command that applied then must apply now. A promise and a slice that
+ * loses its table are refused later, with better advice.
+ */
+const isJudged = (returned: unknown, slice: unknown, rules: LogRules): boolean =>
+  returned !== undefined && supports(rules, 'changes') && tableIn(slice) === undefined && classOf(returned) !== 'Promise'
 
 /** `validate` at a page. Its server runs the schema itself, so `sent` has the payload as it was given. */
 export const validateAtPage = (rootReducer: RootReducer, given: StoreCommand, maxBytes = Infinity): ValidatedCommand => {

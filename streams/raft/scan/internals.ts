@@ -4,8 +4,6 @@ import type { Reduced, ReduceOptions } from '../../../src/scan/code.js'
 export interface ScanInternals<C, S, R> {
   readonly isJson: boolean
   readonly reduce: (state: S, command: C, options?: ReduceOptions<S>) => Reduced<S, R>
-  /** Empty for a function without a name. */
-  readonly reducerName: string
   /** Undefined: the result is the state. */
   readonly result: ((state: S, command: C, previous: S) => R) | undefined
 }

@@ -1,6 +1,7 @@
 import { type Draft, Immer } from 'immer'
 import { identity } from 'rxjs'
 import { parseJson } from '../../../src/escapedKeys.js'
+import { checkNextState } from '../../../src/nextState.js'
 import { classOf } from '../../../src/options/kind.js'
 import { withoutPollution } from '../../../src/pollution.js'
 import { Declination, type ReduceOptions } from '../../../src/scan/code.js'
@@ -27,7 +28,7 @@ const immer = /* @__PURE__ */ new Immer({ autoFreeze: false })
 
 /** Runs the reducer on a draft. Throws the reducer's error, or a `Declination`. */
 export const runReducer = <S, C>(
-  reducer: (draft: never, command: C) => unknown,
+  { reducer, seed }: { readonly reducer: (draft: never, command: C) => unknown; readonly seed: S },
   state: S,
   command: C,
   { complete = identity, decodeAgain = () => command, isUnlogged }: ReduceOptions<S>,
@@ -42,7 +43,7 @@ export const runReducer = <S, C>(
       if (isDecline(returned)) throw new Declination(copyOfReply(returned.value, maxLevels))
       answer = { value: copyOfReply(returned.value, maxLevels) }
       returned = returned.state === undefined ? draft : returned.state
-    }
+    } else if (!isUnlogged) checkNextState(returned, { draft, former: state, seed })
     if (returned !== draft) replacement = returned
     return returned
   }

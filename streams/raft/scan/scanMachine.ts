@@ -155,20 +155,19 @@ export function scanMachine<S, C>(
   const codec = codecOf(options.codec)
   const roundTrip = isJson ? throughJson : throughCodec(codec)
   const seedBytes = encodeSeed(seed, codec, roundTrip)
+  const defined = { reducer, seed: codec.decode(seedBytes) }
   if (!isJson) enableMapSet()
 
   const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, run = {}) => {
-    const { next, answer, reduced } = runReducer(reducer, isJson ? previous : copyMutableParts(previous, codec), command, run)
+    const { next, answer, reduced } = runReducer(defined, isJson ? previous : copyMutableParts(previous, codec), command, run)
     const state = freezeState(roundTrip(next, previous), previous)
     if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
     return { state, result: result === undefined ? state : result(state, reduced, previous) }
   }
-  const reducerName = reducer.name
   return {
     _tag: 'ScanMachine',
     seed: () => codec.decode(seedBytes),
     reduce,
-    reducerName,
     codec,
     isJson,
     result,

@@ -1,5 +1,4 @@
 import type { Code } from '../../../src/scan/code.js'
-import { hasBecomePrimitive, primitiveWarning } from '../../../src/primitiveState.js'
 import { printable } from '../../base/text/printable.js'
 import { describeThrown, placeOf } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
@@ -14,9 +13,8 @@ export const userCodeOf = <C, S>(
   commandCodec: Codec<C> | undefined,
   warn: Warn,
 ): Code<S> => {
-  const { isJson, reduce, reducerName, result } = machine as unknown as ScanInternals<unknown, S, unknown>
+  const { isJson, reduce, result } = machine as unknown as ScanInternals<unknown, S, unknown>
   const commands = commandCodec ?? json<C>()
-  const title = reducerName === '' ? 'The reducer of scanMachine' : `The reducer ${reducerName}`
   const logged = new Set<string>()
   const warnOnce: Code['warnOnce'] = (message, key = message) => {
     if (!logged.has(key)) warn(printable(message))
@@ -26,11 +24,7 @@ export const userCodeOf = <C, S>(
     ...machine.codec,
     seed: machine.seed(),
     isJson,
-    reduce: (state, command, options) => {
-      const reduced = reduce(state, command, options)
-      if (hasBecomePrimitive(state, reduced.state)) warnOnce(primitiveWarning(title, 'the whole state', reduced.state), 'primitive')
-      return reduced
-    },
+    reduce,
     result,
     checkValues,
     compare: compareValues,

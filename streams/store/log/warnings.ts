@@ -3,8 +3,7 @@ import { inMiB, stateIsFull } from '../../../src/store/format/size.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import { hasBecomePrimitive, primitiveWarning } from '../../../src/primitiveState.js'
-import { type RootReducer, sliceOf } from '../../../src/store/reduce/rootReducer.js'
+import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { codeSkewWarning } from '../../../src/store/log/former/codeSkew.js'
 import { blockingMs } from '../../../src/store/log/attempts.js'
@@ -71,21 +70,6 @@ export const sizeWarnings = (
       ({ stateBytes }) => heap!.warningAt(stateBytes),
     ),
   )
-}
-
-/** `reduce`, with one warning for each reducer that replaces an object by a primitive as the state of its slice. */
-export const warnOfPrimitiveStates = (reduce: RootReducer['reduce'], onTrouble: (warning: string) => void): RootReducer['reduce'] => {
-  const warned = new Set<string>()
-  return (state, command, ...rest) => {
-    const reduced = reduce(state, command, ...rest)
-    const { type } = command
-    const name = sliceOf(type)
-    if (hasBecomePrimitive(state[name], reduced.state[name]) && !warned.has(type)) {
-      warned.add(type)
-      onTrouble(primitiveWarning(`The reducer ${type}`, `the whole state of the slice ${name}`, reduced.state[name]))
-    }
-    return reduced
-  }
 }
 
 /** A reducer is slow if each of its last runs took `slowMs`, and together they took an election timeout. */
