@@ -44,7 +44,7 @@ describe('proposals', () => {
     const events = ' --p-------q--'
     const clients = proposals(options(scheduler))
     expectObservable(clients.sink(NEVER, state$)).toBe(events, { p: proposed(1, 'abc'), q: proposed(2, 'd') })
-    hot(propose).subscribe((command) => clients.propose(bytes(command)))
+    hot(propose).subscribe((command) => void clients.propose(bytes(command)))
   })
 
   const forwards = { maxCommands: 9, maxBytes: 9 }
@@ -57,7 +57,7 @@ describe('proposals', () => {
     const clients = proposals(options(scheduler, { forwards }))
     const answer$ = hot(answers, { A: appended(1, 2, 2), B: appended(2, 4, 2) })
     expectObservable(clients.sink(answer$, following$)).toBe(events, { p: proposed(1, 'ab'), q: proposed(2, 'cd') })
-    hot(propose).subscribe((command) => clients.propose(bytes(command)))
+    hot(propose).subscribe((command) => void clients.propose(bytes(command)))
   })
 
   marbles('a follower may apply a command before the leader says where it stands', ({ hot, scheduler, expectObservable }) => {

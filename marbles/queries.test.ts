@@ -144,7 +144,7 @@ describe('query$', () => {
     const asks = '  -a--------'
     const titles = 'l--1--9--- 1990ms |'
     diagram({ server, asks }, (page, { expectObservable, hot, shown }) => {
-      hot(rename).subscribe((title) => page.dispatch(notes.renamed(title)))
+      hot(rename).subscribe((title) => void page.dispatch(notes.renamed(title)))
       expectObservable(shown('a')).toBe(titles)
     })
   })

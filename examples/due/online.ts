@@ -49,7 +49,9 @@ serveStore(store, {
   view: (state) => state,
   mayDispatch: () => false,
   onPage: (user) =>
-    timer(0, awayAfterMs / 3).subscribe(() => store.dispatch(online.seen(), { user: user.id })),
+    timer(0, awayAfterMs / 3).subscribe(
+      () => void store.dispatch(online.seen(), { user: user.id }),
+    ),
 }).subscribe(({ port }) => {
   const page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { online }, token: 'ann' })
   void firstValueFrom(page.state$.pipe(filter((state) => state.online.has('ann')))).then(() =>

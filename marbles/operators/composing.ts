@@ -26,7 +26,7 @@ const startCluster = ({ scheduler }: GivenRows): Cluster => {
 /** The same, with the commands of the row `propose at n1`. */
 const startProposing = (given: GivenRows): Cluster => {
   const cluster = startCluster(given)
-  given.hot<string>('propose at n1').subscribe((command) => cluster['n1']!.propose(command))
+  given.hot<string>('propose at n1').subscribe((command) => void cluster['n1']!.propose(command))
   return cluster
 }
 

@@ -75,8 +75,26 @@ export const abortedBefore = (call$: Observable<unknown>, signal: Signal | undef
     ),
   )
 
-/** A call that has begun: a stream of its progress, which replays, and a promise of its result. */
+/**
+ * A call that has begun. For RxJS it is a stream of its progress, which replays. For `await` it is a promise of its
+ * result.
+ */
 export interface Call<Event, Result> extends Observable<Event> {
   /** Resolves with the result. A signal ends only this wait, and the call goes on. */
   result(options?: WaitOptions): Promise<Result>
+  /** Makes `await call` the same as `await call.result()`. */
+  readonly then: Then<Event, Result>
+}
+
+/** The method `then` of a call. */
+export interface Then<Event, Result> {
+  <A = Result, B = never>(
+    onResult?: ((result: Result) => A | PromiseLike<A>) | null,
+    onError?: ((error: unknown) => B | PromiseLike<B>) | null,
+  ): Promise<A | B>
+  /**
+   * Nothing can call this one, but types are inferred from the last signature. From the first, RxJS would infer that
+   * `mergeMap(() => call)` emits events or results. From this one it infers events, and `Awaited` finds the result.
+   */
+  (this: never, onResult: (result: Event & PromiseLike<Result>) => never): Promise<never>
 }

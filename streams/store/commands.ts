@@ -72,9 +72,10 @@ export const createCommands = (
 
 /** A closing store refuses a command when the work in `whileLeading` has ended. */
 const refuse = (work: LeaderWork, signal: Signal | undefined): Dispatched => {
-  const dispatched: Dispatched = new Dispatched(() => dispatched.end(aborted))
-  work.refuse(() => dispatched.end(stopped))
-  return dispatched.abortWith(signal)
+  const dispatched: Dispatched = new Dispatched(() => void dispatched.end(aborted))
+  work.refuse(() => void dispatched.end(stopped))
+  dispatched.abortWith(signal)
+  return dispatched
 }
 
 /** A command that has waited this long for `start()` causes a warning, and waits on. */

@@ -55,7 +55,7 @@ describe('within TestScheduler.run', () => {
   it('a store takes the commands of a hot row, however late', () => {
     testScheduler().run(({ expectObservable, hot }) => {
       const [n1] = started((parts) => createStore({ ...parts, slices: { counter } }))
-      hot('1s a 30s b', { a: 1, b: 2 }).subscribe((n) => n1.dispatch(counter.added(n)))
+      hot('1s a 30s b', { a: 1, b: 2 }).subscribe((n) => void n1.dispatch(counter.added(n)))
       expectObservable(n1.select((state) => String(state.counter))).toBe('0 1019ms 1 29990ms 3')
     })
   })

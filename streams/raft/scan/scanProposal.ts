@@ -1,10 +1,10 @@
 import { map } from 'rxjs'
 import { culpritOf, type Failure } from '../../../src/scan/code.js'
 import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
-import { NotAPromise } from '../../base/callHandle.js'
+import { Awaitable } from '../../base/callHandle.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { AppliedEarlier, Declined, KeyedCall, KeyRefused, Threw } from '../server/scanRaft.js'
-import { ProposalError, type ProposalEvent, proposalKind } from '../sinks/proposal.js'
+import { ProposalError, type ProposalEvent } from '../sinks/proposal.js'
 import { IdempotencyError } from './idempotencyError.js'
 import type { Outcome } from './outcome.js'
 
@@ -43,9 +43,7 @@ type ScanEvent<R> = Progress<R> | Threw | Declined<unknown> | AppliedEarlier | K
 type Settled<R> = AppliedEvent<R> | AppliedEarlier | Declined<unknown>
 
 /** Only a call with an idempotency key ends as `AppliedEarlier` or `KeyRefused`. The types of `propose` say so. */
-export class ScanProposal<R> extends NotAPromise<ScanEvent<R>> implements KeyedCall<R, unknown> {
-  protected readonly kind = proposalKind
-
+export class ScanProposal<R> extends Awaitable<ScanEvent<R>, R> implements KeyedCall<R, unknown> {
   constructor(
     private readonly call$: Call<Progress<Outcome<R>>, Outcome<R>>,
     private readonly hasKey: boolean,

@@ -96,7 +96,7 @@ const connect = (raft: Pick<Raft, 'role$' | 'readIndex'>, config: ScanConfig, { 
   const { conditions, warn, heartbeatMs, scheduler } = config
   conditions?.follow(unreadableCondition(scan))
   conditions?.follow(gate.codecWatch.condition$)
-  gate.codecWatch.readWanted$.subscribe(() => raft.readIndex())
+  gate.codecWatch.readWanted$.subscribe(() => void raft.readIndex())
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   // A subscriber of `stopped$` would count as the user's, and so would silence the warning about a failure.
   raft.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)

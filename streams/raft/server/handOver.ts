@@ -56,7 +56,7 @@ export const handOverFor =
   ({ state$, scheduler }, hung) => ({
     run: (transfer) =>
       merge(
-        hung.successor$.pipe(tap(transfer)),
+        hung.successor$.pipe(tap((to) => void transfer(to))),
         condition$.pipe(
           map((condition) => (condition === null ? [] : [condition])),
           handingOver({ state$, milestone$: state$.milestone$, fitnessOf: () => fit, transfer: (to) => transfer(to), scheduler }),

@@ -85,7 +85,7 @@ export const transferSentence = (reason: TransferFailure): string => {
   }
 }
 
-export const transferKind: CallKind<TransferFailure> = { name: 'server.transferLeadership(…)', Error: TransferError }
+export const transferKind: CallKind<TransferFailure> = { Error: TransferError }
 
 /**
  * A transfer of leadership: an Observable of its progress. It replays to late subscribers and completes with its last

@@ -70,7 +70,7 @@ export const membershipFailure = (reason: MembershipFailure): string => {
     : membershipSentence(reason)
 }
 
-export const membershipKind: CallKind<MembershipFailure> = { name: 'server.changeMembership(…)', Error: MembershipError }
+export const membershipKind: CallKind<MembershipFailure> = { Error: MembershipError }
 
 /**
  * A change of members: an Observable of its progress. The call starts the change once; subscribing and unsubscribing

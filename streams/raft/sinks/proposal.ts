@@ -74,7 +74,7 @@ function watch<R>(this: Proposal<R>, subscriber: Subscriber<ProposalEvent<R>>): 
   this.watch(subscriber)
 }
 
-export const proposalKind: CallKind<ProposalErrorReason> = { name: 'server.propose(…)', Error: ProposalError }
+export const proposalKind: CallKind<ProposalErrorReason> = { Error: ProposalError }
 
 /**
  * A command that was proposed: an Observable of its progress. It replays to late subscribers and completes with its

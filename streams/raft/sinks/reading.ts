@@ -42,7 +42,7 @@ const sentence = (reason: ReadError['reason']): string => {
     : `The leader changed before the read was confirmed, and is ${reason.leader} now. Nothing was read; try again.`
 }
 
-export const readKind: CallKind<ReadError['reason']> = { name: 'server.readIndex()` or `await server.read$(…)', Error: ReadError }
+export const readKind: CallKind<ReadError['reason']> = { Error: ReadError }
 
 /**
  * A read: an Observable that emits how it ended, and completes. It replays that to late subscribers. The call starts

@@ -119,17 +119,17 @@ type EndListener = (event: DispatchEvent) => void
 
 const nobody: ReadonlyArray<EndListener> = []
 
-const dispatchKind: CallKind<DispatchFailure> = { name: 'store.dispatch(…)', Error: DispatchError }
+const dispatchKind: CallKind<DispatchFailure> = { Error: DispatchError }
 
 /**
- * The result of `dispatch`. It is not a promise, so await its `outcome()` or its `result()`. `result()` resolves with
- * the command's index in the log, and rejects with a `DispatchError` if the command was not reduced. Both take a
+ * The result of `dispatch`. Await it, which is the same as awaiting its `result()`, or await its `outcome()`. The
+ * result is the command's index in the log, or a `DispatchError` if the command was not reduced. Both methods take a
  * `signal`, as `dispatch` does. It is also an Observable that replays the outcome. Subscribing sends nothing, and
  * unsubscribing cancels nothing.
  *
  * @example
  * const dispatched: Dispatched = store.dispatch(counter.added(1))
- * await dispatched.result() // committed, and applied here
+ * await dispatched // committed, and applied here
  */
 export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEvent<V, E>, number, DispatchFailure> {
   private ending: DispatchEvent | undefined
@@ -174,15 +174,14 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
   }
 
   /** @internal A signal withdraws the command. */
-  override abortWith(signal: WaitOptions['signal']): this {
-    if (signal === undefined) return this
+  override abortWith(signal: WaitOptions['signal']): void {
+    if (signal === undefined) return
     whenAborted(signal)
       .pipe(takeUntil(this))
       .subscribe((cause) => {
         this.abortion = { cause }
         this.withdraw()
       })
-    return this
   }
 
   /** @internal */

@@ -42,7 +42,7 @@ export interface SimulatedUser<S, Type extends string = any, Q extends Queries =
     ...args: QueryCallArgs<Q[Name], [options: WaitOptions]>
   ) => Promise<QueryValue<Q[Name]>>
   /** Runs code at a replica, as a route of your API does. Rejects as `Indeterminate` if the replica dies meanwhile. */
-  readonly request: <T>(route: (store: Store<S, Type>) => T | Promise<T>) => Promise<T>
+  readonly request: <T>(route: (store: Store<S, Type>) => T) => Promise<Awaited<T>>
   /** Uniform in [0, 1), from the seed. */
   readonly random: () => number
   /** One of the values, from the seed. Undefined if there is none. */

@@ -60,7 +60,7 @@ export class Cluster {
 
   /** Resolves as soon as `host` leads, so an unfit replica has had no time to hand over again. */
   async giveLeadTo(host: Host): Promise<void> {
-    const asking = setInterval(() => this.leader()?.use(({ raft }) => raft.transferLeadership(host.id)), 100)
+    const asking = setInterval(() => void this.leader()?.use(({ raft }) => raft.transferLeadership(host.id)), 100)
     await this.waitUntil(`${host.id} leads`, () => this.leader() === host, 1)
     clearInterval(asking)
   }

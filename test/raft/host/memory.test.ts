@@ -46,7 +46,7 @@ describe('a host in memory', () => {
     const { startAll, run } = machines()
     const groups = [startAll(0), startAll(7, ids), startAll(8, ids)]
     run(2_000)
-    groups.forEach((servers, i) => leaderOf(servers).propose(`for ${i}`))
+    groups.forEach((servers, i) => void leaderOf(servers).propose(`for ${i}`))
     run(500)
     expect(groups.map((servers) => servers.map(commandsOf))).toEqual([0, 1, 2].map((i) => ids.map(() => [`for ${i}`])))
   })

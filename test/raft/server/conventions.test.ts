@@ -135,19 +135,6 @@ describe('a signal', () => {
   })
 })
 
-it('`await` without result() warns', async () => {
-  const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-  const { leader } = cluster()
-  for (const call of [leader.propose(1), leader.readIndex(), leader.changeMembership({}), leader.transferLeadership()])
-    await Promise.resolve(call)
-  expect(warn.mock.calls.map(([text]) => /server\.(\w+)/.exec(String(text))?.[1])).toEqual([
-    'propose',
-    'readIndex',
-    'changeMembership',
-    'transferLeadership',
-  ])
-})
-
 it('disposing closes a server', async () => {
   const scheduler = new VirtualScheduler()
   const [raft, kv] = [createRaft({ ...parts(), scheduler }), createKvServer({ ...parts(), scheduler })]

@@ -159,7 +159,7 @@ describe('a transfer', () => {
     const applied = seen(leader.apply$, ({ command }) => command)
     interval(5, scheduler)
       .pipe(take(500))
-      .subscribe((n) => stays.propose(n))
+      .subscribe((n) => void stays.propose(n))
     run(50)
     leader.inspect$.subscribe(({ effects }) => {
       if (effects.some(({ _tag }) => _tag === 'TransferStarted')) network.isolate(target.id)
@@ -203,7 +203,7 @@ describe('a leader with work', () => {
     // A transfer refuses without a delay, so the time would stand still.
     const pause = ({ _tag }: Readonly<Record<'_tag', string>>) => (_tag === 'Transferring' ? timer(1, scheduler) : EMPTY)
     const claim$ = defer(() => leader.propose(1)).pipe(last(), mergeMap(pause), repeat())
-    leader.whileLeading(claim$.pipe(finalize(() => leader.propose(1)))).subscribe()
+    leader.whileLeading(claim$.pipe(finalize(() => void leader.propose(1)))).subscribe()
     const terms = seen(followers[0]!.apply$, ({ term }) => term)
     run(100)
     if (change === 'transfer') leader.transferLeadership()
@@ -232,7 +232,7 @@ describe('the work in whileLeading', () => {
 
   it('may propose in its teardown', () => {
     const { leader, followers, run } = scanWithLeader()
-    leader.whileLeading(NEVER.pipe(finalize(() => leader.propose(7)))).subscribe()
+    leader.whileLeading(NEVER.pipe(finalize(() => void leader.propose(7)))).subscribe()
     leader.close()
     run(1_000)
     expect(now(followers[0]!.value$)).toBe(7)

@@ -1,4 +1,4 @@
-import { describe, expect, it, jest } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import { getEventListeners } from 'node:events'
 import { record } from '../../kv/server/cluster.js'
 import { counter, ids, storeCluster } from '../cluster.js'
@@ -107,12 +107,4 @@ describe('read', () => {
     run(100)
     await expect(stopped).rejects.toMatchObject({ reason: { _tag: 'Stopped' } })
   })
-})
-
-it('`await store.dispatch(x)` shows a warning, once', async () => {
-  const { follower } = running()
-  const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-  for (let i = 0; i < 2; i++) await Promise.resolve(follower.dispatch(counter.added(1)))
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('add `.result()`')]])
-  warn.mockRestore()
 })

@@ -63,7 +63,8 @@ describe('a reducer that ends its process', () => {
   it('ends as `Threw` although each restarted leader gets the lead handed back', () => {
     const { counter, store, run } = deadly()
     const { values } = record(store('n3').dispatch(counter.bad()))
-    for (const id of ['n2', 'n3']) store(id).raft.role$.subscribe((role) => role === 'Leader' && store(id).raft.transferLeadership('n1'))
+    for (const id of ['n2', 'n3'])
+      store(id).raft.role$.subscribe((role) => role === 'Leader' && void store(id).raft.transferLeadership('n1'))
     run(400_000)
     expect(values).toMatchObject([{ _tag: 'Threw', message: poisonProblem }])
   })

@@ -106,7 +106,7 @@ describe('a store that an older release began', () => {
     const stores = ids.map((id) => cluster.make(id))
     for (const store of stores) {
       // This entry comes before the one that the leader proposes itself.
-      store.raft.role$.subscribe((role) => role === 'Leader' && store.raft.propose(utf8.encode(JSON.stringify(begin))))
+      store.raft.role$.subscribe((role) => role === 'Leader' && void store.raft.propose(utf8.encode(JSON.stringify(begin))))
       store.start()
     }
     cluster.run(1_000)

@@ -11,7 +11,7 @@ const app = (): SimulatedApp<{ counter: typeof counter }> => ({
   get slices() {
     return { counter, ...(running.getStore()?.name === 'n1' && { todos }) }
   },
-  replica: ({ raft }) => void setTimeout(() => raft.transferLeadership('n1'), 3_000),
+  replica: ({ raft }) => void setTimeout(() => void raft.transferLeadership('n1'), 3_000),
   users: { ann: ({ dispatch }) => dispatch(counter.added(1)).result() },
 })
 

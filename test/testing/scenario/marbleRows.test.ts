@@ -88,7 +88,7 @@ describe('your own rows in a cluster', () => {
   it('may propose, and need no state machine', () => {
     expect(() =>
       marbles(cluster('n2 apply  --------------0---1'), {
-        rows: { job: (server) => server.whileLeading(interval(4)).pipe(tap((n) => server.propose(n))) },
+        rows: { job: (server) => server.whileLeading(interval(4)).pipe(tap((n) => void server.propose(n))) },
       }),
     ).not.toThrow()
   })

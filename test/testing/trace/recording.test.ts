@@ -146,7 +146,7 @@ describe('the steps of real servers', () => {
     merge(...servers.map(({ inspect$ }) => inspect$.pipe(trace()))).subscribe((line) => lines.push(line))
     const recordings = servers.map(({ inspect$ }) => seen(inspect$.pipe(record())))
     // A listener may act within the call that shows it a step. Listeners see that step before the steps that it causes.
-    for (const server of servers) server.role$.subscribe((role) => role === 'Leader' && server.propose('first'))
+    for (const server of servers) server.role$.subscribe((role) => role === 'Leader' && void server.propose('first'))
     const { leader } = elect()
     for (const word of ['a', 'b', 'c']) leader.propose(word)
     run(500)

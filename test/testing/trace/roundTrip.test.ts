@@ -36,7 +36,7 @@ const raftRun = (ids: ReadonlyArray<string>, drawn: number, everyEntries: number
   servers.forEach(recorded)
   const { leader, followers } = elect()
   const away = followers[0]
-  const propose = (words: ReadonlyArray<string>): void => words.forEach((word) => leading(servers).propose(word))
+  const propose = (words: ReadonlyArray<string>): void => words.forEach((word) => void leading(servers).propose(word))
   propose(['a', '', 'ü'])
   if (away !== undefined) network.isolate(away.id)
   run(500)

@@ -41,7 +41,8 @@ export const randomFor = (seed: number, part: string): (() => number) => {
 
 /** Waits for the end of what the application has returned: a promise, an Observable, or a list of them. */
 export const endOf = async (returned: unknown): Promise<void> => {
-  const work = await returned
+  // A call counts as a stream, so its refusal is no error.
+  const work = isObservable(returned) ? returned : await returned
   if (Array.isArray(work)) await Promise.all(work.map(endOf))
   else if (isObservable(work)) await lastValueFrom(work, { defaultValue: undefined })
 }

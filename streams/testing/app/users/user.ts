@@ -103,7 +103,7 @@ export class User {
       getState: () => this.getState(),
       query$: (query: string, args?: unknown) => this.query$(query, args),
       query: async (query: string, args?: unknown, options?: WaitOptions) => firstLiveValue(this.query$(query, args), options),
-      request: (route) => cluster.request(process, route),
+      request: (route) => cluster.request(process, route) as never,
       pick: (values) => oneOf(random, [...values]),
       sleep: (ms) => process.sleep(ms),
     }
@@ -142,7 +142,8 @@ export class User {
     this.code.rootReducer.validate(command)
     story.tell(name, `dispatches ${commandText(command)}`)
     const withdrawal = new AbortController()
-    const dispatched = new Dispatched(() => withdrawal.abort()).abortWith(options?.signal)
+    const dispatched = new Dispatched(() => withdrawal.abort())
+    dispatched.abortWith(options?.signal)
     const ended = (end: DispatchEvent): void => {
       if (end._tag !== 'Reduced') story.tell(name, `gets ${endText(end)} for ${commandText(command)}`)
       this.ends.add(end._tag)

@@ -78,7 +78,7 @@ type Story = (cluster: ReturnType<typeof begun>) => void
 
 /** The target of a transfer is killed: before it stands, before it asks for votes, or before it leads. */
 const killedTarget: Story = ({ scheduler, first, follower, upTo, run, kill, leader, say }) => {
-  const writing = interval(upTo(10), scheduler).subscribe(() => first.propose('more'))
+  const writing = interval(upTo(10), scheduler).subscribe(() => void first.propose('more'))
   run(50)
   first.transferLeadership(follower)
   run(upTo(80))
