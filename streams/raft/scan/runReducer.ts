@@ -71,7 +71,7 @@ const produce = <S>(state: S, recipe: (draft: unknown) => unknown): S => {
 /** A reply travels through the log as JSON. It may hold parts of the draft, which end with the run. */
 const copyOfReply = (value: unknown, maxLevels: number): unknown => {
   try {
-    const copy = value === undefined ? value : parseJson(jsonOf(value, true))
+    const copy = value === undefined ? value : parseJson(jsonOf(value, 'All'))
     if (isDeeper(copy, maxLevels)) throw new RangeError(`it has more than ${maxLevels} levels`)
     return copy
   } catch (cause) {

@@ -11,7 +11,7 @@ import type { ProposalsSink } from '../sinks/proposals.js'
 import { Reading, readKind } from '../sinks/reading.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import { stopped } from '../sinks/stopped.js'
-import { commandBytes } from '../wire/codec.js'
+import { proposedBytes } from '../wire/codec.js'
 import { Abortable } from './abortable.js'
 import type { Asks } from './asks.js'
 import type { ClientSinks } from './clientSinks.js'
@@ -80,7 +80,7 @@ export const callsOf = <C, R>(
       const signal = signalIn(how)
       if (scan === undefined) warnOfIgnoredKey('propose', how)
       const key = scan && idempotencyKeyIn(how)
-      const bytes = commandBytes(codec, command)
+      const bytes = proposedBytes(codec, command)
       if (scan === undefined || key === undefined) return call(signal, proposalKind, propose.bind(null, escapeMark(bytes)))
       return call(signal, proposalKind, () => scan.proposeOnce({ key, value: command, bytes, signal }, propose))
     },

@@ -35,7 +35,7 @@ export const checkedJson = (schema: StandardSchema | IoTsCodec<unknown>): Checke
     return { write, read }
   }
   if (!isStandardSchema(schema)) throw new InvalidOption('schema', 'must be a Standard Schema (zod, valibot, arktype) or an io-ts codec')
-  return { write: (value) => jsonOf(outputOf(schema, value), true), read: parseJson }
+  return { write: (value) => jsonOf(outputOf(schema, value), 'All'), read: parseJson }
 }
 
 /** A schema of zod has `encode` and `decode` too. */

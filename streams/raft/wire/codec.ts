@@ -47,7 +47,7 @@ export const utf8: Codec<string> = {
 
 /**
  * Any JSON value. A value whose contents JSON would lose is a `TypeError`: `NaN`, a `Map`, a `Set`, a `Uint8Array`,
- * `undefined` in an array. A value with `toJSON` arrives as what that returns, so a `Date` arrives as a string. Methods
+ * `undefined` in an array. A value with `toJSON` arrives as what that returns, but `propose` refuses a `Date`. Methods
  * and fields that are `undefined` are left out. The type of what is decoded is not checked.
  *
  * @example
@@ -75,15 +75,27 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Code
 // eslint-disable-next-line @typescript-eslint/unified-signatures -- a Standard Schema must be tried before this one
 export function json<C>(codec: IoTsCodec<C>): Codec<C>
 export function json(schema?: StandardSchema | IoTsCodec<unknown>): Codec<unknown> {
-  const { write, read } = schema === undefined ? { write: jsonOf, read: parseJson } : checkedJson(schema)
+  if (schema === undefined) return { encode: encodeJson, decode: (command) => parseJson(decodeUtf8(command)) }
+  const { write, read } = checkedJson(schema)
   return { encode: (value) => encodeUtf8(write(value)), decode: (command) => read(decodeUtf8(command)) }
 }
+
+const encodeJson = (value: unknown): Uint8Array => encodeUtf8(jsonOf(value))
+
+/**
+ * `commandBytes` for `propose`. A `Date` would reach the reducer as a string, whose comparison with a number is always
+ * false. `json()` itself takes one, because programs also encode their snapshots with it.
+ */
+export const proposedBytes = <C>(codec: Codec<C>, command: C): Uint8Array =>
+  commandBytes<C>(codec.encode === encodeJson ? withoutDates : codec, command)
+
+const withoutDates: Pick<Codec<unknown>, 'encode'> = { encode: (command) => encodeUtf8(jsonOf(command, 'Dates')) }
 
 /**
  * The bytes of a command, for the log. They are a copy: the caller may use its own again, and the leader decodes the
  * same plain `Uint8Array` as its followers. Throws a `TypeError` if the codec gives no bytes.
  */
-export const commandBytes = <C>(codec: Codec<C>, command: C): Uint8Array => {
+export const commandBytes = <C>(codec: Pick<Codec<C>, 'encode'>, command: C): Uint8Array => {
   const encoded: unknown = codec.encode(command)
   if (isBytes(encoded)) return new Uint8Array(encoded)
   throw new TypeError(

@@ -1,20 +1,25 @@
 import { classOf, kindOf } from '../../../src/options/kind.js'
 
-/**
- * The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. With `isExact`,
- * a value with `toJSON` counts as lost: it would come back with another type.
- */
-export const jsonOf = (value: unknown, isExact = false): string => {
+/** The values with `toJSON` that count as lost, because they would come back with another type. */
+type Refused = 'None' | 'Dates' | 'All'
+
+/** The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. */
+export const jsonOf = (value: unknown, refused: Refused = 'None'): string => {
   const text = JSON.stringify(value) as string | undefined
   if (text === undefined) throw new TypeError(`${String(value)} has no JSON: propose a value that has.`)
-  const walk: Walk = { isExact, hasMinusZero: false }
+  const walk: Walk = { refused, hasMinusZero: false }
   const loss = jsonLossIn(value, walk)
-  if (loss !== null) throw new TypeError(`value${loss}, which JSON does not give back: convert it, or use a codec of your own.`)
+  if (loss !== null) {
+    const advice = loss.endsWith(isDate) ? 'send its getTime() or its toISOString()' : 'convert it, or use a codec of your own'
+    throw new TypeError(`value${loss}, which JSON does not give back: ${advice}.`)
+  }
   return walk.hasMinusZero ? withMinusZero(value, text) : text
 }
 
+const isDate = ' is a Date'
+
 interface Walk {
-  readonly isExact: boolean
+  readonly refused: Refused
   hasMinusZero: boolean
 }
 
@@ -32,8 +37,10 @@ const withMinusZero = (value: unknown, text: string): string => {
  * `toJSON` counts as what that returns. The value must have no cycle.
  */
 const jsonLossIn = (given: unknown, walk: Walk): string | null => {
-  if (walk.isExact && hasToJson(given)) return ` is ${kindOf(given)} with toJSON`
-  const value = hasToJson(given) ? given.toJSON() : given
+  const isConverted = hasToJson(given)
+  if (isConverted && walk.refused === 'All') return ` is ${kindOf(given)} with toJSON`
+  if (isConverted && walk.refused === 'Dates' && classOf(given) === 'Date') return isDate
+  const value = isConverted ? given.toJSON() : given
   if (Object.is(value, -0)) walk.hasMinusZero = true
   if (typeof value === 'number') return Number.isFinite(value) ? null : ` is ${value}`
   if (value === null) return classOf(given) === 'Date' ? ' is an invalid Date' : null

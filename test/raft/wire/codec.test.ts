@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
+import { createRaft, memoryNetwork, memoryStorage, scanMachine } from '../../../streams/index.js'
 import * as fc from 'fast-check'
 import { bytes, json, utf8 } from '../../../streams/raft/wire/codec.js'
 
@@ -66,5 +67,26 @@ describe('json', () => {
   it('passes on the errors of JSON', () => {
     expect(() => json().encode(1n)).toThrow(TypeError)
     expect(() => json().decode(new Uint8Array(0))).toThrow(SyntaxError)
+  })
+})
+
+describe('a Date in a command', () => {
+  const proposing = (options: object, command: unknown, how?: object) => () =>
+    createRaft({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), ...options }).propose(command as never, how)
+  const stateMachine = scanMachine(() => undefined, {})
+  const refusal = 'value.bids[0].at is a Date, which JSON does not give back: send its getTime() or its toISOString().'
+
+  it.each([
+    ['a plain server with json()', { codec: json() }, undefined],
+    ['a scan', { stateMachine }, undefined],
+    ['a scan, with an idempotency key', { stateMachine }, { idempotencyKey: 'a' }],
+  ])('is refused by %s', (_, options, how) => {
+    expect(proposing(options, { bids: [{ at: new Date(0) }] }, how)).toThrow(refusal)
+  })
+
+  it('is left to a codec of your own, and other values keep their toJSON', () => {
+    const codec = { ...json(), encode: (at: Date) => json().encode(at) }
+    expect(proposing({ codec }, new Date(0))).not.toThrow()
+    expect(proposing({ stateMachine }, { link: new URL('https://example.org') })).not.toThrow()
   })
 })
