@@ -116,8 +116,19 @@ describe('due', () => {
     expect(ends()).toEqual(['Done a'])
   })
 
+  it.each([1, 1.8e9, 1e11 - 1])('does not run for the time %d, until the row has one in milliseconds', (time) => {
+    const { cluster, clock, first, runs, lines, ends } = ringing({})
+    clock.offMs = 1.8e12
+    first.dispatch(alarms.set({ a: time }))
+    cluster.run(1_500)
+    expect([runs, ends()]).toEqual([[], ['Failed a', 'Failed a']])
+    expect(lines.filter((line) => line.includes('"ring"'))).toEqual([expect.stringMatching(/row "a" failed: at is.*seconds\? Write milli/)])
+    first.dispatch(alarms.set({ a: 1e11 }))
+    cluster.run(100)
+    expect(ends().at(-1)).toBe('Done a')
+  })
+
   it.each([
-    [1.8e9, [expect.stringMatching(/row "a" is due at once.*seconds/)]],
     [1.8e15, [expect.stringMatching(/row "a" never comes/)]],
     [{ seconds: 1.8e9 }, [expect.stringMatching(/row "a" is an object/)]],
     [0, []],

@@ -30,7 +30,7 @@ import type { Holder, HostSignal } from '../singleton.js'
 import { attempt, type AttemptContext, type Failure } from './attempt.js'
 import type { DueEvent, DueTime, TunedDue } from './options.js'
 import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
-import { objectIn, oddNumberIn } from './oddTimes.js'
+import { isInSeconds, objectIn, oddNumberIn } from './oddTimes.js'
 import { removedBy } from './remade.js'
 import { Suspects } from './suspects.js'
 
@@ -135,6 +135,7 @@ const run = (entry: string, time: DueTime, options: TunedDue, context: RunContex
   const work = (signal: HostSignal): unknown => {
     if (!isDue()) return undefined // The row has changed while its run was noted.
     if (!hasTime(entry)) throw new TypeError(`${options.at} must be milliseconds since 1970, or null.`)
+    if (isInSeconds(time.at, wallNowOf(scheduler)())) throw inSeconds(options.at, time.at)
     const row = (partAt(store$.value.state, path) as AnyTable)[internals].rowAt(time.id)
     return unsent ?? options.work({ ...holder(), ...time, row, signal, attempt: count })
   }
@@ -153,6 +154,9 @@ const run = (entry: string, time: DueTime, options: TunedDue, context: RunContex
     runs.counted(() => onCutOff({ _tag: 'CutOff', ...time })),
   )
 }
+
+const inSeconds = (field: string, at: number): RangeError =>
+  new RangeError(`${field} is ${at}, which is before 1973. Is it in seconds? Write milliseconds since 1970, or 0 for now.`)
 
 /** Makes the function that gives the queue the present state. It returns a value that changes with the queue's work. */
 const createQueueSync = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler, onOddTime }: DueContext): (() => unknown) => {
