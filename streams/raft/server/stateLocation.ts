@@ -4,7 +4,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import type { SnapshotPolicyOptions } from '../sinks/snapshotPolicy.js'
 import { durableParts } from '../stateMachine/durableParts.js'
 import type { StateMachine } from '../stateMachine/stateMachine.js'
-import { warnOfUnreadSnapshot } from '../stateMachine/unreadSnapshot.js'
+import { readingItsSnapshot } from '../stateMachine/unreadSnapshot.js'
 import type { Snapshot, SnapshotStorage, Storage } from '../storage/storage.js'
 import { isDurable, type RaftOptions } from './options.js'
 import type { Warn } from './warnings.js'
@@ -53,8 +53,7 @@ export const inMemory: Locate = ({ storage, stateMachine, snapshots }, { opened 
 export const inMemoryOrOnDisk: Locate = (options, server) => {
   const { storage, stateMachine, snapshots } = options
   if (stateMachine === undefined) return inMemory(options, server)
-  if (!isDurable(stateMachine))
-    return inMemory({ ...options, stateMachine: warnOfUnreadSnapshot(stateMachine, server.scheduler, server.warn) }, server)
+  if (!isDurable(stateMachine)) return inMemory({ ...options, stateMachine: readingItsSnapshot(stateMachine) }, server)
   const { take, readState, ...parts } = durableParts(storage, stateMachine, server.state$, server.scheduler)
   return { ...parts, readState: ({ log }) => readState(log.base.index), policy: { ...snapshots, take, isTrailing: true } }
 }

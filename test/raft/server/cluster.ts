@@ -14,10 +14,15 @@ export type Options = RaftOptions<string, string>
 export type Server = Raft<string, string>
 
 /** Answers each command with the command in capitals. */
-export const shouting: StateMachine<string, string> = map(({ index, command }: ApplyMsg<string>) => ({
-  index,
-  result: command.toUpperCase(),
-}))
+export const shouting: StateMachine<string, string> = (apply$, snapshot) => {
+  void snapshot?.data // It has no state, and its server stops unless it reads that.
+  return apply$.pipe(
+    map(({ index, command }: ApplyMsg<string>) => ({
+      index,
+      result: command.toUpperCase(),
+    })),
+  )
+}
 
 /** The scheduler and the disk of a server in a test. */
 export interface Given {

@@ -46,16 +46,28 @@ describe('a snapshot that replaces commands', () => {
     }
   })
 
-  it.each([
-    ['answers', 'de', 100],
-    ['is idle', '', 10_000],
-  ])('is reported once if the state machine %s without reading it', (_, commands, ms) => {
-    const { server, run } = restarted({ snapshots, stateMachine: (apply$, _snapshot) => shouting(apply$, null) })
+  const afterRestart = (options: Partial<Options>) => {
+    const { server, run } = restarted({ snapshots, ...options })
     server.start()
-    run(1_000)
-    for (const command of commands) server.propose(command)
-    run(ms)
-    expect(warnings).toEqual([expect.stringContaining('has not read its snapshot')])
+    run(20_000)
+    const whileIdle = now(server.stopped$)
+    const proposal = server.propose('d')
+    run(100)
+    return [whileIdle, now(proposal)?._tag, now(server.stopped$)]
+  }
+  const skipping: Options['stateMachine'] = (apply$) => shouting(apply$, null)
+
+  it('stops the server at the first answer of a state machine that has not read it', () => {
+    const reason = { _tag: 'StateMachineFailed', message: expect.stringMatching(/has not read its snapshot.*index 4.*snapshot\.data/) }
+    expect(afterRestart({ stateMachine: skipping })).toMatchObject([undefined, 'Indeterminate', reason])
+  })
+
+  it('may be read as late as the first command, and not at all if it is empty', () => {
+    const late: Options['stateMachine'] = (apply$, snapshot) =>
+      apply$.pipe(map(({ index }) => ({ index, result: String(snapshot?.data.length) })))
+    const empty = { ...snapshots, take: (index) => of({ index, data: new Uint8Array() }) } satisfies typeof snapshots
+    for (const options of [{ stateMachine: late }, { stateMachine: skipping, snapshots: empty }])
+      expect(afterRestart(options)).toEqual([undefined, 'Applied', undefined])
   })
 })
 

@@ -21,8 +21,7 @@ const concernsIn = (state$: Observable<Server>) =>
 const started = (options: ClusterOptions = {}) => {
   const { create, network, run, servers: unused } = cluster(options)
   const states = unused.map(() => new ServerStates())
-  // The state machine of these servers has no state, so it reads no snapshot.
-  const servers = unused.map(({ id }, i) => create(id, {}, { state$: states[i]!, warn: () => undefined }))
+  const servers = unused.map(({ id }, i) => create(id, {}, { state$: states[i]! }))
   for (const server of servers) server.start()
   return { servers, states, network, run }
 }

@@ -245,7 +245,10 @@ const storedAt = (currentTerm: Term): MemoryStorage => {
 const before = (index: number): number => Math.max(0, index - 1)
 
 /** Returns nothing for each command, and begins with any snapshot. */
-const silent: StateMachine<string> = (apply$) => apply$.pipe(map(({ index }) => ({ index, result: undefined })))
+const silent: StateMachine<string> = (apply$, snapshot) => {
+  void snapshot?.data // Its server stops unless it reads that.
+  return apply$.pipe(map(({ index }) => ({ index, result: undefined })))
+}
 
 const isReadable = (data: Uint8Array): boolean => utf8.decode(data).startsWith('the state after ')
 
