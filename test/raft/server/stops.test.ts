@@ -218,8 +218,8 @@ describe('reasonOf', () => {
     const known = { _tag: 'Locked', message: 'Another has it.' }
     expect(reasonOf(known)).toBe(known)
     for (const cause of ['text', null, undefined, 7]) expect(reasonOf(cause)).toEqual({ _tag: 'Failed', message: String(cause), cause })
-    for (const cause of [{ _tag: 'Locked' }, { message: 'no' }])
-      expect(reasonOf(cause)).toEqual({ _tag: 'Failed', message: '[object Object]', cause })
+    expect(reasonOf({ _tag: 'Locked' })).toEqual({ _tag: 'Failed', message: 'an Object', cause: { _tag: 'Locked' } })
+    expect(reasonOf({ message: 'no' })).toEqual({ _tag: 'Failed', message: 'no', cause: { message: 'no' } })
     const broken = new InvariantViolation('a rule', 'a step')
     expect(reasonOf(broken)).toEqual({ _tag: 'InvariantViolation', message: broken.message, cause: broken })
   })
