@@ -1,7 +1,8 @@
 import { EMPTY, map, type Observable, type SchedulerLike, switchMap, takeWhile, timer } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
 import { isAlarmed, isSameReplica, type ReplicaName } from '../../../src/service/hashCheck/hashCheck.js'
-import { isWritable, supports } from '../../../src/store/format/formats.js'
+import { isWritable } from '../../../src/store/format/formats.js'
+import { pendingSkew } from '../../../src/store/log/former/codeSkew.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { isUnverified } from '../../../src/store/versions/formerCode.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
@@ -25,7 +26,7 @@ const awaitsReducers = waiting(
 
 const whyUnwritable = (replica: StoreMilestone): Condition | null => {
   if (replica.version === 0 || isWritable(replica)) return null
-  if (replica.codeSkew !== null && !supports(replica, 'changes')) return awaitsReducers
+  if (pendingSkew(replica) !== null) return awaitsReducers
   return isAlarmed(replica.hashCheck) ? awaitsAgreement : awaitsLeader
 }
 

@@ -1,6 +1,7 @@
 import {
   concatMap,
   distinctUntilChanged,
+  EMPTY,
   exhaustMap,
   filter,
   from,
@@ -30,6 +31,7 @@ import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { emptyReplica, type MachineConfig, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 import { applyEntriesSliced } from '../../../src/store/log/apply.js'
+import { pendingSkew } from '../../../src/store/log/former/codeSkew.js'
 import { lastOverdueMs, sweepIntervalOf, type Sweeps } from '../../../src/store/log/sweeps.js'
 import { budgetOf } from '../../../src/store/changes/footprint.js'
 import { supports } from '../../../src/store/format/formats.js'
@@ -113,6 +115,8 @@ export const createStoreMachine = (
     scheduler,
     maxAppliesPerSlice: 256,
   })
+  /** A state that has lost commands to newer reducers must not replace the log, which still has them. */
+  const take: StoreMachine['take'] = () => (pendingSkew(machine.store$.value) === null ? machine.take() : EMPTY)
   const boundReplay: StoreMachine['boundReplay'] = (raft, state$) => {
     // All members apply the same entries. Each has its own bound, so that they do not all write at the same time.
     const share$ = raft.configuration$.pipe(map((configuration) => 1 - (Math.max(0, members(configuration).indexOf(raft.id)) % 4) / 10))
@@ -120,7 +124,7 @@ export const createStoreMachine = (
       appliedMs >= share * Math.max(replayMs, stateBytes / bytesPerReplayMs)
     const needsCode = (replica: ReplicaState): boolean =>
       supports(replica, 'changes') && replica.codeIndex > (state$.current?.log.base.index ?? Infinity)
-    const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
+    const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, take)))
     const isDue = (replica: ReplicaState, share: number): boolean =>
       (isLong(replica, share) && !feedsLateFollower(state$.current!)) || needsCode(replica)
     return share$.pipe(
@@ -136,7 +140,7 @@ export const createStoreMachine = (
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
   const check: StoreMachine['check'] = (snapshot) => checkSnapshot(snapshot, scheduler)
-  return { ...machine, stateMachine, result$, readIndexOf, check, write, countAsReplay, boundReplay }
+  return { ...machine, stateMachine, take, result$, readIndexOf, check, write, countAsReplay, boundReplay }
 }
 
 /** The state of a sweep holds the rows that later entries replace. So the wait ends after this many bytes of them. */

@@ -5,9 +5,8 @@ import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { codeSkewWarning } from '../../../src/store/log/former/codeSkew.js'
+import { codeSkewWarning, pendingSkew } from '../../../src/store/log/former/codeSkew.js'
 import { blockingMs } from '../../../src/store/log/attempts.js'
-import { supports } from '../../../src/store/format/formats.js'
 import type { Heap } from '../../../src/store/log/heap.js'
 import { storeMilestones } from './milestones.js'
 
@@ -27,7 +26,7 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
 /** Emits a warning, and again each minute, if this replica keeps the log in a former format. */
 export const codeSkewWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
   storeMilestones(store$).pipe(
-    changesOf((replica) => (supports(replica, 'changes') ? null : replica.codeSkew)),
+    changesOf(pendingSkew),
     switchMap((found) => (found === null ? EMPTY : timer(0, 60_000, scheduler).pipe(map(() => codeSkewWarning(found))))),
   )
 

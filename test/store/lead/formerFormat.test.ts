@@ -29,6 +29,7 @@ const bankOf = (paid: (draft: Bank, cents: number) => unknown, initial: object =
   })
 const bank = bankOf((draft, cents) => (draft.total += cents))
 const differing = { slices: { bank: bankOf((draft, cents) => (draft.total += 2 * cents)) } }
+const audited = bankOf((draft, cents) => (draft.audit.count++, (draft.total += cents)), { total: 0, audit: { count: 0 } })
 
 /** In each format, the total is 5. */
 const logOf = (logFormat: number): ReadonlyArray<StoreEntry> => [
@@ -133,8 +134,17 @@ describe('in format 3', () => {
     expect(warnings.filter((warning) => warning.startsWith('Commands wait'))).toHaveLength(3)
   })
 
+  it('no snapshot keeps the loss of a command, so the former reducers bring it back', () => {
+    const { start, pay, run, crash, store } = stopped(3, logOf(3))
+    start(ids, { slices: { bank: audited }, snapshots: { everyEntries: 1 } })
+    ids.forEach(crash)
+    start(ids)
+    pay('n1')
+    run(1_000)
+    expect(ids.map((id) => store(id).getState().bank.total)).toEqual([6, 6, 6])
+  })
+
   it('commands wait for the former reducers, or go on without them in the way that the condition says', () => {
-    const audited = bankOf((draft, cents) => (draft.audit.count++, (draft.total += cents)), { total: 0, audit: { count: 0 } })
     const { start, pay, run, crash, store, leader, messagesOf } = stopped(3, logOf(3))
     start(ids, { slices: { bank: audited } })
     const waiting = pay('n1')

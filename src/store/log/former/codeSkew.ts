@@ -1,12 +1,13 @@
 import { sliceOf } from '../../reduce/rootReducer.js'
 import type { LoggedCommand } from '../../format/command.js'
+import { supports } from '../../format/formats.js'
 import type { State } from '../../values/state.js'
 import { hasPath, parsePath, type Paths, pathsOf, withInitialAt } from '../../values/initialPaths.js'
 
 /*
  * Detects that a log of format 3 or older is replayed with newer reducers than those that wrote it. Such a log has no
  * results to compare with, so this is a heuristic: a reducer throws over a field of `initial` that the state never had.
- * That drops an acknowledged command, and a raise to format 4 would make the loss permanent.
+ * That drops an acknowledged command, and a snapshot or a raise to format 4 would make the loss permanent.
  */
 
 export interface CodeSkew {
@@ -15,6 +16,10 @@ export interface CodeSkew {
   /** The part of `initial` that the state lacked. */
   readonly path: string
 }
+
+/** The skew of a replica, as long as the former reducers can still undo it. */
+export const pendingSkew = (replica: { readonly logFormat: number; readonly codeSkew: CodeSkew | null }): CodeSkew | null =>
+  supports(replica, 'changes') ? null : replica.codeSkew
 
 /** A command of a former format, as this code has reduced it. */
 export interface Replay {
