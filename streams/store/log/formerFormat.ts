@@ -18,7 +18,9 @@ const waiting = (remedy: string): Condition => ({
 const awaitsLeader = waiting(
   'A leader of this release raises that format: start a majority, and upgrade the leader. If you have, read the conditions of the leader.',
 )
-const awaitsAgreement = waiting('The states of the replicas differ: end that alarm.')
+const awaitsAgreement = waiting(
+  'The states of the replicas differ: end that alarm. If a reducer is impure, take a backup now, and restore the cluster from it.',
+)
 const awaitsReducers = waiting(
   'These reducers seem to be newer than the log: put the former ones back. To go on without them, and lose the commands that ' +
     'throw, raise `version` by one, and add the new fields in its migration.',

@@ -129,7 +129,7 @@ describe('in format 3', () => {
     run(20_000)
     expect([endings, ...ids.map((id) => messagesOf(id).at(-1))]).toEqual([
       [],
-      ...ids.map(() => expect.stringMatching(/^FormerFormat.*differ/)),
+      ...ids.map(() => expect.stringMatching(/^FormerFormat.*differ.*impure, take a backup/)),
     ])
     expect(warnings.filter((warning) => warning.startsWith('Commands wait'))).toHaveLength(3)
   })
