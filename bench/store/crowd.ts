@@ -8,6 +8,7 @@ import { rooms } from './chat.js'
 import type { PostTimes, Serving } from './chatReplica.js'
 import { conditionOf, leaderFirst, type Replica, withChatReplicas } from './chatReplicas.js'
 import { ask } from './front.js'
+import { helloOf } from './hello.js'
 
 /*
  * The processor time that one write costs a leader whose pages all follow the same thing. The pages are bare sockets,
@@ -135,18 +136,7 @@ class Crowd {
     const token = `user-${this.sockets.push(socket)}`
     const asks = this.serving === 'queries'
     const say = (message: object): void => socket.send(JSON.stringify(message))
-    const hello = {
-      _tag: 'Hello',
-      format: 1,
-      token,
-      session: null,
-      has: null,
-      proof: null,
-      slices: ['chat'],
-      logFormat: 6,
-      inherits: false,
-      asks,
-    }
+    const hello = { ...helloOf(token, 'chat'), asks }
     return new Promise((resolve, reject) => {
       socket.on('error', reject)
       socket.on('close', (code) => reject(new Error(`the replica has closed a page with the code ${code}`)))

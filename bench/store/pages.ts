@@ -6,6 +6,7 @@ import { createStore } from '../../streams/store.js'
 import { serveStore, where } from '../../streams/ws.js'
 import { collectGarbage, perSecond } from '../measure.js'
 import { bank, fill } from './accounts.js'
+import { helloOf } from './hello.js'
 
 const users = 1_000
 
@@ -48,16 +49,6 @@ const pageOf = (port: number, token: string): Promise<WebSocket> =>
       if (parts === Infinity) parts = (JSON.parse(data.toString()) as { parts?: number }).parts ?? Infinity
       else if (--parts === 0) resolve(socket.off('message', read))
     }
-    const hello = {
-      _tag: 'Hello',
-      format: 1,
-      token,
-      session: null,
-      has: null,
-      proof: null,
-      slices: ['bank'],
-      logFormat: 6,
-      inherits: false,
-    }
+    const hello = helloOf(token, 'bank')
     socket.on('message', read).on('open', () => socket.send(JSON.stringify(hello)))
   })

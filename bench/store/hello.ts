@@ -1,0 +1,14 @@
+import { newestLogFormat } from '../../src/store/format/formats.js'
+
+/** The first message of a new page with one slice. */
+export const helloOf = (token: string, slice: string): object => ({
+  _tag: 'Hello',
+  format: 1,
+  token,
+  session: null,
+  has: null,
+  proof: null,
+  slices: [slice],
+  logFormat: newestLogFormat,
+  inherits: false,
+})
