@@ -43,7 +43,7 @@ it('each test file runs in the gate or in the release check', () => {
 })
 
 it('each folder of tests has the name of the folder that it tests', () => {
-  const mirrored = testFiles.filter((path) => !/^marbles|^test\/(e2e|harnesses|project|releases)\//.test(path))
+  const mirrored = testFiles.filter((path) => !/^marbles|^test\/(e2e|harnesses|isolation|project|releases)\//.test(path))
   const folders = new Set(mirrored.map((path) => dirname(path).slice('test/'.length)))
   expect([...folders].filter((folder) => !['src', 'streams', '.'].some((top) => existsSync(`${top}/${folder}`)))).toEqual([])
 })
