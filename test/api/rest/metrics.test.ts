@@ -22,7 +22,8 @@ let reported: ReadonlyMap<string, string>
 beforeAll(async () => {
   cluster = await httpCluster({}, { keepsLeader: true })
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
-  const health = () => ({ isReady: true, voters: [], failureTolerance: 0, version: 1, activation: { _tag: 'Ready', version: 2 } }) as never
+  const activation = { _tag: 'Ready', version: 2 }
+  const health = () => ({ isReady: true, conditions: [], voters: [], failureTolerance: 0, version: 1, activation }) as never
   const dueReports = new Set([{ name: 'mail', index: () => noLines, ends: { Done: 0 } }])
   const backups = countedBackups(() => Readable.from([])).family()
   const families = [
