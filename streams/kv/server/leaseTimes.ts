@@ -14,6 +14,8 @@ export interface LeaseTimesOptions {
 
 /** Leases that end in the same tenth of a second share a timer. So a lease may end that much late. */
 const slotMs = 100
+/** A lease is looked at this often, however long it lasts. So a revoked one is forgotten within this time. */
+const maxLookMs = 60_000
 /** The time until the end of a lease is asked for again. */
 const retryMs = 500
 /** The most ends that are asked for at a time. The other leases wait, and can still be renewed. */
@@ -97,7 +99,7 @@ export class LeaseTimes {
   }
 
   private lookAt(id: LeaseId, dueAt: number): void {
-    const at = Math.ceil(dueAt / slotMs) * slotMs
+    const at = Math.ceil(Math.min(dueAt, this.now + maxLookMs) / slotMs) * slotMs
     const slot = this.slots.get(at)
     if (slot === undefined) this.slots.set(at, { ids: [id], timer: this.options.scheduler.schedule(() => this.look(at), at - this.now) })
     else slot.ids.push(id)
