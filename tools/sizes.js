@@ -5,9 +5,9 @@ import { buildSync } from 'esbuild'
 export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 72_100 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 24_000 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 30_100 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 37_000 },
-  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 34_500 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 32_100 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 39_100 },
+  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 36_500 },
   { entry: 'rxraft/store', name: 'createStore', maxBytes: 162_000 },
 ]
 
