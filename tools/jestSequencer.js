@@ -13,6 +13,7 @@ const slow = [
   'project/tidy',
   'testing/search/search',
   'lab/kv',
+  'e2e/leaks',
   'e2e/ledger',
   'e2e/divide',
 ].map((name) => join('test', `${name}.test.ts`))

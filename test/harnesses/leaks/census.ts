@@ -22,8 +22,8 @@ const countByKind = function (this: ReadonlyArray<object>): Census {
     const kind = kindOf(object)
     add(kind, 1)
     if (isMap(object) || isSet(object)) add(`items in ${kind}`, object.size)
-    // The chunks of a log and the lists of its waits fill up to their bounds. `harness soak` weighs such arrays.
-    else if (Array.isArray(object) && !['undefined', 'number'].includes(typeof object[0]))
+    // Logs, their waits and histories fill such arrays up to their bounds. `harness soak` weighs them.
+    else if (Array.isArray(object) && !['undefined', 'number', 'Array'].includes(kindOf(object[0])))
       add(`${kindOf(object[0])} in Array`, object.length)
     else if (kind === 'record') add('fields in record', Object.keys(object).length)
   }

@@ -12,6 +12,8 @@ import type { Table } from './table.js'
 
 export const get = { caller: anonymous, command: { _tag: 'Get', key: key('a'), revision: null } satisfies KvCommand }
 
+/** A leader keeps the timer of a revoked lease until the lease's end, or for a minute. */
+export const leaseMs = 4_000
 let leases = 0
 
 export const restTable = (name: string, port: number, isSharded: boolean): Table => {
@@ -25,7 +27,7 @@ export const restTable = (name: string, port: number, isSharded: boolean): Table
   const optional = ['/v1/parts', '/v1/shards', '/v1/steps', '/', '/main.js', '/main.css', '/LICENSES.txt']
   const lease = (method: string) => async () => {
     const path = `/v1/leases/${String(++leases).padStart(16, '0')}`
-    await done('PUT', `${path}?ttlMs=60000`)
+    await done('PUT', `${path}?ttlMs=${leaseMs}`)
     if (method === 'GET' || method === 'POST') await done(method, path)
     await done('DELETE', path)
   }
@@ -43,7 +45,8 @@ export const restTable = (name: string, port: number, isSharded: boolean): Table
     'GET /v1/backup': () => expecting([200, 429, 503], 'GET', '/v1/backup'),
     'POST /v1/session': 'A session is data, and stays until `sessionTtlMs` has passed.',
     'POST /v1/txn': () => done('POST', '/v1/txn', JSON.stringify({ then: [{ type: 'put', key: 'a', text: 'value' }] })),
-    'POST /v1/batch': () => done('POST', isSharded ? '/groups/0/v1/batch' : '/v1/batch', encodeRequests([encodeRequest(get)])),
+    'POST /v1/batch': () =>
+      expecting([200, 421], 'POST', isSharded ? '/groups/0/v1/batch' : '/v1/batch', encodeRequests([encodeRequest(get)])),
     'POST /v1/members': refused('/v1/members', { promote: ['n9'] }),
     'POST /v1/transfer': refused('/v1/transfer?to=n9', {}),
     'POST /v1/login': refused('/v1/login', { name: 'ann', password: 'wrong' }),
@@ -73,6 +76,9 @@ export const etcdTable = (name: string, port: number): Table => {
     '/v3/watch': { create_request: { key } },
     '/v3/lease/grant': { ID: 1, TTL: 600 },
     '/v3/lease/keepalive': { ID: 1 },
+    // The hash of a password would take most of the time.
+    '/v3/auth/user/add': { options: { no_password: true } },
+    '/v3/auth/user/changepw': { hashedPassword: value },
     '/v3/lock/lock': { name: value, lease: 1 },
     '/v3/election/campaign': { name: key, lease: 1, value },
     '/v3/election/observe': { name: key },

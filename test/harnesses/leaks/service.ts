@@ -15,7 +15,7 @@ import {
 } from '../../../streams/kv.js'
 import { httpTransport, kvHttp } from '../../../streams/node.js'
 import { untilSettled } from '../../shards/httpMachines.js'
-import { dashboardTable, etcdTable, get, restTable } from './ports.js'
+import { dashboardTable, etcdTable, get, leaseMs, restTable } from './ports.js'
 import { ids, patient, placesIn, raftRows, untilCompacted } from './replicas.js'
 import {
   briefly,
@@ -58,6 +58,8 @@ const serverRows = (server: KvServer): Table['rows'] => ({
   watch: () => briefly(server.watch({ range: everything })),
 })
 
+const shortLease = { ttlMs: leaseMs, ...lasting }
+
 const held = async (acquiring: Promise<AsyncDisposable>): Promise<void> => (await acquiring)[Symbol.asyncDispose]()
 
 const clientRows = (client: Client, ports: ReadonlyArray<number>): Table['rows'] => ({
@@ -76,9 +78,9 @@ const clientRows = (client: Client, ports: ReadonlyArray<number>): Table['rows']
   load: () => lastValueFrom(client.load([{ key: 'a', value: 'value' }], lasting)),
   watch: () => briefly(client.watch('a', lasting)),
   leaderOf: () => firstValueFrom(client.leaderOf('office', lasting)),
-  lease: () => held(client.lease({ ttlMs: 60_000, ...lasting }).acquire()),
-  lock: () => held(client.lock(`lock ${Math.random()}`, lasting).acquire()),
-  campaign: () => held(client.campaign(`office ${Math.random()}`, 'ann', lasting).acquire()),
+  lease: () => held(client.lease(shortLease).acquire()),
+  lock: () => held(client.lock(`lock ${Math.random()}`, shortLease).acquire()),
+  campaign: () => held(client.campaign(`office ${Math.random()}`, 'ann', shortLease).acquire()),
   close: async () => {
     const transport = httpTransport()
     const visitor = clientAt(ports, transport)
