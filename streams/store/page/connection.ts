@@ -211,7 +211,7 @@ export class ServerConnection {
       map(createMessageReader()),
       filter((message) => message._tag === 'Welcome'),
       take(1),
-      map(({ user = null }) => user),
+      map(({ user }) => user),
       catchError((error: unknown) => (error instanceof ConnectionLost && error.isRefused ? of(null) : throwAsConnectionLost(error))),
       tap((user) => {
         if (user === null) this.#onRefusal(this.#openedAt, token)
@@ -256,7 +256,7 @@ export class ServerConnection {
     }
   }
 
-  #welcome({ maxCommandBytes, tooLong, user = null, queries: limits }: Welcome): void {
+  #welcome({ maxCommandBytes, tooLong, user, queries: limits }: Welcome): void {
     const { page$, rootReducer, onOtherUser, countPending, token, queries } = this.options
     const known = page$.value
     const login = this.#login

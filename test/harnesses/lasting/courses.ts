@@ -27,7 +27,7 @@ export type Course = (stage: Stage) => Promise<Findings>
 
 const restsAfterMs = ({ faults }: Scene): number => Math.max(settleMs, ...faults.map(({ condition }) => condition.settlesInMs ?? 0))
 
-export const tolerant = ({ statuses }: Poll) => statuses.filter(({ failureTolerance = 0 }) => failureTolerance > 0)
+export const tolerant = ({ statuses }: Poll) => statuses.filter(({ failureTolerance }) => failureTolerance > 0)
 
 /** A healthy cluster raises no alarm. */
 export const stayHealthy = async (stage: Stage): Promise<Findings> => {
