@@ -1,7 +1,7 @@
 import { firstValueFrom, lastValueFrom, type Observable } from 'rxjs'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import { lazy } from '../../../src/lazy.js'
 import { everything } from '../../../src/service/key.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { kvEtcd } from '../../../streams/etcd.js'
 import { createHost, memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import {
@@ -111,9 +111,8 @@ export const service = async (): Promise<Subject> => {
       etcdTable(`etcd's port at ${place}`, await portOf(kvEtcd({ server, port: 0 }))),
     )
   }
-  // The feed of a dashboard grows for its first minute, so it begins last.
-  const dashboard = lazy(() => portOf(kvHttp({ server: servers[0]!, port: 0 })))
-  tables.push(dashboardTable(dashboard))
+  // The feed of a dashboard grows for its first minute, so its clock stands still.
+  tables.push(dashboardTable(await portOf(kvHttp({ server: servers[0]!, port: 0, scheduler: new VirtualScheduler() }))))
   const rafts = servers.map(({ raft }) => raft)
   return { tables, settle: () => untilCompacted(rafts, () => clients[0]!.put('a', 'value')) }
 }
