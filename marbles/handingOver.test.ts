@@ -47,7 +47,7 @@ const conditions: Record<string, ReadonlyArray<Condition>> = {
   0: [],
   w: [{ _tag: 'WrongClock', message: '' }],
   d: [{ _tag: 'DiskFull', message: '' }],
-  o: [{ _tag: 'OutvotedServing', message: '' }],
+  o: [{ _tag: 'ThinLink', message: '' }],
   c: [{ _tag: 'Closing', message: '', successors: [] }],
   m: [{ _tag: 'MissingSlices', message: '', successors: [n3] }],
 }

@@ -42,7 +42,7 @@ groups:
           summary: '{{ $labels.job }} has a leader, but no command commits. `rxraft status` names the replicas to mend.'
       # The conditions that are left out have alerts of their own, except BusyEventLoop: a traffic spike needs no operator.
       - alert: ReplicaUnwell
-        expr: rxraft_condition{condition!~"Closing|Joining|Leaderless|Lagging|Outvoted.*|WrongClock|NoCommits|BusyEventLoop"} == 1
+        expr: rxraft_condition{condition!~"Closing|Joining|Leaderless|Lagging|Outvoted|WrongClock|NoCommits|BusyEventLoop"} == 1
         for: 1m
         annotations:
           summary: '{{ $labels.instance }} has the condition {{ $labels.condition }}. `rxraft status` names the cause and the remedy.'

@@ -33,7 +33,6 @@ export const meanings = {
   Leaderless:        { isReady: false, reduces: true,  stores: true,  rank: wanted },
   Lagging:           { isReady: false, reduces: true,  stores: true,  rank: wanted },
   Outvoted:          { isReady: false, reduces: false, stores: true,  rank: unable },
-  OutvotedServing:   { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   DiskFull:          { isReady: true,  reduces: true,  stores: false, rank: yielding },
   NoFileDescriptors: { isReady: true,  reduces: true,  stores: false, rank: yielding },
   DiskStalled:       { isReady: true,  reduces: true,  stores: false, rank: yielding },

@@ -35,8 +35,8 @@ export const replicatedService = <Result, Checks extends HashChecks>(
   { state$ = new ServerStates(), conditions = new Conditions(), ...wiring }: Wiring,
   parts: ServiceParts<Result, Checks>,
 ): ReplicatedService<Result, Checks> => {
-  const { makeRaft, store$, stopIfOutvoted, snapshot, checksOf, observedRank = () => ranks.wanted } = parts
-  const verdicts = { store$, state$, stopIfOutvoted }
+  const { makeRaft, store$, snapshot, checksOf, observedRank = () => ranks.wanted } = parts
+  const verdicts = { store$, state$ }
   const protocols = [...(wiring.protocols ?? []), withholdingSnapshots(verdicts)]
   const handOver = createHandOver({ ...parts, conditions, observedRank: (id) => Math.max(rankByHash(verdicts, id), observedRank(id)) })
   const raft = makeRaft(

@@ -34,7 +34,6 @@ export const keyChecks = ({ group = 0, ...options }: KeyChecksOptions): HashChec
   }
   return hashChecks({
     ...options,
-    stopIfOutvoted: true,
     advice: adviceFor(group === 0 ? 'keys' : `keys of group ${group}`),
     mayCheck: () => (present(raft.stateMachineVersion$) ?? 0) >= checkVersion,
     hasChanged: ({ revision, hashCheck }) => revision !== (hashCheck?.revision ?? 1),

@@ -27,8 +27,6 @@ import { outvotedCondition } from './outvoted.js'
 export interface HashChecksOptions<S extends HashChecked> extends CheckingOptions<S> {
   readonly raft: Raft
   readonly advice: Advice
-  /** True if a replica stops serving while it is outvoted. */
-  readonly stopIfOutvoted: boolean
   /** Replaces the log by a snapshot of the present store. */
   readonly takeSnapshot: () => Observable<unknown>
 }
@@ -51,7 +49,7 @@ const settleMs = 1_000
 
 /** The hash checks of a server, for the key/value store and for `rxraft/store` (docs/conditions.md#hash-checks). */
 export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>): HashChecks => {
-  const { raft, store$, advice, stopIfOutvoted, takeSnapshot, scheduler } = options
+  const { raft, store$, advice, takeSnapshot, scheduler } = options
   const check = () => store$.value.hashCheck
   const check$ = store$.pipe(changesOf(check))
   const change$ = combineLatest([check$, raft.configuration$])
@@ -60,7 +58,7 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
   const isStopped$ = new BehaviorSubject(false)
   change$
     .pipe(
-      map(() => stopIfOutvoted && isOutvoted(check(), self())),
+      map(() => isOutvoted(check(), self())),
       filter((isStopped) => isStopped !== isStopped$.value),
     )
     .subscribe((isStopped) => isStopped$.next(isStopped))
@@ -89,12 +87,12 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
     filter(() => store$.value.appliedIndex > (present(raft.state$)?.log.base.index ?? Infinity)),
     switchMap(takeSnapshot),
   )
-  const outvoted = outvotedCondition(raft.id, stopIfOutvoted)
+  const outvoted = outvotedCondition(raft.id)
   return {
     alarm,
     alarm$: new IterableObservable(alarm$.pipe(takeUntil(raft.stopped$))),
     isStopped$,
-    condition$: change$.pipe(map(() => (isOutvoted(check(), self()) ? outvoted : null))),
+    condition$: isStopped$.pipe(map((isStopped) => (isStopped ? outvoted : null))),
     run$: merge(announcing$, keeping$, checking(options)).pipe(ignoreElements()),
   }
 }

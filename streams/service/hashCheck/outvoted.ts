@@ -11,31 +11,27 @@ import type { HashChecked } from './checking.js'
  * even be elected: if it alone has the newest entry, no other server can be. Then it passes on its log and hands over.
  */
 
-/** Where a server finds the verdict of the last hash check, and what it does about it. */
+/** Where a server finds the verdict of the last hash check. */
 export interface Verdicts {
   readonly store$: { readonly value: HashChecked }
   readonly state$: ServerStates
-  readonly stopIfOutvoted: boolean
 }
 
-/** A replica that has stopped serving sends no snapshot. */
-export const withholdingSnapshots = ({ store$, state$, stopIfOutvoted }: Verdicts): Protocol => {
+/** An outvoted replica sends no snapshot. */
+export const withholdingSnapshots = ({ store$, state$ }: Verdicts): Protocol => {
   // A server that has not read its own snapshot yet does not know its verdict.
   const mayBeWrong = (): boolean => store$.value.appliedIndex === 0 || isOutvoted(store$.value.hashCheck, state$.value!)
-  return stopIfOutvoted ? { withholds: ({ _tag }) => _tag === 'InstallSnapshot' && mayBeWrong() } : {}
+  return { withholds: ({ _tag }) => _tag === 'InstallSnapshot' && mayBeWrong() }
 }
 
-/** The rank that the verdict gives another member, if that has the same `stopIfOutvoted`. */
-export const rankByHash = ({ store$, state$, stopIfOutvoted }: Verdicts, id: NodeId): number => {
+/** The rank that the verdict gives another member. */
+export const rankByHash = ({ store$, state$ }: Verdicts, id: NodeId): number => {
   const member = memberOf(state$.value!.log.configuration, id)
-  if (member === undefined || !isOutvoted(store$.value.hashCheck, member)) return ranks.wanted
-  return stopIfOutvoted ? meanings.Outvoted.rank : meanings.OutvotedServing.rank
+  return member !== undefined && isOutvoted(store$.value.hashCheck, member) ? meanings.Outvoted.rank : ranks.wanted
 }
-
-const advice = 'See docs/conditions.md, "End an alarm".'
 
 /** The condition of a replica while it is outvoted. */
-export const outvotedCondition = (id: string, stopIfOutvoted: boolean): Condition =>
-  stopIfOutvoted
-    ? { _tag: 'Outvoted', message: `${id} serves nothing, because the majority has another state. ${advice}` }
-    : { _tag: 'OutvotedServing', message: `${id} still serves, although the majority has another state. ${advice}` }
+export const outvotedCondition = (id: string): Condition => ({
+  _tag: 'Outvoted',
+  message: `${id} serves nothing, because the majority has another state. See docs/conditions.md, "End an alarm".`,
+})

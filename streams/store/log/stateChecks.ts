@@ -9,7 +9,7 @@ import { crc32 } from '../../../src/crc32.js'
 
 export interface StateChecksOptions extends Pick<
   HashChecksOptions<ReplicaState>,
-  'raft' | 'isRestoring' | 'mayHash$' | 'takeSnapshot' | 'stopIfOutvoted' | 'hashCheckMs' | 'scheduler'
+  'raft' | 'isRestoring' | 'mayHash$' | 'takeSnapshot' | 'hashCheckMs' | 'scheduler'
 > {
   readonly store$: BehaviorSubject<ReplicaState>
 }
@@ -21,7 +21,7 @@ export interface StateChecks extends HashChecks {
 
 /** The hash checks of a server of `rxraft/store`. */
 export const stateChecks = (options: StateChecksOptions): StateChecks => {
-  const { store$, stopIfOutvoted } = options
+  const { store$ } = options
   const checks = hashChecks({
     ...options,
     advice: {
@@ -33,7 +33,7 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
     hashing: (replica) => hashCheckedState(options.raft.id, replica),
     encode: (command) => encodeEntry(hashEntry(command)),
   })
-  return { ...checks, served$: stopIfOutvoted ? pauseWhileOutvoted(store$, checks) : store$ }
+  return { ...checks, served$: pauseWhileOutvoted(store$, checks) }
 }
 
 const advice =

@@ -26,7 +26,7 @@ export interface Order {
 
 export interface Bill {
   readonly price: number
-  /** True if the replica that ran the reducer had `stopIfOutvoted`, and had applied the verdict against it. */
+  /** True if the replica that ran the reducer had applied the verdict against it. */
   readonly isFromOutvoted: boolean
 }
 
@@ -35,7 +35,6 @@ export interface Release {
   readonly snapshots?: { readonly everyEntries: number }
   readonly lacksSlice?: boolean
   readonly codec?: 'unreadable' | 'refusing' | 'erasing'
-  readonly stopIfOutvoted?: boolean
 }
 
 /** An open replica of the shop. */

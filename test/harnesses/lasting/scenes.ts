@@ -140,7 +140,7 @@ const storeWith = (...names: ReadonlyArray<string>): Scene => {
 }
 
 /** Two faults always leave one sound replica, whose prompt election hides what an outvoted leader would do. */
-const outvotedWithoutSuccessor: Scene = withoutReports(storeWith('outvotedStopped@leader', 'hungMachine@lower', 'dead@higher'))
+const outvotedWithoutSuccessor: Scene = withoutReports(storeWith('outvoted@leader', 'hungMachine@lower', 'dead@higher'))
 
 export const scenes: ReadonlyArray<Scene> = [...scenesOf('store'), ...scenesOf('scan'), outvotedWithoutSuccessor]
 

@@ -44,10 +44,10 @@ const deskOf = (name: string, mustStop: () => boolean, block: (ms: number) => vo
 
 /** A replica sells at the slice `main`. One that lacks this slice sells at `side`, which all replicas have. */
 export const openStoreShop: OpenShop = async ({ platform, options, release, isApplying$, block }) => {
-  const { lacksSlice = false, stopIfOutvoted = false } = release
+  const { lacksSlice = false } = release
   /** An outvoted store shows no new state, so the test reads that of its state machine. */
   let machine: ReturnType<typeof createStoreMachine>
-  const mustStop = (): boolean => stopIfOutvoted && isOutvoted(machine.store$.value.hashCheck, present(store.raft.state$)!)
+  const mustStop = (): boolean => isOutvoted(machine.store$.value.hashCheck, present(store.raft.state$)!)
   const [main, side] = [deskOf('main', mustStop, block), deskOf('side', mustStop, block)]
   const makeRaft: MakeRaft<Uint8Array, StoreResult> = (given, wiring) =>
     createWiredRaft(
@@ -58,7 +58,7 @@ export const openStoreShop: OpenShop = async ({ platform, options, release, isAp
     storeOf(given, { ...wiring, createMachine: (...parts) => (machine = wiring.createMachine!(...parts)) }, makeRaft)
   const store = await openStoreOn<AnySlices>(
     { ...platform, storeOf: watchedStore },
-    { ...options, slices: lacksSlice ? { side } : { main, side }, stopIfOutvoted, hashCheckMs },
+    { ...options, slices: lacksSlice ? { side } : { main, side }, hashCheckMs },
   )
   const desks = () => Object.values(machine.store$.value.state) as ReadonlyArray<Desk>
   return {

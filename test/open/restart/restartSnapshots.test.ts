@@ -202,23 +202,23 @@ const outvotedMachine = (edit: (text: string) => string) =>
 /** The comparison of a larger state with its stored hashes begins later: for this size, after two seconds. */
 const enlarged = (snapshot: string) => snapshot.replace(/"bytes":\d+,"writer"/, '"bytes":60000000,"writer"')
 
-it.each([
-  [true, { isReady: false, reason: expect.stringContaining('the majority has another state') }],
-  [false, { isReady: true, reason: null }],
-])('an outvoted replica is ready only while it serves, with stopIfOutvoted: %s', async (stopIfOutvoted, expected) => {
+it('an outvoted replica is not ready until its alarm ends', async () => {
   const machine = await outvotedMachine(enlarged)
-  const { store } = await machine.open({ stopIfOutvoted })
+  const { store } = await machine.open()
   const outvoted: unknown[] = []
   store.hashAlarm$.subscribe((alarm) => outvoted.push(alarm?.outvoted))
   await machine.run(1_800)
-  expect([outvoted.at(-1), store.health()]).toMatchObject([['n1'], { isLive: true, ...expected }])
+  expect([outvoted.at(-1), store.health()]).toMatchObject([
+    ['n1'],
+    { isLive: true, isReady: false, reason: expect.stringContaining('the majority has another state') },
+  ])
   await machine.run(5_000) // Its rows are right, so its next report ends the alarm.
   expect([outvoted.at(-1), store.health()]).toMatchObject([undefined, { isReady: true, reason: null }])
 })
 
 it('an outvoted replica that hears no leader says that first', async () => {
   const machine = await outvotedMachine(enlarged)
-  const { store } = await machine.open({ stopIfOutvoted: true, step: withoutElection })
+  const { store } = await machine.open({ step: withoutElection })
   await machine.runUntil(() => internalsOfStore(store).isStopped$.value)
   expect(store.health()).toMatchObject({ isReady: false, leader: null, reason: expect.stringContaining('no leader') })
 })
@@ -296,7 +296,7 @@ describe('the stored hash of a table', () => {
 
   it('is compared too while an outvoted replica serves no state', async () => {
     const machine = await outvotedMachine((text) => text.replace('"text":"é', '"text":"è'))
-    const { store } = await machine.open({ stopIfOutvoted: true })
+    const { store } = await machine.open()
     expect(await machine.settle(firstValueFrom(store.stopped$))).toMatchObject({ message: expect.stringContaining('rows of notes') })
   })
 

@@ -73,7 +73,7 @@ describe('the successor of n1', () => {
     ['has applied the log, whatever its priority', stuck, { ...reports(), electionPriority: 0 }, 'n3'],
     ['has all slices, even if it is behind', lacking, stuck, 'n3'],
     ['may be one that reports nothing', stuck, {}, 'n3'],
-    ['has no condition, even if it is behind', having('OutvotedServing'), stuck, 'n3'],
+    ['has no condition, even if it is behind', having('ThinLink'), stuck, 'n3'],
     ['can store its vote, even if it cannot lead', having('DiskFull'), having('WrongClock'), 'n3'],
     ['is behind if all are', stuck, stuck, 'n2'],
   ]
@@ -96,7 +96,7 @@ describe('the successor of n1', () => {
 it.each([
   ['loses to a healthy one', reports(), 'n3'],
   ['beats one that is behind', { ...reports(), stateMachine: () => NEVER }, 'n2'],
-  ['beats one that is outvoted', having('OutvotedServing'), 'n2'],
+  ['beats one with a thin link', having('ThinLink'), 'n2'],
 ])('a follower that has just recovered %s', (_, ofN3: Hooked, successor) => {
   const { create, run } = cluster()
   const conditions = new Conditions()

@@ -54,7 +54,6 @@ it('a page leaves a server of the store that stops', async () => {
       storage: memoryStorage(ids),
       slices,
       hashCheckMs: 100,
-      stopIfOutvoted: true,
     })
     store.hashAlarm$.subscribe()
     store.start()

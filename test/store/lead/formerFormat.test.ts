@@ -171,7 +171,7 @@ describe('in format 3', () => {
     // Both have compacted their logs, and would send a snapshot. So n3 gets the entries on its disk.
     const entries = new Map(states.flatMap(({ log }) => [...log].map((entry, i) => [log.base.index + i, entry] as const)))
     writeLog('n3', [...entries.values()], states.at(-1)!.currentTerm)
-    start(['n3'], { ...code, stopIfOutvoted: true, electionPriority: 100 }, 0)
+    start(['n3'], { ...code, electionPriority: 100 }, 0)
     const roles = record(store('n3').raft.role$).values
     const reduces = record(conditions.get('n3')!.reduces$).values
     start(['n1', 'n2'], { electionPriority: 0 }, 0)

@@ -22,7 +22,7 @@ const clusterWith = (numbers: ReadonlyArray<number>, options: Partial<StoreOptio
 }
 
 describe('a replica that differs', () => {
-  it('raises an alarm on the console by default, and stops no server', () => {
+  it('raises an alarm on the console by default, and the outvoted server serves no read and no command', () => {
     const warned = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
     const { run, stores } = clusterWith([1, 1, 2])
     const heard = record(stores[0]!.hashAlarm$)
@@ -30,14 +30,16 @@ describe('a replica that differs', () => {
     expect(heard.values).toMatchObject([null, { servers: ['n3'], outvoted: ['n3'], message: expect.stringContaining('at n3 differs') }])
     expect(warned.mock.calls).toEqual([1, 2].map(() => [`rxraft: ${heard.values[1]!.message}`]))
     warned.mockRestore()
-    const ended = record(stores[2]!.dispatch(stamps.stamped()))
+    const reads = stores.map((store) => record(store.read$((state) => state.stamps)))
     run(1_000)
-    expect(ended.values).toMatchObject([{ _tag: 'Reduced' }])
-    expect(stores[2]!.getState()).toEqual({ stamps: [2, 2] })
+    const ends = stores.map((store) => record(store.dispatch(stamps.stamped())))
+    run(1_000)
+    expect(reads.map(({ values }) => values)).toEqual([[[1]], [[1]], []])
+    expect(ends.map(({ values }) => values[0]?._tag)).toEqual(['Reduced', 'Reduced', 'Stopped'])
   })
 
-  it('stops no server if all differ, even if that is asked for', () => {
-    const { run, stores } = clusterWith([1, 2, 3], { hashCheckMs: 1_000, stopIfOutvoted: true })
+  it('stops no server if all differ', () => {
+    const { run, stores } = clusterWith([1, 2, 3], { hashCheckMs: 1_000 })
     const heard = stores.map(({ hashAlarm$ }) => record(hashAlarm$))
     run(5_000)
     const ends = stores.map((store) => record(store.dispatch(stamps.stamped())))
@@ -46,8 +48,8 @@ describe('a replica that differs', () => {
     expect(ends.map(({ values }) => values[0]?._tag)).toEqual(['Reduced', 'Reduced', 'Reduced'])
   })
 
-  it('stops the outvoted server if that is asked for, also after a restart, until its state is equal again', () => {
-    const cluster = clusterWith([1, 1, 2], { hashCheckMs: 1_000, stopIfOutvoted: true })
+  it('stops the outvoted server, also after a restart, until its state is equal again', () => {
+    const cluster = clusterWith([1, 1, 2], { hashCheckMs: 1_000 })
     const { run, stores } = cluster
     for (const { hashAlarm$ } of stores) hashAlarm$.subscribe()
     run(5_000)
@@ -69,22 +71,13 @@ describe('a replica that differs', () => {
   })
 })
 
-it('an outvoted server that has stopped claims no tick', async () => {
-  const { run, stores } = clusterWith([1, 1, 2], { hashCheckMs: 1_000, stopIfOutvoted: true })
+it('an outvoted server claims no tick', async () => {
+  const { run, stores } = clusterWith([1, 1, 2], { hashCheckMs: 1_000 })
   for (const { hashAlarm$ } of stores) hashAlarm$.subscribe()
   run(5_000)
   const claims = [stores[2]!.claimTick('cron', 5_000), stores[1]!.claimTick('other', 5_000)]
   run(1_000)
   expect(await Promise.all(claims)).toEqual([false, true])
-})
-
-it('an outvoted server that still serves keeps the lead, because the followers of createStore report nothing', () => {
-  const { run, stores, leader } = clusterWith([1, 1, 2], { hashCheckMs: 1_000 })
-  for (const { hashAlarm$ } of stores) hashAlarm$.subscribe()
-  run(5_000)
-  const transfer = leader().raft.transferLeadership('n3')
-  run(500)
-  expect([last(transfer), leader().id]).toMatchObject([{ _tag: 'Transferred' }, 'n3'])
 })
 
 it('a change that does not fit is reported, raises the alarm, and stops no server', () => {

@@ -41,8 +41,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="Outvoted"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n1",condition="OutvotedServing"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="DiskFull"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="NoFileDescriptors"}'
@@ -139,8 +137,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="Outvoted"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n2",condition="OutvotedServing"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="DiskFull"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="NoFileDescriptors"}'
@@ -228,8 +224,6 @@ tests:
       - series: 'rxraft_condition{job="app",instance="n3",condition="Lagging"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="Outvoted"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n3",condition="OutvotedServing"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="DiskFull"}'
         values: 0x144 0 0 0 0+0x144

@@ -51,8 +51,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="Outvoted"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n1",condition="OutvotedServing"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="DiskFull"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="NoFileDescriptors"}'
@@ -133,8 +131,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="Outvoted"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n2",condition="OutvotedServing"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="DiskFull"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="NoFileDescriptors"}'
@@ -206,8 +202,6 @@ tests:
       - series: 'rxraft_condition{job="app",instance="n3",condition="Lagging"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="Outvoted"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n3",condition="OutvotedServing"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="DiskFull"}'
         values: 0x144 0 0 0 0+0x144
