@@ -75,7 +75,6 @@ export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions,
 export { filterRows, mapRows, tableFrom } from '../src/store/table/derived.js'
 export { table } from '../src/store/table/table.js'
 export type {
-  IndexOptions,
   PageOptions,
   RangeOptions,
   Rows,

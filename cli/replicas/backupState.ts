@@ -3,7 +3,6 @@ import { isOfScan } from '../../src/dataKind.js'
 import { type NeededCode, storedStateOf } from '../../src/scan/storedState.js'
 import { atOnce } from '../../src/service/timeSlices.js'
 import { CannotApply } from '../../src/store/format/cannotApply.js'
-import { withDefinitions } from '../../src/store/table/definitions.js'
 import { type Notation, scanNotation, storeNotation } from '../../streams/open/admin/notations.js'
 import type { StateAt } from '../../streams/open/admin/showState.js'
 import { type Backup, BackupError, summaryOf } from '../../streams/open/backup/format.js'
@@ -41,8 +40,8 @@ const unknownState =
 /** The backup of a store has no commands. */
 const storeStateIn = ({ base, snapshot: data }: Backup): BackupState => {
   try {
-    const [{ appliedIndex, version, indexes = [] }, read] = atOnce(parseSnapshot({ index: base.index, data }, { version: Infinity }))
-    return { appliedIndex, version, state: withDefinitions(read, indexes), notation: storeNotation, isEncoded: false }
+    const [{ appliedIndex, version }, state] = atOnce(parseSnapshot({ index: base.index, data }, { version: Infinity }))
+    return { appliedIndex, version, state, notation: storeNotation, isEncoded: false }
   } catch (cause) {
     if (!(cause instanceof CannotApply)) throw cause
     throw new BackupError(unknownState, { cause })

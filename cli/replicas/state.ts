@@ -65,7 +65,6 @@ const printing = (call: CommandCall, range: Range): Required<Pick<Question<Shown
       }
       const note = noteOn(page, range.by === undefined ? undefined : typedLiteralOf(call))
       if (note !== null) await print(io.stderr, `rxraft: ${note}\n`)
-      if (page.leftOut !== undefined) await print(io.stderr, `rxraft: ${noteOnLeftOut(page.leftOut)}\n`)
       return done({ index, version, ...page }, range.limit === 0 ? `${page.count}\n` : '')
     },
   }
@@ -79,7 +78,3 @@ const noteOn = ({ count, next }: NonNullable<Shown['page']>, other: string | und
   if (count > 0) return null
   return other === undefined ? 'no row was found' : `no row was found. If ${other} is a string there, write '"${other}"'`
 }
-
-const noteOnLeftOut = (count: number): string =>
-  `this data does not say whether the index has withNull, so the search ignores ${counted(count, 'row')} without a value in a later field. ` +
-  `Search for such rows with null, as in --by team,assignee --is '["acme",null]'`

@@ -48,9 +48,7 @@ export const work = slice({
   name: 'work',
   initial: {
     members: table<Member>().index('user').index('team'),
-    issues: table<Issue>()
-      .index('board', ['team', 'status', 'filedAt'])
-      .index('assigned', ['team', 'assignee', 'status', 'filedAt'], { withNull: false }),
+    issues: table<Issue>().index('board', ['team', 'status', 'filedAt']).index('assigned', ['team', 'assignee', 'status', 'filedAt']),
     comments: table<Comment>().index('thread', ['issue', 'at']),
   },
   reducers: (reducer) => ({

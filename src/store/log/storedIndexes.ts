@@ -1,7 +1,7 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import * as shape from '../format/shape.js'
 import { type Contents, counts, hashOfLine, type Index, isSameIndex, parseRow } from '../rows/contents.js'
-import { entriesOf, isLeftOut } from '../rows/entries.js'
+import { entriesOf, type Fields, isLeftOut } from '../rows/entries.js'
 import { type LineReader, readLineOrRest, readTree, skipTree } from '../rows/lineReader.js'
 import { createPacer, type Lines, linesIn, noLines, textsIn } from '../rows/lines.js'
 import { tableOf } from '../table/table.js'
@@ -21,8 +21,8 @@ import { indexesMark, serializeState, type StoredHashOf } from './stateLines.js'
  *   (an empty line ends each index)
  */
 
-/** Raise this number whenever `entriesOf` gives other entries for a row. Indexes of other encodings are built anew. */
-const encoding = 1
+/** Raise a number whenever `entriesOf` gives other entries for a row. Indexes of other encodings are built anew. */
+const encodingOf = (fields: Fields): number => (fields.length === 1 ? 1 : 2)
 
 const Heading = shape.type({
   encoding: shape.number,
@@ -30,7 +30,6 @@ const Heading = shape.type({
   path: shape.readonlyArray(shape.string),
   name: shape.string,
   fields: shape.readonlyArray(shape.string),
-  withNull: shape.optional(shape.boolean),
   leftOut: shape.number,
 })
 
@@ -39,9 +38,9 @@ export function* serializeWithIndexes(state: State, writer: string): Generator<s
   yield* serializeState(state, ({ counted, hash }) => ({ ...counted, writer, hash }))
   yield indexesMark
   for (const { path, table } of tablesIn(state))
-    for (const { name, fields, withNull, leftOut = 0, entries } of table[internals].contents.indexes) {
+    for (const { name, fields, leftOut = 0, entries } of table[internals].contents.indexes) {
       if (entries === null) continue
-      yield `${JSON.stringify({ encoding, writer, path, name, fields, withNull, leftOut })}\n`
+      yield `${JSON.stringify({ encoding: encodingOf(fields), writer, path, name, fields, leftOut })}\n`
       yield* textsIn(entries)
       yield '\n'
     }
@@ -67,13 +66,13 @@ export function* parseIndexes(reader: LineReader, state: State, initial: State):
   for (let line = yield* readLineOrRest(reader); line !== ''; line = yield* readLineOrRest(reader)) {
     const heading: unknown = JSON.parse(line)
     if (!Heading.is(heading)) throw new Error('An index has no heading.')
-    const { name, fields, withNull, leftOut, writer } = heading
+    const { name, fields, leftOut, writer } = heading
     const place = tablesIn(indexed.state).find(({ path }) => path[0] === heading.path[0] && path[1] === heading.path[1])
     const own = place && partAt(initial, place.path)
     const isDefined = isTable(own) && own[internals].contents.indexes.some((index) => isSameIndex(index, heading))
-    if (place !== undefined && isDefined && heading.encoding === encoding) {
+    if (place !== undefined && isDefined && heading.encoding === encodingOf(fields)) {
       const { contents } = place.table[internals]
-      const indexes = [...contents.indexes, { name, fields, withNull, leftOut, entries: yield* readTree(reader) }]
+      const indexes = [...contents.indexes, { name, fields, leftOut, entries: yield* readTree(reader) }]
       indexed = { state: withPartAt(indexed.state, place.path, tableOf({ ...contents, indexes })), writer }
     } else yield* skipTree(reader)
   }
@@ -126,9 +125,9 @@ function* summarizeRows({ rows, indexes }: Contents): TimeSliced<ReadonlyArray<I
   for (const line of linesIn(rows)) {
     const row = parseRow(line)
     for (const summary of summaries) {
-      const entries = entriesOf(summary.index, line, row)
+      const entries = entriesOf(summary.index.fields, line, row)
       summary.hash = entries.reduce(addHash, summary.hash)
-      if (entries.length === 0 && isLeftOut(summary.index, row)) summary.leftOut++
+      if (isLeftOut(summary.index.fields, row)) summary.leftOut++
       if (isPauseDue(line.length * Math.max(1, entries.length))) yield
     }
   }

@@ -204,7 +204,7 @@ const proxyOfTable = (table: AnyTable & AnyRecord, path: PlacedTable['path'], { 
 /** Each line of a range begins as both of its bounds do. So a changed line is compared with few ranges. */
 const rangeOf = ({ [reach]: { index, low, high } }: AnySelection): Dependency => {
   const prefix = (low ?? '').slice(0, commonLength(low ?? '', high ?? ''))
-  const definition = index && { name: index.name, fields: index.fields, withNull: index.withNull }
+  const definition = index && { name: index.name, fields: index.fields }
   return [marks.range, JSON.stringify(definition), prefix.length, prefix, low, high]
 }
 

@@ -1,7 +1,7 @@
 import { hasSameItems } from '../../hasSameItems.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText, widthOf } from '../format/size.js'
-import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
+import { bytesOfEntries, entriesOf, type Fields, isDotted, isLeftOut, valueAt } from './entries.js'
 import { buildTree, createPacer, type Lines, linesIn, noLines } from './lines.js'
 import { headOfLine } from './order.js'
 import { LineSorter } from './sorting.js'
@@ -30,8 +30,9 @@ export interface CountedIndexes {
   readonly bytes: number
 }
 
-export interface IndexDefinition extends Indexed {
+export interface IndexDefinition {
   readonly name: string
+  readonly fields: Fields
 }
 
 export interface Index extends IndexDefinition {
@@ -97,7 +98,7 @@ export function* buildContents(sorted: Iterable<string | null>): TimeSliced<Cont
 export const withoutRows = ({ counted, indexes }: Contents): Contents => ({
   ...noContents,
   counted: { indexes: counted.indexes, bytes: 0 },
-  indexes: indexes.map(({ name, fields, withNull }) => ({ name, fields, withNull, entries: noLines })),
+  indexes: indexes.map(({ name, fields }) => ({ name, fields, entries: noLines })),
 })
 
 export const counts = ({ counted }: Contents, indexes: ReadonlyArray<Fields>): boolean =>
@@ -119,14 +120,12 @@ export function* countIndexBytes(contents: Contents, indexes: ReadonlyArray<Fiel
 export const withIndexes = (contents: Contents, definitions: ReadonlyArray<IndexDefinition>): Contents => {
   if (definitions === contents.indexes) return contents
   const indexes = definitions.map(
-    ({ name, fields, withNull }) =>
-      contents.indexes.find((index) => isSameIndex(index, { name, fields, withNull })) ?? { name, fields, withNull, entries: null },
+    ({ name, fields }) => contents.indexes.find((index) => isSameIndex(index, { name, fields })) ?? { name, fields, entries: null },
   )
   return hasSameItems(indexes, contents.indexes) ? contents : { ...contents, indexes }
 }
 
-export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
-  a.name === b.name && a.withNull === b.withNull && hasSameItems(a.fields, b.fields)
+export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean => a.name === b.name && hasSameItems(a.fields, b.fields)
 
 /** The contents with this index built, by default with all. Each row is parsed once for all of them. */
 export function* buildIndexes(contents: Contents, name?: string): TimeSliced<Contents> {
@@ -137,8 +136,8 @@ export function* buildIndexes(contents: Contents, name?: string): TimeSliced<Con
   for (const line of linesIn(contents.rows)) {
     const row = parseRow(line)
     for (const work of works) {
-      const found = entriesOf(work.index, line, row)
-      if (found.length === 0 && isLeftOut(work.index, row)) work.leftOut++
+      const found = entriesOf(work.index.fields, line, row)
+      if (isLeftOut(work.index.fields, row)) work.leftOut++
       if (isPauseDue(line.length + work.unsorted.add(found))) yield
     }
   }
@@ -176,7 +175,7 @@ const isUntouched = (fields: Fields, former: unknown, next: unknown): boolean =>
 }
 
 /** The entries that an index has for a row. */
-export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index, line, parseRow(line))
+export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index.fields, line, parseRow(line))
 
 export const parseRow = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
@@ -205,12 +204,12 @@ const updateIndexes = (indexes: ReadonlyArray<Index>, change: LineChange): Reado
 
 const updateIndex = (index: Index, { before: formerLine, after: nextLine, former, next }: LineChange): Index => {
   if (index.entries === null || isUntouched(index.fields, former, next)) return index
-  const before = formerLine === undefined ? [] : entriesOf(index, formerLine, former)
-  const after = nextLine === undefined ? [] : entriesOf(index, nextLine, next)
+  const before = formerLine === undefined ? [] : entriesOf(index.fields, formerLine, former)
+  const after = nextLine === undefined ? [] : entriesOf(index.fields, nextLine, next)
   let { entries } = index
   for (const entry of without(before, after)) entries = withLine(entries, entry.slice(0, -1))
   for (const entry of without(after, before)) entries = withLine(entries, entry.slice(0, -1), entry)
-  const gained = Number(after.length === 0 && isLeftOut(index, next)) - Number(before.length === 0 && isLeftOut(index, former))
+  const gained = Number(isLeftOut(index.fields, next)) - Number(isLeftOut(index.fields, former))
   return entries === index.entries && gained === 0 ? index : { ...index, entries, leftOut: (index.leftOut ?? 0) + gained }
 }
 

@@ -6,13 +6,6 @@ import { headOfLine, headOfNull, headOfValue, type IndexValue, isIndexValue } fr
 /** The fields of one index. */
 export type Fields = ReadonlyArray<string>
 
-/** What decides on the entries of an index. */
-export interface Indexed {
-  readonly fields: Fields
-  /** True: a field after the first that has no value counts as null. Undefined: the program has not said. */
-  readonly withNull?: boolean | undefined
-}
-
 /** The values of each field of an index in one row. */
 type Values = ReadonlyArray<ReadonlyArray<IndexValue | null>>
 
@@ -33,14 +26,20 @@ export const oversizedAdvice =
   `A row may have ${maxEntries} entries there, of ${maxFactor} times its own size. ` +
   'Each item of an array is an entry, and repeats the key and the other fields: shorten them, or the array.'
 
+/** Counts as the log's format does: a row with a null has no entries. */
 export const isOversized = (fields: Fields, line: string, row: unknown): boolean => exceedsLimits(valuesOf(fields, row), line)
 
-export const entriesOf = ({ fields, withNull }: Indexed, line: string, row: unknown): ReadonlyArray<string> => {
+/** Counts the entries with nulls too. */
+export const isOversizedWithNulls = (fields: Fields, line: string, row: unknown): boolean =>
+  exceedsLimits(valuesOrNullsOf(fields, row), line)
+
+export const entriesOf = (fields: Fields, line: string, row: unknown): ReadonlyArray<string> => {
   const only = fields.length === 1 ? valueAt(row, fields[0]!) : undefined
   const head = headOfLine(line)
   if (isIndexValue(only)) return [`${headOfValue(only)}${head}\n`] // The usual case needs no lists.
-  const all = valuesOf(fields, row, withNull)
-  if (exceedsLimits(all, line)) return [`${oversizedHead}${head}\n`]
+  const all = valuesOrNullsOf(fields, row)
+  // The log accepts a row with a null at any size, so such a row must not make every search throw.
+  if (exceedsLimits(all, line)) return isOversized(fields, line, row) ? [`${oversizedHead}${head}\n`] : []
   if (all.some(isEmpty)) return []
   let starts = ['']
   for (const values of all) {
@@ -54,24 +53,20 @@ export const headOfValueOrNull = (value: IndexValue | null): string => (value ==
 
 export const isDotted = (field: string): boolean => field.includes('.')
 
-/** True for a row without entries that a search may expect: by its first field, or by a nested one. */
-export const isLeftOut = ({ fields, withNull }: Indexed, row: unknown): boolean => {
-  if (fields.some(isDotted))
-    return fields.some((field) => valueAt(row, field) === undefined && field.split('.').reduce(valueAt, row) !== undefined)
-  if (fields.length === 1 || withNull !== undefined) return false
-  return !valuesOf(fields.slice(0, 1), row).some(isEmpty) && valuesOf(fields, row).some(isEmpty)
-}
+/** True if the name of a field is a path into this row. An index reads no nested field, so a search would miss it. */
+export const isLeftOut = (fields: Fields, row: unknown): boolean =>
+  fields.some((field) => isDotted(field) && valueAt(row, field) === undefined && field.split('.').reduce(valueAt, row) !== undefined)
 
 const isEmpty = ({ length }: ReadonlyArray<unknown>): boolean => length === 0
 
-/** The size of these entries, without making them. It is part of the log's format. */
+/** The size of the entries without a null, without making them. It is part of the log's format. */
 export const bytesOfEntries = (fields: Fields, line: string, row: unknown): number => {
   const all = valuesOf(fields, row)
   return bytesOf(exceedsLimits(all, line) ? [] : all, line)
 }
 
 const exceedsLimits = (all: Values, line: string): boolean =>
-  all.some(({ length }) => length > 1 && (length > maxEntries || bytesOf(all, line) > maxFactor * bytesOfText(line)))
+  !all.some(isEmpty) && all.some(({ length }) => length > 1 && (length > maxEntries || bytesOf(all, line) > maxFactor * bytesOfText(line)))
 
 const bytesOf = (all: Values, line: string): number => {
   let count = 1
@@ -90,7 +85,7 @@ const lengthOf = (value: IndexValue | null): number => (typeof value === 'number
  * The values of each field. An entry takes one of each, so a row without a value in a field has none. An array counts
  * for each of its items. Only the first array does, or their numbers would multiply.
  */
-const valuesOf = (fields: Fields, row: unknown, withNull = false): Values => {
+const valuesOf = (fields: Fields, row: unknown): Values => {
   const all: (IndexValue | null)[][] = []
   let hasArray = false
   for (const field of fields) {
@@ -99,11 +94,14 @@ const valuesOf = (fields: Fields, row: unknown, withNull = false): Values => {
     else if (Array.isArray(value) && !hasArray) {
       all.push([...new Set(value.filter(isIndexValue))])
       hasArray = true
-    } else if (withNull) all.push([])
-    else return [[]]
+    } else all.push([])
   }
-  return withNull ? all.map((values, i) => (i > 0 && isEmpty(values) ? [null] : values)) : all
+  return all
 }
+
+/** The same with a null for each field after the first that has no value. */
+const valuesOrNullsOf = (fields: Fields, row: unknown): Values =>
+  valuesOf(fields, row).map((values, i) => (i > 0 && isEmpty(values) ? [null] : values))
 
 /** In the JSON of a store, a key that begins with `$` has one more. */
 export const valueAt = (row: unknown, field: string): unknown => {

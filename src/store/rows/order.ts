@@ -39,7 +39,7 @@ export const keyOfHead = (head: string): string => head.slice(0, -1).replace(mar
 /** The first head of a line. */
 export const headOfLine = (line: string): string => line.slice(0, line.indexOf('\t') + 1)
 
-/** In an index with `withNull`, the head of a field that has no value. It is below those of all values. */
+/** The head of a later field of an index that has no value. It is below those of all values. */
 export const headOfNull = 'b\t'
 
 export const headOfValue = (value: IndexValue): string => {

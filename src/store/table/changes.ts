@@ -18,7 +18,7 @@ export class TableChanges {
 
   /** The lines that the changed rows had or have in an index. Null: in the table itself. */
   linesIn(index: IndexDefinition | null): ReadonlyArray<string> {
-    const name = JSON.stringify([index?.fields, index?.withNull])
+    const name = JSON.stringify(index?.fields ?? [])
     const { removed, added } = this.lines
     const lines = this.#entries.get(name) ?? [...removed, ...added].flatMap((line) => (index === null ? line : entriesOfLine(index, line)))
     this.#entries.set(name, lines)

@@ -215,7 +215,7 @@ export class DraftedTable extends Searchable {
   #write(head: string, row: unknown): void {
     const json = this.#jsonOf(head, row)
     const hasArray = json.includes('[')
-    if (hasArray) checkRow(this.#contents, `${head}${json}\n`)
+    if (hasArray) checkRow(this.#contents, `${head}${json}\n`, this.#isPlain)
     if (this.#isPlain && hasArray && json.length > maxLightLength && !this.#heavy?.has(head)) {
       this.#heavy ??= new Map()
       this.#heavy.set(head, json)

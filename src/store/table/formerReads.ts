@@ -8,10 +8,20 @@ import { supports } from '../format/formats.js'
  * so no argument can carry the format, and a module variable does.
  */
 
-let inForce: { readonly logFormat: number } | null = null
+/** The rules under which the code of an entry reads tables. */
+export interface ReadRules {
+  readonly logFormat: number
+  /** True for a migration of a release in which an index had no entries with a null. */
+  readonly missesNulls?: boolean
+}
+
+let inForce: ReadRules | null = null
 
 /** True while code runs for an entry of such a format. */
 export const hasFormerReads = (): boolean => inForce !== null && !supports(inForce, 'strictSearches')
+
+/** True while no search finds a row with a null. */
+export const missesNulls = (): boolean => hasFormerReads() || inForce?.missesNulls === true
 
 const formerText = must('a text', (value) => typeof value === 'string')
 
@@ -19,7 +29,7 @@ const formerText = must('a text', (value) => typeof value === 'string')
 export const checkString: Check = (name, value) => (hasFormerReads() ? formerText : text)(name, value)
 
 /** Runs the code of an application for an entry of this format. */
-export const runUnderFormat = <T>(rules: { readonly logFormat: number }, run: () => T): T => {
+export const runUnderFormat = <T>(rules: ReadRules, run: () => T): T => {
   const outer = inForce
   inForce = rules
   try {
@@ -30,7 +40,7 @@ export const runUnderFormat = <T>(rules: { readonly logFormat: number }, run: ()
 }
 
 /** The same for work in time slices. */
-export function* runSlicedUnderFormat<T>(rules: { readonly logFormat: number }, work: TimeSliced<T>): TimeSliced<T> {
+export function* runSlicedUnderFormat<T>(rules: ReadRules, work: TimeSliced<T>): TimeSliced<T> {
   for (;;) {
     const step = runUnderFormat(rules, () => work.next())
     if (step.done === true) return step.value

@@ -1,16 +1,17 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { type Contents, headOfEntry, type Index, jsonOfLine } from '../rows/contents.js'
-import { type Fields, isOversized, oversizedAdvice, oversizedHead } from '../rows/entries.js'
+import { type Fields, isOversized, isOversizedWithNulls, oversizedAdvice, oversizedHead } from '../rows/entries.js'
 import { createPacer, type Lines, linesIn, linesOf } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 
 /* Refuses rows whose array would have too many entries in an index. */
 
 /** Throws if a command may not write this line. Only the indexes that the log names count, so all servers agree. */
-export const checkRow = ({ counted: { indexes } }: Contents, line: string): void => {
+export const checkRow = ({ counted: { indexes } }: Contents, line: string, countsNulls = false): void => {
   if (indexes.length === 0) return
   const row: unknown = JSON.parse(jsonOfLine(line))
-  const fields = indexes.find((one) => isOversized(one, line, row))
+  const exceeds = countsNulls ? isOversizedWithNulls : isOversized
+  const fields = indexes.find((one) => exceeds(one, line, row))
   if (fields !== undefined) throw oversized(headOfLine(line), fields)
 }
 

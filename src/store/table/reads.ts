@@ -1,12 +1,12 @@
 import type { Contents, Index } from '../rows/contents.js'
-import { headOfValueOrNull } from '../rows/entries.js'
+import { headOfValueOrNull, isDotted } from '../rows/entries.js'
 import { above } from '../rows/lines.js'
+import { requiredBy } from '../rows/nulls.js'
 import { headOfLine, type IndexValue, isIndexValue, keyOfHead } from '../rows/order.js'
 import { flag, optional, record, whole } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { cursorOf, placeIn } from './cursor.js'
-import { checkString, hasFormerReads } from './formerReads.js'
-import { checkLeftOut } from './leftOut.js'
+import { checkString, hasFormerReads, missesNulls } from './formerReads.js'
 import { kindOf } from '../../options/kind.js'
 import { hasSameRows, reach, type Reach } from '../values/tableInternals.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
@@ -50,8 +50,7 @@ abstract class AnyRows {
   protected abstract rowAt(line: string, position: number): unknown
 
   get size(): number {
-    const { start, end } = this[spanKey]
-    return end - start
+    return this[spanKey].size
   }
 
   *keys(): IterableIterator<string> {
@@ -152,7 +151,6 @@ export abstract class Searchable extends AnyRows {
     const [contents, index] = this.#indexed(name)
     const low = headOfValues(index, value)
     const page = pageIn(options)
-    checkLeftOut(index, [value].flat().length)
     return this.#select(contents, index, { ...page, after: placeIn(page.after, index, low), low, high: above(low) })
   }
 
@@ -167,8 +165,7 @@ export abstract class Searchable extends AnyRows {
     const low = boundOf(options.from)
     const high = boundOf(options.to)
     if (low !== null && high !== null && low > high) reportSwapped(index, page)
-    if (index !== null) checkLeftOut(index, Math.max([options.from].flat().length, [options.to].flat().length))
-    return this.#select(contents, index, { ...page, after: placeIn(page.after, index), low, high })
+    return this.#select(contents, index, { ...page, after: placeIn(page.after, index), low, high, required: requiredBy(low, high) })
   }
 
   #indexed(name: string): readonly [Contents, Index] {
@@ -182,7 +179,9 @@ export abstract class Searchable extends AnyRows {
   #select(contents: Contents, index: Index | null, query: SpanBounds): TableSelection {
     if (index !== null && query.after !== null && query.after.split('\t').length !== index.fields.length + 1)
       throw new InvalidOption('after', 'must be the `next` of the page before')
-    return new TableSelection(spanOf(contents, index, query), query, (line, position) => this.rowAt(line, position))
+    if (index !== null) checkLeftOut(index)
+    const bounds = index !== null && missesNulls() ? { ...query, required: [...index.fields.keys()].slice(1) } : query
+    return new TableSelection(spanOf(contents, index, bounds), bounds, (line, position) => this.rowAt(line, position))
   }
 }
 
@@ -198,12 +197,21 @@ const reportSwapped = (index: Index | null, { isReversed }: Pick<SpanBounds, 'is
   )
 }
 
-const headOfValues = ({ name, fields, withNull }: Index, given: unknown): string => {
+/** Throws if a search would miss rows because a field of the index is nested. */
+const checkLeftOut = ({ name, fields, leftOut = 0 }: Index): void => {
+  if (leftOut === 0 || hasFormerReads()) return
+  const dotted = fields.find(isDotted)
+  throw new TypeError(
+    `The index ${name} finds no row by ${dotted}, because it reads no nested field: copy that value into a field of the row.`,
+  )
+}
+
+const headOfValues = ({ name, fields }: Index, given: unknown): string => {
   const values: ReadonlyArray<unknown> = Array.isArray(given) ? given : [given]
   if (values.length === 0 || values.length > fields.length)
     throw new TypeError(`The index ${name} takes a value for ${fields.join(', then for ')}, and got ${values.length} values.`)
   const fits = (value: unknown, i: number): value is IndexValue | null =>
-    isIndexValue(value) || (value === null && i > 0 && withNull === true)
+    isIndexValue(value) || (value === null && i > 0 && !hasFormerReads())
   if (values.every(fits)) return values.map(headOfValueOrNull).join('')
   throw new TypeError(`The index ${name} has only texts, numbers and booleans, not ${kindOf(values.find((one, i) => !fits(one, i)))}.`)
 }

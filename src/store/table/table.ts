@@ -12,7 +12,7 @@ import {
 } from '../rows/contents.js'
 import { linesIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
-import { flag, list, optional, record } from '../../options/checks.js'
+import { list } from '../../options/checks.js'
 import { checkString, hasFormerReads } from './formerReads.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { stateToJson } from '../values/json.js'
@@ -29,7 +29,7 @@ import {
 import { produceWithTables } from './produce.js'
 import { Searchable } from './reads.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
-import type { IndexOptions, Table } from '../values/tableTypes.js'
+import type { Table } from '../values/tableTypes.js'
 import { lineAt } from '../rows/deferred.js'
 
 /**
@@ -86,17 +86,12 @@ class FrozenTable extends Searchable {
     return line === undefined ? undefined : sharedRowOfLine(line, true)
   }
 
-  index(name: string, fields: ReadonlyArray<string> = [name], options: IndexOptions = {}): AnyTable {
+  index(name: string, fields: ReadonlyArray<string> = [name], options?: unknown): AnyTable {
     checkString('name', name)
     list(checkString)('fields', fields)
     if (fields.length === 0) throw new InvalidOption('fields', 'must name a field of the rows')
-    record('options', options)
-    const { withNull, ...unknown } = options
-    for (const other of Object.keys(unknown))
-      throw new InvalidOption(other, `is ${hasFormerReads() ? 'no' : 'not an'} option of an index: there is withNull`)
-    optional(flag)('withNull', withNull)
-    if (withNull !== undefined && fields.length === 1) throw new InvalidOption('withNull', 'is for an index of several fields')
-    return this.#inside.withIndex({ name, fields: [...fields], withNull })
+    if (options !== undefined) throw new InvalidOption('withNull', withoutOptions)
+    return this.#inside.withIndex({ name, fields: [...fields] })
   }
 
   protected contentsWith(index?: string): Contents {
@@ -107,6 +102,10 @@ class FrozenTable extends Searchable {
     return sharedRowOfLine(line, position < maxSharedRows)
   }
 }
+
+const withoutOptions =
+  'is gone, and an index has no options: delete the third argument. A search finds the rows with a null in a later field, ' +
+  'unless it has a bound for that field (docs/tables.md#rows-with-null)'
 
 /** The rows of a table never change. They may be made, and an index may be built, when they are first needed. */
 class LazyInternals implements TableInternals {

@@ -44,15 +44,6 @@ export interface RangeOptions<Value> extends PageOptions {
   readonly to?: Value | undefined
 }
 
-/** The options of an index of several fields. */
-export interface IndexOptions {
-  /**
-   * Decides on rows that lack a value in any indexed field but the first. True keeps them, with a null that sorts
-   * first. False leaves them out. By default they are left out, and a search that may miss them warns once.
-   */
-  readonly withNull?: boolean
-}
-
 /** The reads of a table. `Indexes` has the values that each index takes, by its name. */
 export interface TableReads<Row, Indexes> extends Rows<Row> {
   /** True if a row has this key. */
@@ -66,7 +57,10 @@ export interface TableReads<Row, Indexes> extends Rows<Row> {
   by<Name extends keyof Indexes & string>(index: Name, value: Indexes[Name], options?: PageOptions): Selection<Row>
   /** The rows in a range of keys. */
   range(options?: RangeOptions<string>): Selection<Row>
-  /** The rows in a range of an index, in the order of their values, and then of their keys. */
+  /**
+   * The rows in a range of an index, in the order of their values, and then of their keys. A bound for a field leaves
+   * out the rows in which that field is null, unless a bound has null for it.
+   */
   range<Name extends keyof Indexes & string>(index: Name, options?: RangeOptions<Indexes[Name]>): Selection<Row>
 }
 
@@ -74,17 +68,10 @@ export interface TableReads<Row, Indexes> extends Rows<Row> {
 export interface Table<Row, Indexes = unknown> extends TableReads<Row, Indexes> {
   /** The same table with an index of this field. A field that is an array counts for each of its items. */
   index<Field extends IndexedField<Row>>(field: Field): Table<Row, Indexes & Record<Field, ValueAt<Row, Field>>>
-  /** The same table with an index of several fields. */
+  /** The same table with an index of several fields. A field after the first that has no value counts as null. */
   index<Name extends string, const Fields extends readonly [IndexedField<Row>, ...IndexedField<Row>[]]>(
     name: Name,
     fields: Fields,
-    options?: IndexOptions & { readonly withNull?: false },
-  ): Table<Row, Indexes & Record<Name, Beginnings<{ [At in keyof Fields]: ValueAt<Row, Fields[At]> }>>>
-  /** Returns the table with an index of several fields, in which each field after the first may be null. */
-  index<Name extends string, const Fields extends readonly [IndexedField<Row>, ...IndexedField<Row>[]]>(
-    name: Name,
-    fields: Fields,
-    options: IndexOptions & { readonly withNull: true },
   ): Table<Row, Indexes & Record<Name, Beginnings<{ [At in keyof Fields]: ValueAt<Row, Fields[At]> | (At extends '0' ? never : null) }>>>
   /** Only for the compiler: no table has this field. */
   readonly '~table': { readonly row: Row; readonly indexes: Indexes }

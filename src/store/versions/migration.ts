@@ -12,7 +12,7 @@ import { checkReplicable } from '../values/replicable.js'
 import { indexesOf, withCountedIndexes } from '../table/counted.js'
 import { tableFrom } from '../table/derived.js'
 import { internals, isTable } from '../values/tableInternals.js'
-import { hasFormerReads, runSlicedUnderFormat } from '../table/formerReads.js'
+import { hasFormerReads, type ReadRules, runSlicedUnderFormat } from '../table/formerReads.js'
 import { tableOf } from '../table/table.js'
 import { stateToJson } from '../values/json.js'
 import { withCloneAdvice } from '../values/cloneAdvice.js'
@@ -52,9 +52,8 @@ export function* buildInitialState(rootReducer: RootReducer, entry: VersionSpec)
 }
 
 /** The part of a replica from which a migration begins. */
-export interface MigrationSource {
+export interface MigrationSource extends ReadRules {
   readonly version: number
-  readonly logFormat: number
   readonly state: State
   /** Undefined for a state without a log. */
   readonly paths?: Paths
@@ -70,11 +69,25 @@ export interface MigrationResult {
 /** A `Raise`. From format 4 on it has the hash on which the members have agreed in their last trial. */
 export type MigrationTarget = VersionSpec & { readonly hash?: number | undefined }
 
-/** The state after the migrations up to the version of an entry. Throws `CannotApply`. */
+/**
+ * The state after the migrations up to the version of an entry. Throws `CannotApply`. Until 0.8.0 a search missed the
+ * rows with a null. Only the hash tells whether the entry is that old, so a migration that fails gets a second run.
+ */
 export function* migrateState(code: AppCode, before: MigrationSource, target: MigrationTarget): TimeSliced<State> {
+  let state: State
+  try {
+    state = yield* migrateToHash(code, before, target)
+  } catch (error) {
+    if (target.hash === undefined) throw error
+    state = yield* migrateToHash(code, { ...before, missesNulls: true }, target)
+  }
+  return yield* buildOwnIndexes(code.rootReducer, state, before.state)
+}
+
+function* migrateToHash(code: AppCode, before: MigrationSource, target: MigrationTarget): TimeSliced<State> {
   const migrated = yield* runMigrations(code, before, target, Infinity)
   if (target.hash !== undefined && target.hash !== (yield* hashOfResult(migrated))) throw hashMismatchError(code, before, target)
-  return yield* buildOwnIndexes(code.rootReducer, migrated.state, before.state)
+  return migrated.state
 }
 
 const hashMismatchError = ({ migrations }: AppCode, before: MigrationSource, { version }: MigrationTarget): CannotApply => {
@@ -95,7 +108,7 @@ export const hashOfResult = ({ state, returned }: MigrationResult): TimeSliced<n
 /** Runs the migrations. Throws `CannotApply`, also as soon as their tables have more than `maxBytes`. */
 export function* runMigrations(
   { migrations }: Pick<AppCode, 'migrations'>,
-  { version, logFormat, state }: MigrationSource,
+  { version, logFormat, missesNulls = false, state }: MigrationSource,
   target: VersionSpec,
   maxBytes: number,
 ): TimeSliced<MigrationResult> {
@@ -104,7 +117,7 @@ export function* runMigrations(
   const hasTables = supports({ logFormat }, 'tables')
   let next = state
   for (let to = version + 1; to <= target.version; to++)
-    next = yield* runSlicedUnderFormat({ logFormat }, runMigration(migrations[to], next, to, maxBytes))
+    next = yield* runSlicedUnderFormat({ logFormat, missesNulls }, runMigration(migrations[to], next, to, maxBytes))
   const slices = Object.entries({ ...decodeInitial(target), ...next }).map(([name, slice]) => {
     const checked = checkReplicable(state[name], slice, { name: `state.${name}`, logFormat, mayAddTables: hasTables })
     if ('value' in checked) return [name, checked.value] as const

@@ -35,11 +35,7 @@ export type Welcome = t.TypeOf<typeof Welcome>
 
 const Values = t.readonlyArray(t.union([t.string, t.number, t.boolean, t.null]))
 
-const Page = t.intersection([
-  t.type({ count: t.number, next: orNull(t.string) }),
-  /** The rows that the index would add with `withNull`, if it is unknown whether the index has that option. */
-  t.partial({ leftOut: t.number }),
-])
+const Page = t.type({ count: t.number, next: orNull(t.string) })
 
 /** The rows of a table. Without `by`, the bounds are keys. */
 const Range = t.partial({

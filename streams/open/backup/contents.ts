@@ -3,7 +3,6 @@ import { after, type LogIndex } from '../../../src/raft/ids.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import { definitionsIn } from '../../../src/store/table/definitions.js'
 import { noRollout } from '../../../src/store/versions/rollout.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { present } from '../../base/rx/present.js'
@@ -31,7 +30,7 @@ export const storeContents = async (
   options: WaitOptions,
 ): Promise<Contents> => {
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
-  const snapshot = await firstValueFrom(snapshotOf(trimForBackup(replica), scheduler, definitionsIn(replica.state)))
+  const snapshot = await firstValueFrom(snapshotOf(trimForBackup(replica), scheduler))
   return contentsOf(log, snapshot, snapshot.index)
 }
 

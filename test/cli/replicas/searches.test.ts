@@ -2,7 +2,6 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { rangeIn } from '../../../cli/dashboard/reads.js'
-import { withDefinitions } from '../../../src/store/table/definitions.js'
 import { showState } from '../../../streams/open/admin/showState.js'
 import { openStore } from '../../../streams/node.js'
 import { slice, table } from '../../../streams/store.js'
@@ -20,23 +19,12 @@ const owners = ['ann', 'null', 7, false, null, undefined, [], ['ann']]
 const rows = ['acme', 'other'].flatMap((team) => owners.map((owner): Row => ({ team, ...(owner !== undefined && { owner }) })))
 const work = slice({
   name: 'work',
-  initial: {
-    all: table<Row>().index('owned', ['team', 'owner'], { withNull: true }),
-    owned: table<Row>().index('owned', ['team', 'owner'], { withNull: false }),
-  },
-  reducers: (reducer) => ({
-    filled: reducer(z.custom<Row[]>(), ({ all, owned }, given) => {
-      for (const one of [all, owned]) given.forEach((row, i) => one.set(`r${i}`, row))
-    }),
-  }),
+  initial: table<Row>().index('owned', ['team', 'owner']),
+  reducers: (reducer) => ({ filled: reducer(z.custom<Row[]>(), (all, given) => given.forEach((row, i) => all.set(`r${i}`, row))) }),
 })
-type Name = 'all' | 'owned'
 
-const model = (name: Name, [team, wanted]: ReadonlyArray<Value>): ReadonlyArray<string> =>
-  rows.flatMap((row, i) => {
-    const owner = [row.owner].flat()[0] ?? null
-    return row.team === team && (name === 'all' || owner !== null) && (wanted === undefined || wanted === owner) ? [`r${i}`] : []
-  })
+const model = ([team, wanted]: ReadonlyArray<Value>): ReadonlyArray<string> =>
+  rows.flatMap((row, i) => (row.team === team && (wanted === undefined || wanted === ([row.owner].flat()[0] ?? null)) ? [`r${i}`] : []))
 
 const site = new Site()
 const [data, backup] = [join(site.root, 'n1'), join(site.root, 'saved')]
@@ -49,47 +37,35 @@ afterAll(() => store[Symbol.asyncDispose]().then(() => site.close()))
 
 const keysIn = (text: string): ReadonlyArray<string> => text.match(/\br\d+\b/g) ?? []
 const places = [`--data ${data}`, `--backup ${backup}`]
-const atCommandLine = (name: Name, values: ReadonlyArray<Value>, place: string) =>
-  start({}, `state work ${name} --by team,owner --is ${JSON.stringify(values)} ${place}`).ended
-const inDashboard = async (name: Name, values: ReadonlyArray<Value>, state: unknown = store.getState()) => {
+const atCommandLine = (values: ReadonlyArray<Value>, place: string) =>
+  start({}, `state work --by team,owner --is ${JSON.stringify(values)} ${place}`).ended
+const inDashboard = async (values: ReadonlyArray<Value>) => {
   const range = rangeIn(new URLSearchParams({ rows: '', by: 'team,owner', search: JSON.stringify(values) }))
   const pieces: unknown[] = []
-  const request = { _tag: 'State', path: ['work', name], range, isStale: false } as const
-  const ending = await showState({ state, appliedIndex: 1, version: 1 }, request, (piece) => Promise.resolve(void pieces.push(piece)))
-  return { keys: keysIn(pieces.join()), ending: JSON.stringify(ending) }
+  const request = { _tag: 'State', path: ['work'], range, isStale: false } as const
+  await showState({ state: store.getState(), appliedIndex: 1, version: 1 }, request, (piece) => Promise.resolve(void pieces.push(piece)))
+  return keysIn(pieces.join())
 }
 
-const searches = [['acme'], ['acme', 'ann'], ['acme', 'null'], ['other', 7], ['other', false]]
+const searches: Value[][] = [['acme'], ['acme', 'ann'], ['acme', 'null'], ['acme', null], ['other', 7], ['other', false]]
 
-it.each<[Name, Value[]]>([
-  ...searches.flatMap((values): [Name, Value[]][] => [
-    ['all', values],
-    ['owned', values],
-  ]),
-  ['all', ['acme', null]],
-])('the table %s gives the same rows for %j everywhere', async (name, values) => {
-  const keys = [
-    ...store
-      .getState()
-      .work[name].by('owned', values as never)
-      .keys(),
-  ]
-  expect(new Set(keys)).toEqual(new Set(model(name, values)))
-  for (const place of places) expect(keysIn((await atCommandLine(name, values, place)).out)).toEqual(keys)
-  expect((await inDashboard(name, values)).keys).toEqual(keys)
+it.each(searches.map((values) => [values]))('%j gives the same rows everywhere', async (values) => {
+  const found = store.getState().work.by('owned', values as never)
+  const keys = [...found.keys()]
+  expect(new Set(keys)).toEqual(new Set(model(values)))
+  for (const place of places) expect(keysIn((await atCommandLine(values, place)).out)).toEqual(keys)
+  expect(await inDashboard(values)).toEqual(keys)
 })
 
-it.each<[Name, Value[]]>([
-  ['owned', ['acme', null]],
-  ['all', [null]],
-])('the table %s refuses %j everywhere', async (name, values) => {
-  expect(() => store.getState().work[name].by('owned', values as never)).toThrow('null')
-  for (const place of places) expect(JSON.stringify(await atCommandLine(name, values, place))).toContain('withNull')
-  await expect(inDashboard(name, values)).rejects.toThrow('withNull')
+it('a bound leaves out the rows with a null everywhere', async () => {
+  const found = store.getState().work.range('owned', { to: ['other', 8] })
+  expect([...found.keys()]).toEqual(['r3', 'r2', 'r0', 'r7', 'r1', 'r11', 'r10'])
+  for (const place of places)
+    expect(keysIn((await start({}, `state work --by team,owner --to ["other",8] ${place}`).ended).out)).toEqual([...found.keys()])
 })
 
-it('data without the definitions of its indexes counts the rows that a search ignores, and finds them by null', async () => {
-  const state = withDefinitions(store.getState(), [])
-  expect((await inDashboard('all', ['acme'], state)).ending).toContain('"leftOut":6')
-  expect((await inDashboard('all', ['acme', null], state)).keys).toEqual(model('all', ['acme', null]))
+it('null is refused as the first value everywhere', async () => {
+  expect(() => store.getState().work.by('owned', [null] as never)).toThrow('null')
+  for (const place of places) expect(JSON.stringify(await atCommandLine([null], place))).toContain('after the first field')
+  await expect(inDashboard([null])).rejects.toThrow('after the first field')
 })

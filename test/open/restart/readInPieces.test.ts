@@ -58,7 +58,7 @@ it.each([
   ['a missing entry', 'ta\tk\t\n', '', 'tags'],
   ['a further entry', 'tb\tk\t\n', 'tb\tk\t\ntc\tk\t\n', 'tags'],
   ['entries out of order', 'ta\tk\t\ntb\tk\t\n', 'tb\tk\t\nta\tk\t\n', 'tags'],
-  ['a wrong count of the rows that are left out', '"leftOut":1', '"leftOut":0', 'both'],
+  ['a wrong count of the rows that are left out', '0}\nta\tb\t', '1}\nta\tb\t', 'both'],
 ])('the comparison of an index with its rows finds %s', (_, right, wrong, name) => {
   const data = Buffer.from(storedTextOf(stateOf({}, { k: { tags: ['a', 'b'] } })).replace(right, wrong))
   expect(atOnce(findWrongIndex(atOnce(parse({ data }))))).toBe(`${name} of box.inner`)

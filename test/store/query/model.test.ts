@@ -15,17 +15,19 @@ import { type PageOptions, query, type Selection, table } from '../../../streams
 
 interface Row {
   room: string
-  at: number
+  at: number | null
   tags: string[]
   edits: number
 }
 
-const empty = table<Row>().index('time', ['room', 'at']).index('at').index('tags').index('tagged', ['room', 'tags'], { withNull: true })
+const empty = table<Row>().index('time', ['room', 'at']).index('at').index('tags').index('tagged', ['room', 'tags'])
 type Rows = typeof empty
 
 const key = fc.constantFrom('a', 'b', 'bb', 'c', 'd', 'e', 'f', 'g')
 const room = fc.constantFrom('x', 'xx', 'y')
-const row = fc.record({ room, at: fc.nat(4), tags: fc.array(room, { maxLength: 1 }), edits: fc.nat(1) }).map((made) => ({ ...made }))
+const row = fc
+  .record({ room, at: fc.option(fc.nat(4)), tags: fc.array(room, { maxLength: 1 }), edits: fc.nat(1) })
+  .map((made) => ({ ...made }))
 const edits = fc.array(fc.tuple(key, fc.option(row, { nil: undefined })), { minLength: 1, maxLength: 2 })
 const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined, freq: 3 })
 

@@ -3,7 +3,6 @@ import assert from 'node:assert'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { runMigrations } from '../../../src/store/versions/migration.js'
 import { newestRules, RootReducer } from '../../../src/store/reduce/rootReducer.js'
-import { internals } from '../../../src/store/values/tableInternals.js'
 import { answer, slice, type Table, tableFrom } from '../../../streams/store.js'
 
 afterEach(() => void jest.restoreAllMocks())
@@ -58,37 +57,6 @@ it('searches that have worked go on', () => {
         .by('a.b', 1),
     ),
   ).toBe('a')
-})
-
-describe('a row without a second field', () => {
-  const seats = tableFrom<{ show: string; seat?: number | null }>({
-    a: { show: 'x', seat: 1 },
-    b: { show: 'x', seat: null },
-    c: { show: 'x' },
-  })
-
-  it('is found with `withNull`, before the others', () => {
-    const all = seats.index('place', ['show', 'seat'], { withNull: true })
-    expect([keysOf(all.by('place', ['x'])), keysOf(all.by('place', ['x', null]))]).toEqual(['bca', 'bc'])
-    expect(keysOf(all.by('place', ['x'], { after: all.by('place', ['x'], { limit: 1 }).next }))).toBe('ca')
-    // @ts-expect-error -- only with the option
-    expect(() => seats.index('place', ['show', 'seat']).by('place', ['x', null])).toThrow('only texts')
-  })
-
-  it('is warned of once, by a search that may miss it', () => {
-    const warnings = jest.spyOn(console, 'warn').mockImplementation(() => undefined).mock.calls
-    const whole = tableFrom({ a: { show: 'x', seat: 1 } }).index('place', ['show', 'seat'])
-    whole.by('place', ['x'])
-    const changed = Reflect.get(whole, internals) as { withRow(key: string, row: unknown): typeof whole }
-    const lacking = changed.withRow('b', { show: 'x', seat: null })
-    lacking.by('place', ['x', 1])
-    seats.index('place', ['show', 'seat'], { withNull: false }).by('place', ['x'])
-    expect(warnings).toEqual([])
-    lacking.by('place', ['x'])
-    lacking.by('place', ['x'])
-    seats.index('other', ['show', 'seat']).range('other')
-    expect(warnings).toEqual([[expect.stringContaining('index place misses')], [expect.stringContaining('index other misses')]])
-  })
 })
 
 describe('code that sees only own properties', () => {
