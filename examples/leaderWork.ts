@@ -10,18 +10,19 @@ const stateMachine = scanMachine((mails: Mails, { to, status }: { to: string; st
 })
 const server = createRaft({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), stateMachine })
 
-const sendNext = async (): Promise<void> => {
+// `signal` keeps a call after an `await` from reaching another leader.
+const sendNext = async (signal: AbortSignal): Promise<void> => {
   const mails = await server.readValue().result()
   const to = Object.keys(mails).find((name) => mails[name] === 'open')
   if (to === undefined) return
-  await server.propose({ to, status: 'claimed' }).result()
+  await server.propose({ to, status: 'claimed' }, { signal }).result()
   await sleep(200) // The mail is on its way.
-  console.log(await server.propose({ to, status: 'sent' }).result())
+  console.log(await server.propose({ to, status: 'sent' }, { signal }).result())
 }
 
 // `closing$` stops the ticks, and not the mail that has begun.
 const ticksUntil = (closing$: Observable<void>) => interval(10).pipe(takeUntil(closing$))
-server.whileLeading((_term, closing$) => ticksUntil(closing$).pipe(exhaustMap(sendNext))).subscribe()
+server.whileLeading((_term, closing$, signal) => ticksUntil(closing$).pipe(exhaustMap(() => sendNext(signal)))).subscribe()
 server.start()
 
 await firstValueFrom(server.value$.pipe(filter(({ ann }) => ann === 'claimed')))

@@ -14,6 +14,9 @@ export interface Signal {
   removeEventListener?(type: 'abort', listener: () => void): void
 }
 
+/** The `AbortSignal` of the program that uses these types, from the DOM or from Node. */
+export type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
+
 /** The options of a call that waits. */
 export interface WaitOptions {
   /** Ends the wait. The error then has the signal's reason as its `cause`. */

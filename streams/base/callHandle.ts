@@ -72,6 +72,11 @@ export abstract class CallHandle<Event, Result, Failure> extends Awaitable<Event
     })
   }
 
+  /** @internal Calls `onEnd` at the last event. */
+  whenEnded(onEnd: () => void): void {
+    this.listen((event) => this.endOf(event) !== null && onEnd(), onEnd)
+  }
+
   /** @internal Watches the call until it ends. */
   protected listen(onEvent: (event: Event) => void, onError: (error: unknown) => void): void {
     this.subscribe({ next: onEvent, error: onError })

@@ -13,6 +13,7 @@ import type { LeaderWork } from '../raft/server/leaderWork.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import type { Command } from './define/slice.js'
+import { sendingBoundBatches } from './dispatch/boundBatches.js'
 import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
 import type { Execute } from './dispatch/executor.js'
 import { ServerOutbox, tooManyBytes } from './dispatch/serverOutbox.js'
@@ -34,7 +35,7 @@ export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosi
 /** Checks each command, and adds it to the outbox unless this server must refuse it. */
 export const createCommands = (
   options: TunedStore,
-  { raft, code, machine, checks, work }: ReplicatedStore,
+  { raft, state$, code, machine, checks, work }: ReplicatedStore,
   execute: Execute,
   { queueWatch }: StoreWiring,
 ): Commands => {
@@ -43,7 +44,8 @@ export const createCommands = (
   const { store$ } = machine
   const bounds = { maxPending, lingerMs, maxCommandBytes: () => maxCommandBytes }
   const onAbandoned = queueWatch?.onAbandoned
-  const outbox = new ServerOutbox({ ...bounds, execute, rootReducer, scheduler, replica$: store$, hasAppliedBatch, onAbandoned })
+  const send = sendingBoundBatches(execute, state$, store$)
+  const outbox = new ServerOutbox({ ...bounds, execute: send, rootReducer, scheduler, replica$: store$, hasAppliedBatch, onAbandoned })
   queueWatch?.follow({ limit: 'maxPending', counts: () => ({ served: outbox.served, pending: outbox.size }) })
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const isClosing$ = new BehaviorSubject(false)
@@ -60,8 +62,9 @@ export const createCommands = (
       const valid = rootReducer.validate(command, maxCommandBytes)
       if (isClosing$.value && !work.isTearingDown && present(raft.stopped$) === null) return refuse(work, signal) as Dispatched<V, E>
       if (outbox.isFull(maxStateBytes ?? defaultStateLimit(heap), heap)) return new Dispatched<V, E>().end(tooManyBytes)
-      const marked = origin ? { ...valid, sent: valid.sent && { ...valid.sent, origin } } : valid
-      return outbox.add(marked, signal, user, madeFor) as Dispatched<V, E>
+      // A command with an origin is not one of the work.
+      if (origin) return outbox.add({ ...valid, sent: valid.sent && { ...valid.sent, origin } }, signal, user, madeFor) as Dispatched<V, E>
+      return work.track(outbox.add(valid, signal, user, madeFor, work.termOfWork() ?? undefined)) as Dispatched<V, E>
     }
   const onStart = (): void => {
     hasStarted = true

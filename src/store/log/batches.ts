@@ -74,6 +74,9 @@ export const findAnswer = (replica: ReplicaState, batch: Omit<BatchKey, 'hash'>)
   return last?.serial === batch.serial ? last.answer : undefined
 }
 
+/** True for the answer to a fence: an empty batch, which keeps any other batch from being reduced under its serial. */
+export const isFence = ({ problems }: BatchAnswer): boolean => problems.length === 0
+
 /** Makes the function that writes the receipt of a session as it ends. */
 export const keepReceipt =
   (draft: ReplicaDraft): OnSessionEnd =>

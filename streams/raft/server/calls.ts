@@ -81,8 +81,8 @@ export const callsOf = <C, R>(
       if (scan === undefined) warnOfIgnoredKey('propose', how)
       const key = scan && idempotencyKeyIn(how)
       const bytes = proposedBytes(codec, command)
-      if (scan === undefined || key === undefined) return call(signal, proposalKind, propose.bind(null, escapeMark(bytes)))
-      return call(signal, proposalKind, () => scan.proposeOnce({ key, value: command, bytes, signal }, propose))
+      if (scan === undefined || key === undefined) return call(signal, proposalKind, () => work.track(propose(escapeMark(bytes))))
+      return call(signal, proposalKind, () => work.track(scan.proposeOnce({ key, value: command, bytes, signal }, propose)))
     },
     read$,
     readIndex: (how?: ReadOptions & WaitOptions) => read$((index) => index, how),

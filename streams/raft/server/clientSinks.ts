@@ -4,6 +4,7 @@ import { membership, type MembershipSink } from '../sinks/membership.js'
 import { proposals, type ProposalsOptions, type ProposalsSink } from '../sinks/proposals.js'
 import { reads, type ReadsSink } from '../sinks/reads.js'
 import { transfers, type TransfersSink } from '../sinks/transfer.js'
+import { resignAfterWork, transferAfterWork } from './afterWork.js'
 import type { ServerConfig } from './config.js'
 import { leasing } from './leasing.js'
 import type { Tuning } from './options.js'
@@ -16,7 +17,7 @@ export interface ClientSinks<R> {
   readonly reads: ReadsSink
   readonly membership: MembershipSink
   readonly transfers: TransfersSink
-  /** A transfer for which the writes of the followers wait, if the server has a `draining`. */
+  /** A transfer that ends the leader's work first. With a `draining`, the writes of all servers wait for it. */
   readonly plannedTransfer: Transfer
   /** The settings of leases, which must be equal at all servers. The network compares them. */
   readonly constants: Readonly<Record<string, number>>
@@ -28,23 +29,27 @@ interface ClientParts<R> extends Pick<ProposalsOptions<R>, 'result$'> {
 }
 
 export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOver, draining }: ClientParts<R>): ClientSinks<R> => {
-  const { tuning, wiring, observed, leaderWaitMs, scheduler } = config
+  const { tuning, wiring, state$, leaderWaitMs, scheduler } = config
+  const { work } = config.observed
   const { maxProposals, maxCommandBytes, maxReads, catchUpTimeoutMs, electionTimeoutMs } = tuning
   const proposalsOf = wiring.scan?.proposals ?? proposals
-  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: draining?.isLeaderClosing }
+  const mayPassOn = (): boolean => draining?.isTransferring?.() === true && !work.hasBoundCalls
+  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: draining?.isLeaderClosing, mayPassOn }
   const leases = leasing(tuning, scheduler)
   const calls = {
-    proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, termOfWork: observed.work.termOfWork, ...forwarding }),
+    proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, termOfWork: work.termOfWork, ...forwarding }),
     reads: reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers }),
     membership: membership({ scheduler, catchUpTimeoutMs }),
     transfers: transfers({ scheduler, newLeaderWithinMs: electionTimeoutMs.max, successor: handOver.successor }),
   }
   const { transfer } = calls.transfers
-  const plannedTransfer = draining?.aroundTransfers?.(transfer) ?? transfer
+  const leader = { work, state$, scheduler }
+  const plannedTransfer = transferAfterWork(draining?.aroundTransfers?.(transfer) ?? transfer, leader)
+  const members = resignAfterWork(calls.membership.sink, leader)
   const sinks = [
     calls.proposals.sink,
     calls.reads.sink,
-    draining?.aroundMembers?.(calls.membership.sink, transfer) ?? calls.membership.sink,
+    draining?.aroundMembers?.(members, transfer) ?? members,
     ...leases.sinks,
     calls.transfers.sink,
     sinkOf([], () => handOver.run(plannedTransfer)),

@@ -1,7 +1,25 @@
-import { BehaviorSubject, defer, filter, finalize, map, type Observable, type ObservableInput, switchMap, take, takeUntil, tap } from 'rxjs'
+import {
+  BehaviorSubject,
+  concat,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  finalize,
+  map,
+  NEVER,
+  type Observable,
+  type ObservableInput,
+  switchMap,
+  take,
+  takeUntil,
+  tap,
+} from 'rxjs'
+import type { HostSignal } from '../../base/abort.js'
+import type { CallHandle } from '../../base/callHandle.js'
 
 /** The work of one term. */
-export type Work<T> = (term: number, closing$: Observable<void>) => ObservableInput<T>
+export type Work<T> = (term: number, closing$: Observable<void>, signal: HostSignal) => ObservableInput<T>
 
 /** Ends a call as `Stopped`. */
 type Refuse = () => void
@@ -17,13 +35,16 @@ type Stage =
   | { readonly _tag: 'TearingDown' }
   | { readonly _tag: 'Ended' }
 
-/** The last term in which work has begun. */
-type Lead = { readonly _tag: 'None' } | { readonly _tag: 'Leading' | 'Over'; readonly term: number }
+/** The last term in which work has begun, and whether new calls are bound to it. */
+type Lead = { readonly _tag: 'None' } | { readonly _tag: 'Binding' | 'Over'; readonly term: number }
 
 /** If more calls than this are held, the work ends at once. */
 export const maxHeldCalls = 65_536
 
-/** The work that users run in `whileLeading` at one server. `closing.ts` moves it through its stages. */
+/**
+ * The work that users run at one server while it leads. The server cannot tell the calls of that work from other calls,
+ * so it binds all of them to its term. `afterWork.ts` pauses the work for a hand-over, and `closing.ts` ends it.
+ */
 export class LeaderWork {
   readonly #stage$ = new BehaviorSubject<Stage>({ _tag: 'Serving' })
   #deadline = -Infinity
@@ -31,17 +52,62 @@ export class LeaderWork {
   readonly #end$ = this.#when(({ _tag }) => _tag === 'TearingDown' || _tag === 'Ended')
   readonly #runs = new Set<{ hasListened: boolean }>()
   #lead: Lead = { _tag: 'None' }
+  readonly #pauses$ = new BehaviorSubject<ReadonlyArray<symbol>>([])
+  readonly #boundCalls$ = new BehaviorSubject(0)
 
-  /** Runs the work of one term. It begins when `term$` emits, unless the server closes first. */
+  /** True while no work may run, because the leader hands over; replays. */
+  readonly isPaused$: Observable<boolean> = this.#pauses$.pipe(
+    map(() => this.#pauses$.value.length > 0),
+    distinctUntilChanged(),
+  )
+
+  /** The number of bound calls in flight; replays. */
+  readonly boundCalls$: Observable<number> = this.#boundCalls$
+
+  /** Runs the work of one term. It begins when `term$` emits, and again after a pause, unless the server closes. */
   run<T>(term$: Observable<number>, work: Work<T>): Observable<T> {
     const begin = (term: number): Observable<T> => {
       const run = { hasListened: false }
       const closing$ = this.#closing$.pipe(tap({ subscribe: () => (run.hasListened = true) }))
       this.#runs.add(run)
-      this.#lead = { _tag: 'Leading', term }
-      return defer(() => work(term, closing$)).pipe(finalize(() => this.#runs.delete(run)))
+      this.bindCalls(term)
+      const controller = new AbortController()
+      const work$ = defer(() => work(term, closing$, controller.signal)).pipe(finalize(() => this.#runs.delete(run)))
+      // The signal outlasts work that has completed, so that it ends what the work has started.
+      return concat(work$, NEVER).pipe(tap({ finalize: () => controller.abort() }))
     }
-    return term$.pipe(takeUntil(this.#closing$), switchMap(begin), takeUntil(this.#end$))
+    const begin$ = term$.pipe(takeUntil(this.#closing$))
+    return this.isPaused$.pipe(
+      switchMap((isPaused) => (isPaused ? EMPTY : begin$.pipe(switchMap(begin)))),
+      takeUntil(this.#end$),
+    )
+  }
+
+  /** Call it before work begins. It lasts until the lead ends or the work is paused, because a promise may go on. */
+  bindCalls(term: number): void {
+    this.#lead = { _tag: 'Binding', term }
+  }
+
+  /** Counts a call that has just been made until it ends, if it is bound. */
+  track<Call extends Pick<CallHandle<unknown, unknown, unknown>, 'whenEnded'>>(call: Call): Call {
+    if (this.#lead._tag !== 'Binding') return call
+    this.#boundCalls$.next(this.#boundCalls$.value + 1)
+    call.whenEnded(this.#onCallEnded)
+    return call
+  }
+
+  readonly #onCallEnded = (): void => this.#boundCalls$.next(this.#boundCalls$.value - 1)
+
+  get hasBoundCalls(): boolean {
+    return this.#boundCalls$.value > 0
+  }
+
+  /** Ends all work, and only then frees later calls. The pause ends with the lead, or by the returned function. */
+  pause(): () => void {
+    const pause = Symbol()
+    this.#pauses$.next([...this.#pauses$.value, pause])
+    this.#freeCalls()
+    return () => this.#pauses$.next(this.#pauses$.value.filter((other) => other !== pause))
   }
 
   /**
@@ -49,7 +115,7 @@ export class LeaderWork {
    * reach a later leader, whose work could repeat it. A leader that steps down answers with its term until the work is
    * torn down, because work may react to a refusal with its next call.
    */
-  readonly termOfWork = (): number | null => (this.#lead._tag === 'Leading' ? this.#lead.term : null)
+  readonly termOfWork = (): number | null => (this.#lead._tag === 'Binding' ? this.#lead.term : null)
 
   /** True if work has begun in this term, also if the term is over. */
   readonly hasWorked = (term: number): boolean => this.#lead._tag !== 'None' && this.#lead.term === term
@@ -65,7 +131,12 @@ export class LeaderWork {
 
   /** Call it when the subscribers of `role$` have learned that the server does not lead. */
   stepDown(): void {
-    if (this.#lead._tag === 'Leading') this.#lead = { ...this.#lead, _tag: 'Over' }
+    this.#freeCalls()
+    if (this.#pauses$.value.length > 0) this.#pauses$.next([])
+  }
+
+  #freeCalls(): void {
+    if (this.#lead._tag === 'Binding') this.#lead = { ...this.#lead, _tag: 'Over' }
   }
 
   /** The time until which the first stages of `close()` may last. The first call of `finish` sets it. */

@@ -1,29 +1,22 @@
 import { concat, defer, ignoreElements, takeUntil, timer } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { timeoutsOf } from '../../../src/raft/lag.js'
-import { leads, type Server } from '../../../src/raft/state/server.js'
-import { step } from '../../../src/raft/step.js'
+import { leads } from '../../../src/raft/state/server.js'
 import { outsideRequests } from '../../base/asyncContext.js'
 import { LeadershipTransfer } from '../sinks/leadershipTransfer.js'
 import { settle } from './closing.js'
+import { targetOf } from './trials.js'
 import type { Draining, DrainingOf } from './wiring.js'
 
 type Plan =
   | { readonly _tag: 'None' }
   /** The proposals in flight end. New ones wait, also those of the leader. */
   | { readonly _tag: 'Settling'; readonly term: number; readonly to: NodeId }
-  /** Raft hands over, and refuses the leader's own proposals. */
+  /** Raft hands over. New proposals still wait. */
   | { readonly _tag: 'HandingOver'; readonly term: number }
 
 /** Settling and handing over take an election timeout each, and Raft notices the end of the second at a heartbeat. */
 const timeoutsOfPause = 3
-
-/** A trial of the pure step shows to whom Raft would begin to hand over now. Null if it would refuse. */
-const targetOf = (server: Server, to: NodeId | null, at: number): NodeId | null => {
-  if (!leads(server) || server.role.transfer !== null) return null
-  const after = step(server, { _tag: 'TransferRequested', request: 0, to }, at).server
-  return (leads(after) ? after.role.transfer?.to : null) ?? null
-}
 
 /**
  * During a transfer, Raft refuses proposals, and the new term hides the outcomes of those in flight. So the followers
@@ -80,7 +73,8 @@ export const withPlannedTransfers =
     return {
       ...draining,
       aroundTransfers,
-      isLeaderClosing: (term) => draining.isLeaderClosing(term) || isSettling(),
+      isLeaderClosing: (term) => draining.isLeaderClosing(term) || isPlanned(),
+      isTransferring: () => plan._tag !== 'None',
       // `close()` waits for the transfer, because Raft would refuse a second one.
       drainFollowers: () => draining.drainFollowers() || isPlanned(),
     }

@@ -20,17 +20,11 @@ import type { Term } from '../../../src/raft/ids.js'
 import { timeoutsOf } from '../../../src/raft/lag.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
-import { step } from '../../../src/raft/step.js'
 import { present } from '../../base/rx/present.js'
 import { sinkOf } from '../loop/sink.js'
 import { settle } from './closing.js'
+import { keepsVote, losesVoteBy } from './trials.js'
 import type { Draining, DrainingOf } from './wiring.js'
-
-const keepsVote = ({ id, log }: Server): boolean => voterSets(log.configuration).every((voters) => voters.includes(id))
-
-/** A trial of the pure step shows whether Raft would accept the change now. */
-const losesVoteBy = (server: Server, event: RaftEvent, at: number): boolean =>
-  leads(server) && keepsVote(server) && !keepsVote(step(server, event, at).server)
 
 const hasOtherVoter = ({ id, log }: Server): boolean =>
   voterSets(log.configuration)

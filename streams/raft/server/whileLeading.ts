@@ -16,6 +16,7 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { endOfFormerTerms } from '../../../src/raft/state/past.js'
 import type { Role } from '../../../src/raft/state/role.js'
 import { leads } from '../../../src/raft/state/server.js'
+import type { HostSignal } from '../../base/abort.js'
 import { type AsyncContext, presentContext, within } from '../../base/asyncContext.js'
 import type { LeaderWork, Work } from './leaderWork.js'
 import type { Observed } from './observed.js'
@@ -24,8 +25,12 @@ import type { Observed } from './observed.js'
 export interface WhileLeading {
   /**
    * Runs `work` in each term in which this server leads, and emits its values (cold). The work begins when the commands
-   * of earlier terms are applied, so the state is current. It is unsubscribed when the server steps down or stops. The
-   * stream fails if the work fails, and completes when the server stops. Throws `InvalidOption`.
+   * of earlier terms are applied, so the state is current. It is unsubscribed when the server hands over, steps down or
+   * stops, and begins again if a hand-over fails. The stream fails if the work fails, and completes when the server
+   * stops. Throws `InvalidOption`.
+   *
+   * The commands of this server commit only in the term of the work. But a promise can outlive the work, so pass
+   * `signal` to each call that follows an `await`. It is aborted before any call could reach another leader.
    *
    * A leader that is cut off learns that late, so the work may run on two servers for a moment. `term` is a fencing
    * token, with which another system can refuse the older leader.
@@ -38,7 +43,9 @@ export interface WhileLeading {
    *   .whileLeading((term, closing$) => interval(1_000).pipe(takeUntil(closing$), exhaustMap(() => server.propose(term))))
    *   .subscribe()
    */
-  whileLeading<T>(work: Observable<T> | ((term: number, closing$: Observable<void>) => ObservableInput<T>)): Observable<T>
+  whileLeading<T>(
+    work: Observable<T> | ((term: number, closing$: Observable<void>, signal: HostSignal) => ObservableInput<T>),
+  ): Observable<T>
 }
 
 type Roles = Observable<Role['_tag']>
@@ -74,8 +81,8 @@ export const whenCurrent = ({ state$, inspect$, hasApplied = (index) => state$.v
 
 const inContext =
   <T>(context: AsyncContext, work: Observable<T> | Work<T>): Work<T> =>
-  (term, closing$) =>
-    defer(() => (isObservable(work) ? work : work(term, closing$))).pipe(within(context))
+  (...given) =>
+    defer(() => (isObservable(work) ? work : work(...given))).pipe(within(context))
 
 /**
  * Subscribes to `work$` in each lead. A plain `switchMap` would let it outlive a leader that stops, because `role$`

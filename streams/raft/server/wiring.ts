@@ -47,7 +47,7 @@ export interface Wiring extends SharedWiring {
   readonly draining?: DrainingOf
   /** Default: a server that closes leaves at once. */
   readonly linger?: Linger | undefined
-  /** The work in `whileLeading`. A scan or a store makes it before its server, because its own parts need it. */
+  /** A scan or a store makes it before its server, because its own parts need it. */
   readonly work?: LeaderWork
   /** A scan or a store makes it, in order to grant graces. Default: the server waits only for slow votes. */
   readonly electionWaiting?: ElectionWaiting
@@ -118,6 +118,8 @@ export interface Draining extends Protocol {
   readonly areFollowersBusy: () => boolean
   /** True if the leader of this term has asked for a drain or a pause. */
   readonly isLeaderClosing: (term: number) => boolean
+  /** True from the request of a transfer until its outcome is known. */
+  readonly isTransferring?: () => boolean
   /** Wraps the sink `membership`: see `withResigning`. */
   readonly aroundMembers?: (members: Sink, transfer: Transfer) => Sink
   /** Wraps each transfer that does not follow a drain: see `withPlannedTransfers`. */

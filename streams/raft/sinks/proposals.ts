@@ -41,6 +41,8 @@ export interface ProposalsOptions<R = unknown> {
   readonly isLeaderClosing?: ((term: number) => boolean) | undefined
   /** @internal The term in which a proposal that is made now must stay, or null. */
   readonly termOfWork?: (() => number | null) | undefined
+  /** @internal True if the proposals that wait at a leader which steps down may go to its successor. */
+  readonly mayPassOn?: (() => boolean) | undefined
 }
 
 /**
@@ -213,9 +215,9 @@ class Clients<R> {
     this.#offerInTurn()
   }
 
-  /** A leader's own decisions, such as the end of a lease, must not reach the next leader. So none is forwarded. */
+  /** A leader's own decisions, such as the end of a lease, must not reach the next leader by surprise. */
   #refuseUnoffered(now: Server): void {
-    if (this.options.forwards === undefined && this.#leaderless.isEmpty) return
+    if (this.options.mayPassOn?.() === true || (this.options.forwards === undefined && this.#leaderless.isEmpty)) return
     this.#turn?.unsubscribe()
     this.#turn = undefined
     for (const proposal of [...this.#leaderless.release(), ...this.#gathered.splice(0)])
@@ -273,10 +275,11 @@ class Clients<R> {
     this.#gathered = [...batch.slice(count), ...this.#gathered]
   }
 
-  /** A leader refuses the forwarded commands that it still holds when its transfer begins. They are in no log. */
+  /** A leader refuses the commands that it still holds when its transfer begins. They are in no log. */
   #keepForSuccessor(request: RequestId): void {
     const batch = this.#asked.get(request) ?? []
-    if (this.#server?.role._tag !== 'Follower' || !this.#mustWait() || batch.some((proposal) => this.#returned.has(proposal))) return
+    const mayPassOn = this.#server?.role._tag === 'Follower' || this.options.mayPassOn?.() === true
+    if (!mayPassOn || !this.#mustWait() || batch.some((proposal) => this.#returned.has(proposal))) return
     for (const proposal of batch) this.#returned.add(proposal)
     this.#asked.delete(request)
     this.#gathered = [...batch, ...this.#gathered]

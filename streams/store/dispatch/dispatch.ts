@@ -12,8 +12,8 @@ import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
  *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
  *  - `Declined`: it is committed, and its reducer returned `decline(reason)`. The state is as it was;
  *  - `Threw`: it is committed, and its reducer threw. The state is as it was;
- *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it has changed nothing, and no reducer's verdict
- *    counts;
+ *  - `Overloaded`, `NotInForce`, `Refused`, `NotLeader`, `Stopped`, `Aborted`: it has changed nothing, and no
+ *    reducer's verdict counts;
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
  *    known. It may still be applied.
  */
@@ -68,6 +68,8 @@ export type DispatchFailure<E = unknown> =
    * `isOutdated`: it was made for a version that is not active any more.
    */
   | { readonly _tag: 'Refused'; readonly message: string; readonly isOutdated?: true }
+  /** It was dispatched at a leader that ran `whileLeading` or a `singleton`, and that leader's term has ended first. */
+  | { readonly _tag: 'NotLeader' }
   | { readonly _tag: 'Indeterminate' }
   /** Its signal was aborted before any server could take it. */
   | Aborted
@@ -108,6 +110,8 @@ const describeFailure = (reason: DispatchFailure): string => {
       return `This command came with version ${reason.since} of the store, which is not active yet. Nothing was proposed.`
     case 'Refused':
       return `The server does not take this command, and nothing was proposed: ${reason.message}`
+    case 'NotLeader':
+      return 'This server lost the lead while it ran whileLeading or a singleton, so the command will never be applied. Unless that work made it, dispatch it again.'
     case 'Indeterminate':
       return 'The outcome is unknown: the session was lost, the store stopped, or the wait was aborted. The command may still be applied. Look at the state before you dispatch it again.'
     case 'Stopped':

@@ -131,7 +131,7 @@ class Submission {
     this.#timer?.unsubscribe()
     this.#afterUpload = null
     if (subscriber.closed) return
-    if (route === null) return this.#firstTerm === null ? onAttempt?.(false) : undefined
+    if (route === null || route.term !== (batch.term ?? route.term)) return this.#firstTerm === null ? onAttempt?.(false) : undefined
     this.#firstTerm ??= route.term
     const text = encodeRequest(route.term === this.#firstTerm ? batch : { ...batch, isRetry: true })
     const bytes = utf8Length(text)

@@ -20,14 +20,12 @@ import {
 import type { Server } from '../../../src/raft/state/server.js'
 import type { TickClaim } from '../../../src/store/log/jobs.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { HostSignal } from '../../base/abort.js'
 import { type AsyncContext, presentContext, within } from '../../base/asyncContext.js'
 import { once } from '../../base/once.js'
 import { milestonesOf, type ServerStates } from '../../raft/server/milestones.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ProposeJob } from './log.js'
-
-/** The `AbortSignal` of the program that uses these types, from the DOM or from Node. */
-export type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
 
 /** What the work of every job receives. */
 export interface Holder {
@@ -36,7 +34,7 @@ export interface Holder {
    * and let that system refuse a lower token than it has seen.
    */
   readonly token: number
-  /** It is aborted when this replica no longer holds the job. */
+  /** It is aborted when this replica no longer holds the job. Pass it to each call that follows an `await`. */
   readonly signal: HostSignal
   /** The version of the store that is active when the work begins. It may be older than the code. */
   readonly version: number
@@ -141,7 +139,8 @@ export class Singletons {
       map(({ token, last }): HeldJob => ({ token, signal, term, last, asyncContext, holder: holderOf(token) })),
       // Work that has completed holds on, so that its signal ends what it has started.
       concatMap((holding) => concat(run(holding), NEVER)),
-      finalize(() => controller.abort()),
+      // Unlike `finalize`, this also aborts at once if the work ends its own job while it is being subscribed to.
+      tap({ finalize: () => controller.abort() }),
       within(asyncContext),
     )
   }

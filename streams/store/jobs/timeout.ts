@@ -1,5 +1,5 @@
 import { defer, finalize, map, type Observable, type SchedulerLike, takeUntil, tap, timer } from 'rxjs'
-import type { HostSignal } from './singleton.js'
+import type { HostSignal } from '../../base/abort.js'
 
 /** Runs work, and fails if it takes longer than `timeoutMs`. Its signal is aborted unless the work completes. */
 export const withTimeout = <T>(work: (signal: HostSignal) => Observable<T>, timeoutMs: number, scheduler: SchedulerLike): Observable<T> =>

@@ -1,5 +1,5 @@
 import { filter, interval, map, type Observable, of, race, take } from 'rxjs'
-import { findAnswer, findLastBatch } from '../../../src/store/log/batches.js'
+import { findAnswer, findLastBatch, isFence } from '../../../src/store/log/batches.js'
 import type { Answer, BatchName, Propose } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
 import { isPaused } from '../../../src/store/versions/rollout.js'
@@ -85,8 +85,6 @@ const isSurelyUnapplied = (replica: ReplicaState, { session, serial }: BatchName
   serial > (findLastBatch(replica, session)?.serial ?? Infinity)
 
 const rememberedAnswer = (replica: ReplicaState, batch: BatchName): BatchAnswer | undefined => findAnswer(replica, batch)?.result
-
-export const isFence = ({ problems }: BatchAnswer): boolean => problems.length === 0
 
 const answer = (result: Answer['result'], mayBeApplied: boolean): Answer => ({ _tag: 'Answer', result, isUnsure: mayBeApplied })
 

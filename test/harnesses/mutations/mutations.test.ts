@@ -33,6 +33,7 @@ describe('without a mistake', () => {
     service: 2,
     'replicated store': 2,
     simulator: 4,
+    'overlapping work': 1,
   }
 
   // That one has real sockets, and a file of its own.

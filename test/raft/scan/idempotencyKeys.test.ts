@@ -245,17 +245,26 @@ describe('a call with a key', () => {
   })
 
   it('never reaches the successor of a leader that runs work', () => {
-    for (const fault of ['cut', 'transfer']) {
-      const { call, run, network, server, values } = keyedCluster()
-      server(0).whileLeading(NEVER).subscribe()
-      if (fault === 'cut') network.isolate('n1')
-      else server(0).transferLeadership('n2')
-      const events = seen(call(0, 1, 'a'))
-      run(3_000)
-      network.heal()
-      run(5_000)
-      expect([events, values()]).toMatchObject([[{ _tag: expect.stringMatching(/Indeterminate|Transferring|NotLeader/) }], [0, 0, 0]])
-    }
+    const { call, run, network, server, values } = keyedCluster()
+    server(0).whileLeading(NEVER).subscribe()
+    network.isolate('n1')
+    const events = seen(call(0, 1, 'a'))
+    run(3_000)
+    network.heal()
+    run(5_000)
+    expect([events, values()]).toMatchObject([[{ _tag: 'Indeterminate' }], [0, 0, 0]])
+  })
+
+  it('ends before a leader with work hands over, and a later one reaches the successor', () => {
+    const { call, run, server, values } = keyedCluster()
+    server(0).whileLeading(NEVER).subscribe()
+    const roles = seen(call(0, 1, 'a'), ({ _tag }) => [_tag, now(server(0).role$)])
+    let later: unknown
+    server(0)
+      .transferLeadership('n2')
+      .subscribe(() => (later ??= seen(call(0, 10, 'b'))))
+    run(3_000)
+    expect([roles[0], later, values()]).toMatchObject([['Applied', 'Leader'], [{ _tag: 'Applied' }], [11, 11, 11]])
   })
 
   it('names the leader if it may not forward', () => {

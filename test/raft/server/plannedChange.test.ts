@@ -141,7 +141,7 @@ describe('a leader that gives up its vote', () => {
 })
 
 describe('a transfer', () => {
-  it.each(seeds)('fails no write of a follower, and hides no outcome of the leader, with seed %i', (seed) => {
+  it.each(seeds)('fails no write of a follower or of the leader, with seed %i', (seed) => {
     const { leader, followers, run, keepCalling } = scanWithLeader({ seed, size: seed % 2 === 0 ? 5 : 3 })
     const forwarded = keepCalling(followers)
     const own = keepCalling([leader])
@@ -150,7 +150,7 @@ describe('a transfer', () => {
     expect(transfer).toEqual(['Started', 'Transferred', '|'])
     run(1_000)
     expect(forwarded()).toEqual(['Applied', '|'])
-    expect(own()).not.toContain('Indeterminate')
+    expect(own()).toEqual(['Applied', '|'])
   })
 
   it.each([true, false])('that fails lets the writes go on in their order, and the notice of that arrives: %s', (arrives) => {

@@ -30,7 +30,7 @@ type Call = Observable<Readonly<Record<'_tag', string>>>
 
 /** A server of any kind that counts its commands. */
 interface Counting extends WhileLeading, Pick<Raft, 'start' | 'close' | 'kill'> {
-  readonly raft: Pick<Raft, 'id' | 'role$' | 'state$' | 'stopped$'>
+  readonly raft: Pick<Raft, 'id' | 'role$' | 'state$' | 'stopped$' | 'transferLeadership' | 'changeMembership'>
   readonly add: () => Call
   readonly read: () => Observable<unknown>
   readonly count: () => number | undefined
@@ -174,6 +174,81 @@ describe.each(['plain server', 'scan', 'store'] as const)('whileLeading of a %s'
     expect(ended).not.toHaveBeenCalled()
     run(20)
     expect(ended).toHaveBeenCalled()
+  })
+
+  it.each(['cut', 'transfer', 'demotion', 'close', 'kill', 'unsubscribe'] as const)(
+    'aborts the signal of completed work at a %s',
+    (end) => {
+      const { leader, network, run } = clusterOf(kind)
+      const signals: AbortSignal[] = []
+      const work = leader.whileLeading((_term, _closing$, signal) => of(signals.push(signal))).subscribe()
+      run(100)
+      expect(signals.map(({ aborted }) => aborted)).toEqual([false])
+      const ends = {
+        ...leader,
+        cut: () => network.isolate(leader.raft.id),
+        transfer: () => leader.raft.transferLeadership(),
+        demotion: () => leader.raft.changeMembership({ demote: [leader.raft.id] }),
+        unsubscribe: () => work.unsubscribe(),
+      }
+      ends[end]()
+      run(end === 'cut' || end === 'close' ? 2_000 : 0)
+      expect(signals.map(({ aborted }) => aborted)).toEqual([true])
+    },
+  )
+
+  it('aborts the signal at once if the work itself hands over as it begins', () => {
+    const { leader, run } = clusterOf(kind)
+    let isAborted = false
+    const works = seen(
+      leader.whileLeading((_term, _closing$, signal) => {
+        leader.raft.transferLeadership()
+        isAborted = signal.aborted
+        return NEVER
+      }),
+    )
+    run(1_000)
+    expect([isAborted, works]).toEqual([true, []])
+  })
+
+  it('ends before a transfer, which awaits the commands in flight and those of the teardown', () => {
+    const { leader, add, run } = clusterOf(kind)
+    const order: unknown[] = []
+    const call = () => add().subscribe((end) => order.push(end))
+    leader.whileLeading(NEVER.pipe(finalize(() => (order.push('teardown'), call())))).subscribe()
+    run(100)
+    call()
+    leader.raft.transferLeadership().subscribe(({ _tag }) => order.push(_tag))
+    run(1_000)
+    expect(order.filter((step) => step !== 'Started')).toEqual(['teardown', true, true, 'Transferred'])
+  })
+
+  it('begins again with a new signal after a transfer that fails, and goes on at one that is refused', () => {
+    const { leader, followers, network, run } = clusterOf(kind)
+    const signals = seen(leader.whileLeading((_term, _closing$, signal) => of(signal))) as AbortSignal[]
+    run(100)
+    leader.raft.transferLeadership('n9')
+    network.isolate(followers[0]!.raft.id)
+    leader.raft.transferLeadership(followers[0]!.raft.id)
+    run(100)
+    expect(signals.length).toBe(1)
+    run(1_000)
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, false])
+  })
+
+  it('begins again if its own demotion is refused after the wait', () => {
+    const { leader, followers, network, add, run } = clusterOf(kind)
+    const begun = seen(leader.whileLeading(of('begun')))
+    run(100)
+    add()
+    network.isolate(followers[0]!.raft.id)
+    leader.raft.transferLeadership(followers[0]!.raft.id)
+    const change = seen(leader.raft.changeMembership({ demote: [leader.raft.id] }), tagOf)
+    run(2_000)
+    expect([change, begun]).toEqual([
+      ['Transferring', '|'],
+      ['begun', 'begun'],
+    ])
   })
 
   it('refuses work of another type', () => {

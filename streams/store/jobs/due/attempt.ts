@@ -13,10 +13,10 @@ import {
   type SchedulerLike,
   tap,
 } from 'rxjs'
+import type { HostSignal } from '../../../base/abort.js'
 import { type AsyncContext, within } from '../../../base/asyncContext.js'
 import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
 import type { Command } from '../../define/slice.js'
-import type { HostSignal } from '../singleton.js'
 import { withTimeout } from '../timeout.js'
 
 export interface Failure {

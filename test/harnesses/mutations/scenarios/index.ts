@@ -37,6 +37,7 @@ import { olderCopy } from './olderCopy.js'
 import { realDisk } from './realDisk.js'
 import { reducers } from './reducers.js'
 import { removals } from './removals.js'
+import { overlappingWork } from './overlappingWork.js'
 import { plannedChanges } from './plannedChanges.js'
 import { deployedScan, replicatedScan, scanCodecs, scanKeys, scanReducers } from './replicatedScan.js'
 import { retention } from './retention.js'
@@ -103,6 +104,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   streams,
   replicatedScan,
   plannedChanges,
+  overlappingWork,
   deployedScan,
   scanCodecs,
   scanKeys,
