@@ -1,4 +1,4 @@
-import { isMeant } from '../../src/options/misspelt.js'
+import { isMeant } from '../config/misspelt.js'
 import { type Outcome, usage } from '../outcome.js'
 
 /** Refuses the word after a command such as `member`. */

@@ -1,9 +1,9 @@
 import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
-import { isMeant } from '../../src/options/misspelt.js'
 import { jsonIn } from '../json.js'
 import { flagOf, type SettingName, settingNames, variableOf } from './names.js'
 import { codecs, fromText, isPath, type Settings } from './settings.js'
+import { isMeant } from './misspelt.js'
 
 /** Texts by the name of the setting, from the environment and from flags. */
 export type Texts = Partial<Record<SettingName, string>>

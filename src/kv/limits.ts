@@ -1,4 +1,6 @@
 import { type ClientLimits, defaultClientLimits } from '../service/limits.js'
+import { namesIn } from '../options/names.js'
+import { known } from '../options/given.js'
 
 /**
  * The limits of the store. They decide what a command does, so every server of a cluster must have the same. Change
@@ -63,5 +65,5 @@ export const defaultLimits: KvLimits = {
 /** The limits, with defaults for those that are left out or `undefined`. */
 export const limitsFrom = (limits: Partial<KvLimits>): KvLimits => ({
   ...defaultLimits,
-  ...(Object.fromEntries(Object.entries(limits).filter(([, limit]) => limit !== undefined)) as Partial<KvLimits>),
+  ...known(limits, namesIn(defaultLimits), { within: 'limits' }),
 })

@@ -12,6 +12,7 @@ import { selecting } from './selection.js'
 import { atOnce, type TimeSliced } from '../service/timeSlices.js'
 import { countingIn } from './tree.js'
 import type { SortedMap } from '../service/sortedMap.js'
+import { checkNames } from '../options/names.js'
 
 type Unreadable = Compacted | FutureRevision
 type Got = Extract<KvAnswer, { readonly _tag: 'Got' }>
@@ -70,6 +71,7 @@ export const get = (
   key: Key,
   options: { readonly revision?: Revision } = {},
 ): either.Either<Unreadable, KeyValue | null> => {
+  checkNames(options, ['revision'])
   const read = readKey(store, { _tag: 'Get', key, revision: options.revision ?? null })
   return read._tag === 'Got' ? either.right(read.kv) : either.left(read)
 }
@@ -87,6 +89,7 @@ export const range = (
   keys: KeyRange,
   options: Partial<Pick<Range, 'limit' | 'revision' | 'keysOnly' | 'count' | 'select'>> = {},
 ): either.Either<Unreadable, Ranged> => {
+  checkNames(options, ['limit', 'revision', 'keysOnly', 'count', 'select'])
   const read = readRange(store, { _tag: 'Range', range: keys, limit: null, revision: null, keysOnly: false, count: false, ...options })
   return read._tag === 'Ranged' ? either.right(read) : either.left(read)
 }

@@ -1,5 +1,6 @@
 import { InvalidOption } from './invalidOption.js'
-import { isBytes } from './kind.js'
+import { isBytes, isObject, shown } from './kind.js'
+import { checkNames } from './names.js'
 
 /** Throws `InvalidOption` if the value of the option `name` cannot work. */
 export type Check = (name: string, value: unknown) => void
@@ -9,13 +10,6 @@ export const check = <O extends object>(options: O, checks: { readonly [Name in 
   for (const [name, one] of Object.entries<Check>(checks)) one(name, (options as Readonly<Record<string, unknown>>)[name])
 }
 
-const shown = (value: unknown): string => {
-  if (typeof value === 'string') return JSON.stringify(value)
-  if (typeof value === 'function') return 'a function'
-  if (Array.isArray(value)) return 'an array'
-  return typeof value === 'object' && value !== null ? 'an object' : String(value)
-}
-
 export const must =
   (what: string, holds: (value: unknown) => boolean): Check =>
   (name, value) => {
@@ -23,8 +17,6 @@ export const must =
   }
 
 export const isWhole = (value: unknown): value is number => Number.isSafeInteger(value)
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  (typeof value === 'object' && value !== null) || typeof value === 'function'
 
 /** For an option without a default that may be left out. */
 export const optional =
@@ -69,12 +61,17 @@ export const oneOf = (...texts: ReadonlyArray<string>): Check =>
 export const scheduler: Check = having('now', 'schedule')
 
 /** `{ min, max }`, whole numbers from `least` on. */
-export const span = (least = 1): Check =>
-  must(`{ min, max }, whole numbers with ${least} ≤ min ≤ max`, (value) => {
+export const span = (least = 1): Check => {
+  const bounds = must(`{ min, max }, whole numbers with ${least} ≤ min ≤ max`, (value) => {
     if (!isObject(value)) return false
     const { min, max } = value
     return isWhole(min) && isWhole(max) && least <= min && min <= max
   })
+  return (name, value) => {
+    bounds(name, value)
+    checkNames(value as Record<'min' | 'max', number>, ['min', 'max'], { within: name })
+  }
+}
 
 /** A list. Each item must pass `one`. */
 export const list =

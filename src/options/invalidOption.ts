@@ -1,5 +1,5 @@
 /**
- * An option has a value that cannot work; nothing was started.
+ * An option is unknown, or has a value that cannot work; nothing was started.
  *
  * @example
  * try {

@@ -10,3 +10,15 @@ export const kindOf = (value: unknown): string => {
   const name = typeof value === 'object' ? classOf(value) : typeof value
   return `${/^[AEIO]/i.test(name) ? 'an' : 'a'} ${name}`
 }
+
+/** True for what can have members. */
+export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  (typeof value === 'object' && value !== null) || typeof value === 'function'
+
+/** The value of an option, as its error shows it. */
+export const shown = (value: unknown): string => {
+  if (typeof value === 'string') return JSON.stringify(value)
+  if (typeof value === 'function') return 'a function'
+  if (Array.isArray(value)) return 'an array'
+  return typeof value === 'object' && value !== null ? 'an object' : String(value)
+}

@@ -1,7 +1,7 @@
 import { catchError, defer, EMPTY, endWith, ignoreElements, NEVER, Observable, of, share, takeUntil } from 'rxjs'
-import { having, optional, record } from '../../src/options/checks.js'
+import { having } from '../../src/options/checks.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import { checkSpelling } from '../../src/options/misspelt.js'
+import { checkNames, type Exactly, type Names, type Wording } from '../../src/options/names.js'
 import { outsideRequests, within } from './asyncContext.js'
 
 /** An `AbortSignal`. It is declared by its structure, so that you need the types of neither Node nor the DOM. */
@@ -30,16 +30,24 @@ export interface Aborted {
 
 export const aborted: Aborted = { _tag: 'Aborted' }
 
-/** The signal in the options of a call, which may have the options `others` too. Throws `InvalidOption`. */
-export const signalIn = (options: WaitOptions | undefined, ...others: ReadonlyArray<string>): Signal | undefined => {
+/** The signal in the options of a call. `names` has all of its options, if it has others. Throws `InvalidOption`. */
+export function signalIn<O extends WaitOptions>(options: (O & Exactly<O, 'signal'>) | undefined): Signal | undefined
+export function signalIn<O extends WaitOptions, Name extends string>(
+  options: O | undefined,
+  names: Names<O, Name>,
+  wording?: Wording,
+): Signal | undefined
+export function signalIn(options: WaitOptions | undefined, names = onlySignal, wording?: Wording): Signal | undefined {
   // `commands.map(server.propose)` passes an index.
   if (options === undefined || typeof options === 'number') return undefined
-  record('options', options)
-  if ('aborted' in options) throw new InvalidOption('options', 'is a signal: write { signal }')
-  checkSpelling(options, ['signal', ...others])
-  optional(having('addEventListener'))('signal', options.signal)
+  if ('aborted' in Object(options)) throw new InvalidOption('options', 'is a signal: write { signal }')
+  checkNames(options, names, wording)
+  if (options.signal !== undefined) having('addEventListener')('signal', options.signal)
   return options.signal
 }
+
+/** The names of `WaitOptions`. */
+export const onlySignal: ReadonlyArray<'signal'> = ['signal']
 
 /**
  * Many calls may share one signal, and Node warns of more than ten listeners. So a signal has one listener, and only

@@ -6,8 +6,8 @@ import type { KeyChange } from '../../src/kv/keyValue.js'
 import { partsIn } from '../../src/kv/shard.js'
 import type { KvStore } from '../../src/kv/store.js'
 import { withClock } from '../base/time/defaultClock.js'
-import { check, scheduler as isScheduler, whole } from '../../src/options/checks.js'
-import { withDefaults } from '../../src/options/given.js'
+import { scheduler as isScheduler, whole } from '../../src/options/checks.js'
+import { checked } from '../../src/options/given.js'
 import { present } from '../base/rx/present.js'
 import type { ReadOptions } from '../raft/sinks/reads.js'
 import { defaultClock } from '../raft/server/options.js'
@@ -37,8 +37,9 @@ export const memoryTransport = (
   servers: ReadonlyArray<KvServer> | ((id: string) => KvServer | undefined),
   options: MemoryTransportOptions = {},
 ): Transport => {
-  const tuned = withClock(withDefaults({ scheduler: defaultClock, progressMs: 10_000 }, options))
-  check<MemoryTransportOptions>(tuned, { scheduler: isScheduler, progressMs: whole() })
+  const tuned = withClock(
+    checked(options, { scheduler: defaultClock, progressMs: 10_000 }, { scheduler: isScheduler, progressMs: whole() }),
+  )
   const { scheduler, progressMs } = tuned
   const find = typeof servers === 'function' ? servers : (id: string) => servers.find((server) => server.id === id)
   const absent = (id: string): string => `There is no server ${id} here: name one of those that the transport was given.`

@@ -39,6 +39,8 @@ export const sortables: ReadonlyArray<SortBy> = ['key', 'version', 'createRevisi
 
 export const bounds = ['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'] as const
 
+export const rangeNames = ['revision', 'limit', 'sortBy', 'descending', 'keysOnly', 'countOnly', ...bounds] as const
+
 /** Throws `InvalidOption` if an option cannot work. A wrong `revision` is refused by the store. */
 export const checkRange = (options: RangeOptions): void => {
   // An empty page that says that there is more would lead a client round in circles.

@@ -1,6 +1,6 @@
 import { defer, Observable, type ObservableInput, type SchedulerLike, type Subscriber } from 'rxjs'
-import { check, fn, scheduler as isScheduler, whole } from '../../src/options/checks.js'
-import { withDefaults } from '../../src/options/given.js'
+import { fn, scheduler as isScheduler, whole } from '../../src/options/checks.js'
+import { checked } from '../../src/options/given.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { PeerEnd } from './requestResponse.js'
 
@@ -119,8 +119,11 @@ class Network implements LabNetwork {
   private bytes = 0
 
   constructor(options: LabNetworkOptions) {
-    const { servers, scheduler, random } = withDefaults({ scheduler: defaultClock, random: Math.random }, options)
-    check<LabNetworkOptions>({ servers, scheduler, random }, { servers: whole(), scheduler: isScheduler, random: fn })
+    const { servers, scheduler, random } = checked(
+      options,
+      { scheduler: defaultClock, random: Math.random },
+      { servers: whole(), scheduler: isScheduler, random: fn },
+    )
     this.nodes = Array.from({ length: servers }, () => ({ generation: 0, handler: null, connected: true, group: null, received: 0 }))
     this.scheduler = scheduler
     this.random = random

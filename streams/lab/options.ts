@@ -1,7 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
 import { checkedStep } from '../../src/raft/invariants.js'
-import { check, fn, having, scheduler, span, whole } from '../../src/options/checks.js'
-import { withDefaults } from '../../src/options/given.js'
+import { fn, having, scheduler, span, whole } from '../../src/options/checks.js'
+import { checked } from '../../src/options/given.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { defaultClock } from '../raft/server/options.js'
 import { type Codec, json } from '../raft/wire/codec.js'
@@ -47,8 +47,7 @@ export interface LabOptions<C = unknown> {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tunedLab = <C>(options: LabOptions<C>): Required<LabOptions<C>> => {
-  const tuned = withDefaults(defaults<C>(), options)
-  check<LabOptions<C>>(tuned, {
+  const tuned = checked(options, defaults<C>(), {
     scheduler,
     random: fn,
     codec: having('encode', 'decode'),

@@ -4,13 +4,12 @@ import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import type { Address } from '../../src/raft/state/address.js'
 import type { WaitOptions } from '../base/abort.js'
 import { allInterfaces, isLoopback, isUnspecified } from '../base/net/interfaces.js'
-import { check, flag, fn, optional, orNull, record, whole } from '../../src/options/checks.js'
-import { withDefaults } from '../../src/options/given.js'
+import { check, flag, fn, optional, orNull, whole } from '../../src/options/checks.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import { checkSpelling } from '../../src/options/misspelt.js'
+import { namesIn } from '../../src/options/names.js'
+import { known } from '../../src/options/given.js'
 import type { Credentials, Renewable } from '../base/tls/credentials.js'
 import type { Secret } from '../base/tls/secret.js'
-import { warnOfMisspelling } from '../base/warn.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { name } from '../raft/storage/disk/bootstrap.js'
 import { addressIn, defaultPort, foundersIn, type Peers, unreachable } from './peers.js'
@@ -69,14 +68,27 @@ export interface ReplicaOptions extends WaitOptions {
   readonly scheduler?: SchedulerLike
 }
 
-const names = ['id', 'peers', 'data', 'secret', 'tls', 'cluster', 'address', 'listen', 'mayFound', 'heal', 'log', 'recorderBytes', 'signal']
-
-/** A near miss of these only warns. */
-const addedNames = ['mayVote']
+/** The names of `ReplicaOptions`, except `scheduler`, which the server needs too. */
+export const replicaNames = [
+  'id',
+  'peers',
+  'data',
+  'secret',
+  'tls',
+  'cluster',
+  'address',
+  'listen',
+  'mayFound',
+  'mayVote',
+  'heal',
+  'log',
+  'recorderBytes',
+  'signal',
+] as const
 
 /** The options of the server itself. */
 export const othersIn = <O extends object>(options: O): Omit<O, Exclude<keyof ReplicaOptions, 'scheduler'>> =>
-  Object.fromEntries(Object.entries(options).filter(([key]) => !names.includes(key) && !addedNames.includes(key))) as O
+  Object.fromEntries(Object.entries(options).filter(([key]) => !replicaNames.some((name) => name === key))) as O
 
 /** The place of a replica among the others. */
 export interface Place {
@@ -89,11 +101,6 @@ export interface Place {
 
 /** Fills in the defaults and checks the options. `tcpSettings` checks `secret` and `tls`. Throws `InvalidOption`. */
 export const tunedReplica = (options: ReplicaOptions) => {
-  record('options', options)
-  checkSpelling(options, names)
-  warnOfMisspelling(options, addedNames)
-  for (const own of ['network', 'storage'])
-    if (own in options) throw new InvalidOption(own, 'is made from `peers` and `data`: leave it out, or use createStore or createRaft')
   const { cluster = 'rxraft', mayFound = true, mayVote = true, heal, log, recorderBytes } = options
   const { id, data } = directoryIn(options)
   check(
@@ -125,11 +132,7 @@ export type TunedReplica = ReturnType<typeof tunedReplica>
 
 const healingIn = (heal: ReplicaOptions['heal']): { readonly heals: boolean | null; readonly healing: Healing } => {
   if (heal === undefined || typeof heal === 'boolean') return { heals: heal ?? null, healing: defaultHealing }
-  record('heal', heal)
-  const unknown = Object.keys(heal).find((key) => !Object.hasOwn(defaultHealing, key))
-  if (unknown !== undefined)
-    throw new InvalidOption(`heal.${unknown}`, `is not an option: there are ${Object.keys(defaultHealing).join(', ')}`)
-  const healing = withDefaults(defaultHealing, heal)
+  const healing = { ...defaultHealing, ...known(heal, namesIn(defaultHealing), { within: 'heal' }) }
   for (const [key, value] of Object.entries(healing)) whole(key === 'maxVoters' ? 3 : 1)(`heal.${key}`, value)
   if (healing.maxVoters % 2 === 0) throw new InvalidOption('heal.maxVoters', 'must be odd: one voter more survives no further failure')
   return { heals: true, healing }

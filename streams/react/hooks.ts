@@ -1,6 +1,7 @@
 import { useMemo, useRef, useSyncExternalStore } from 'react'
 import type { QueryResult } from '../../src/store/query/results.js'
 import type { Queries, QueryCallArgs, QueryValue } from '../../src/store/query/query.js'
+import { checkNames } from '../../src/options/names.js'
 import {
   type AnyList,
   type InfiniteArgs,
@@ -31,6 +32,7 @@ export function useQuery<Q extends Queries, Name extends keyof Q & string>(
   ...args: QueryCallArgs<Q[Name], [options: UseQueryOptions]>
 ): QueryResult<QueryValue<Q[Name]>>
 export function useQuery(page: Querying<Queries>, name: string, args?: unknown, options: UseQueryOptions = {}): QueryResult<unknown> {
+  checkNames(options, ['keepPrevious'])
   const query = useMemo(() => ({ page, name, store: page.queryStore(name, args) }), [page, validQueryKey(name, args)])
   return useResult(query, options)
 }
@@ -57,7 +59,8 @@ export function useInfiniteQuery(
   args: unknown,
   options: InfiniteOptions<unknown> & UseQueryOptions = {},
 ): AnyList {
-  const source = listSource(page, name, args, options)
+  checkNames(options, ['pageSize', 'rows', 'keepPrevious'])
+  const source = listSource(page, name, args, { pageSize: options.pageSize, rows: options.rows })
   const query = useMemo(() => ({ page, name, store: new InfiniteList(source) }), [page, validQueryKey(name, args), options.pageSize])
   return useResult(query, options)
 }

@@ -1,6 +1,5 @@
 import { useEffect, useRef, useMemo, useSyncExternalStore } from 'react'
-import { flag, optional, record } from '../../src/options/checks.js'
-import { checkSpelling } from '../../src/options/misspelt.js'
+import { flag, optional } from '../../src/options/checks.js'
 import type { QueryResult } from '../../src/store/query/results.js'
 import { warn } from '../base/warn.js'
 import type { ExternalStore } from '../store/read/stateReader.js'
@@ -23,8 +22,6 @@ export interface FollowedQuery<Result> {
 
 /** The result of a query. A former one is followed while it is shown, so edits and refusals reach it. */
 export const useResult = <Result extends QueryResult<unknown>>(query: FollowedQuery<Result>, options: UseQueryOptions): Result => {
-  record('options', options)
-  checkSpelling(options, ['keepPrevious'])
   optional(flag)('keepPrevious', options.keepPrevious)
   const result = useStore(query.store)
   const isLoading = result._tag === 'Loading'

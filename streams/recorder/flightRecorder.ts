@@ -17,8 +17,8 @@ import type { Server } from '../../src/raft/state/server.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { Inspection } from '../raft/loop/run.js'
 import { plainSteps } from '../raft/loop/throughImmer.js'
-import { check, scheduler as aScheduler, text, whole } from '../../src/options/checks.js'
-import { withDefaults } from '../../src/options/given.js'
+import { having, scheduler as aScheduler, text, whole } from '../../src/options/checks.js'
+import { checked } from '../../src/options/given.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { ShardedServer } from '../shards/shardedServer.js'
@@ -75,8 +75,13 @@ export const flightRecorder = (
   server: Recorded | Pick<ShardedServer, 'raft' | 'servers$'>,
   options: FlightRecorderOptions,
 ): Observable<string> => {
-  const { failure$, ...tuned } = withDefaults(defaults, options)
-  check(tuned, { directory: text, build: text, maxBytes: whole(1 << 20), scheduler: aScheduler })
+  const { failure$, ...tuned } = checked(options, defaults, {
+    failure$: having('subscribe'),
+    directory: text,
+    build: text,
+    maxBytes: whole(1 << 20),
+    scheduler: aScheduler,
+  })
   return new Observable((subscriber) => {
     const recording = new Recording(tuned, (warning) => subscriber.next(warning))
     // In virtual time, stalls of this process mean nothing.

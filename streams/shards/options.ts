@@ -1,10 +1,12 @@
 import { withClock } from '../base/time/defaultClock.js'
 import type { Host } from '../raft/host/host.js'
-import type { KvServerOptions } from '../kv/server/options.js'
+import { kvServerNames, type KvServerOptions } from '../kv/server/options.js'
 import { check, type Check, having, orNull, record, scheduler, whole } from '../../src/options/checks.js'
 import type { Founders } from '../raft/storage/hostStorage.js'
-import { withDefaults } from '../../src/options/given.js'
+import { known, withDefaults } from '../../src/options/given.js'
+import { without } from '../../src/options/names.js'
 import { defaultClock, defaultTuning } from '../raft/server/options.js'
+import { serverAdvice } from '../raft/server/optionNames.js'
 
 /**
  * The options of `createShardedServer`. Those of the key/value servers count for each group.
@@ -37,7 +39,9 @@ const founders: Check = (name, value) => {
 }
 
 /** Fills in the defaults and checks the options; the servers check theirs. Throws `InvalidOption`. */
-export const tunedShardedServer = (options: ShardedServerOptions) => {
+export const tunedShardedServer = (given: ShardedServerOptions) => {
+  const names = without(kvServerNames(), ['id', 'network', 'storage'])
+  const options = known(given, [...names, 'host', 'machines', 'copies', 'lostAfterMs'], { advice: serverAdvice })
   const tuned = withDefaults(
     { copies: 3, lostAfterMs: 600_000, maxCommandBytes: defaultTuning.maxCommandBytes, scheduler: defaultClock },
     options,

@@ -11,11 +11,12 @@ import type { Group } from '../raft/host/host.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { signalIn, type WaitOptions } from '../base/abort.js'
 import { flag, optional } from '../../src/options/checks.js'
+import { known } from '../../src/options/given.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { present } from '../base/rx/present.js'
 import type { Founders } from '../raft/storage/hostStorage.js'
-import { createStore, type Store } from '../store/createStore.js'
+import { type Store, storeOf } from '../store/createStore.js'
 import { takingCopies } from './copyRequests.js'
 import { dividing as givingKeys } from './dividing.js'
 import { rootServer, shardServer } from './groupServers.js'
@@ -133,7 +134,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   /** Machines ask each other over the connections of the map. The first byte says about what. */
   const answer = (question: Uint8Array): Observable<Uint8Array> =>
     question[0] === aboutLeases ? answerAboutLeases(question, server) : takingCopies(server)(question)
-  const store = createStore({ ...tuned, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore })
+  const { store } = storeOf({ ...tuned, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore }, {})
   const map$ = store.select(({ shards }) => shards, Object.is)
   const shards = (): ShardMap => store.getState().shards
   const report = (one: Report): Observable<unknown> => store.dispatch(mapSlice.reported(one))
@@ -204,18 +205,19 @@ const actionsOf = (
 ): Pick<ShardedServer, 'divide' | 'callOff' | 'join' | 'drain' | 'leave' | 'move' | 'recover' | 'readmit'> => {
   const act = (action: MapAction, how: WaitOptions | undefined) => begin(action, signalIn(how))
   const forcing = (actionOf: (force: boolean) => MapAction, how: ForceOptions | undefined) => {
-    const signal = signalIn(how, 'force')
+    const signal = signalIn(how, ['force', 'signal'])
     optional(flag)('force', how?.force)
     return begin(actionOf(how?.force === true), signal)
   }
   return {
     divide: (prefix, how?: WaitOptions) => act(dividing(prefix), how),
     callOff: (prefix, how) => act(callingOff(prefix), how),
-    join: (machine, how?: WaitOptions) => act(joining(machine), how),
+    join: (machine, how?: WaitOptions) =>
+      act(joining(typeof machine === 'string' ? machine : known(machine, ['id', 'peerAddress', 'clientAddress'])), how),
     drain: (machine, how?: ForceOptions) => forcing((force) => retiring(machine, { leaves: false, force }), how),
     leave: (machine, how?: ForceOptions) => forcing((force) => retiring(machine, { leaves: true, force }), how),
-    move: (replica, how?: WaitOptions) => act(movingReplica(replica), how),
-    recover: (replica, how) => forcing((force) => recovering(replica, force), how),
+    move: (replica, how?: WaitOptions) => act(movingReplica(known(replica, ['group', 'from', 'to'])), how),
+    recover: (replica, how) => forcing((force) => recovering(known(replica, ['group', 'from']), force), how),
     readmit: (machine, incarnation, how) => act(readmitting(machine, incarnation), how),
   }
 }

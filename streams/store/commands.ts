@@ -8,13 +8,12 @@ import { isOutdated } from '../../src/store/reduce/conversions.js'
 import { aborted, type Signal, signalIn } from '../base/abort.js'
 import { present } from '../base/rx/present.js'
 import { warn } from '../base/warn.js'
-import { warnOfIgnoredKey } from '../raft/server/idempotencyKey.js'
 import type { LeaderWork } from '../raft/server/leaderWork.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import type { Command } from './define/slice.js'
 import { sendingBoundBatches } from './dispatch/boundBatches.js'
-import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
+import { Dispatched, type DispatchOptions, withoutKeys } from './dispatch/dispatch.js'
 import type { Execute } from './dispatch/executor.js'
 import { ServerOutbox, tooManyBytes } from './dispatch/serverOutbox.js'
 import type { StoreInternals } from './internals.js'
@@ -91,12 +90,12 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
 
 /** Throws `InvalidOption`. */
 const checkDispatchOptions = (options: DispatchOptions | undefined): DispatchOptions => {
-  const signal = signalIn(options, 'user', 'version')
+  const signal = signalIn(options, dispatchNames, withoutKeys)
   const { user, version } = options ?? {}
-  warnOfIgnoredKey('dispatch', options)
   optional(checkUser)('user', user)
   optional(checkMadeFor)('version', version)
   return { signal, user, version }
 }
 
+const dispatchNames = ['signal', 'user', 'version'] as const
 const checkMadeFor = whole()

@@ -12,8 +12,8 @@ import {
   skip,
   type Unsubscribable,
 } from 'rxjs'
-import { check, having, optional, text, whole } from '../../src/options/checks.js'
-import { withDefaults } from '../../src/options/given.js'
+import { having, optional, text, whole } from '../../src/options/checks.js'
+import { checked } from '../../src/options/given.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { Store } from './createStore.js'
 import type { ConnectedStore } from './page/connectStore.js'
@@ -107,8 +107,7 @@ export const devTools = <S extends object>(store: Store<S> | ConnectedStore<S>, 
   having('getState', 'select')('store', store)
   const installed = (globalThis as { readonly __REDUX_DEVTOOLS_EXTENSION__?: DevToolsExtension }).__REDUX_DEVTOOLS_EXTENSION__
   const defaults = { name: 'id' in store ? store.id : 'page', maxAge: 50, extension: installed }
-  const { name, maxAge, extension } = withDefaults(defaults, options)
-  check({ name, maxAge, extension }, { name: text, maxAge: whole(2), extension: optional(having('connect')) })
+  const { name, maxAge, extension } = checked(options, defaults, { name: text, maxAge: whole(2), extension: optional(having('connect')) })
   if (extension === undefined) return { view$: store.state$, unsubscribe: () => undefined }
 
   const past$ = new BehaviorSubject<S | null>(null)

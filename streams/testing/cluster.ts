@@ -10,6 +10,8 @@ import { type Recovered, restart, type Server } from '../../src/raft/state/serve
 import { figure2Settings, type Settings } from '../../src/raft/settings.js'
 import type { Step } from '../../src/raft/step.js'
 import { whole } from '../../src/options/checks.js'
+import { checkNames, namesIn } from '../../src/options/names.js'
+import { known } from '../../src/options/given.js'
 import { type DiskRecord, emptyDisk, isOnDisk, recordsOf, written } from './disk.js'
 import { HandNetwork } from './handNetwork.js'
 import { discard, down, type HandServer } from './handServer.js'
@@ -58,7 +60,9 @@ export class ClusterByHand {
   private readonly namedDisks: boolean
   private now = 0
 
-  constructor({ size, settings = {}, namedDisks = false, step = checkedStep }: ClusterOptions) {
+  constructor(options: ClusterOptions) {
+    const { size, settings = {}, namedDisks = false, step = checkedStep } = known(options, ['size', 'settings', 'namedDisks', 'step'])
+    checkSettings(settings)
     whole()('size', size)
     this.namedDisks = namedDisks
     this.step = step
@@ -300,3 +304,7 @@ export class ClusterByHand {
     this.watch.check(servers, move)
   }
 }
+
+/** Throws `InvalidOption` for an unknown name. */
+export const checkSettings = (settings: Partial<Settings>): void =>
+  checkNames(settings, namesIn({ ...figure2Settings, holdsVersion: false, standsAtOnce: false }), { within: 'settings' })

@@ -1,11 +1,12 @@
 import type { InvariantViolation } from '../../src/raft/error.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { figure2Settings, type Settings } from '../../src/raft/settings.js'
-import { checkSpelling } from '../../src/options/misspelt.js'
+import { checkNames, namesIn } from '../../src/options/names.js'
 import { checkBounds, defaultBounds, type SearchBounds } from './search/bounds.js'
 import { explore, type SearchProgress } from './search/explore.js'
 import { transcribe } from './search/transcribe.js'
 import { silencesOf } from './search/site.js'
+import { checkSettings } from './cluster.js'
 
 export type { SearchBounds } from './search/bounds.js'
 export type { SearchProgress } from './search/explore.js'
@@ -71,18 +72,13 @@ const timeless: Partial<Settings> = { electionTimeoutMs: { min: 0, max: 0 } }
  * const progress: ReadonlyArray<SearchProgress> = [...searching({ servers: 2, entries: 0 })]
  * for (const { states, frontier } of progress) console.log(`${states} states; ${frontier} are not looked at yet`)
  */
-export function* searching({
-  settings = {},
-  step = checkedStep,
-  symmetry = true,
-  longTurns = false,
-  ...given
-}: SearchOptions = {}): Generator<SearchProgress, SearchResult, undefined> {
-  checkSpelling(given, [...Object.keys(defaultBounds), 'settings', 'step', 'symmetry', 'longTurns'])
-  checkSpelling(settings, Object.keys(figure2Settings))
+export function* searching(options: SearchOptions = {}): Generator<SearchProgress, SearchResult, undefined> {
+  checkNames(options, [...namesIn(defaultBounds), 'settings', 'step', 'symmetry', 'longTurns'])
+  const { settings = {}, step = checkedStep, symmetry = true, longTurns = false, ...given } = options
+  checkSettings(settings)
   const bounds = { ...defaultBounds, ...given }
   checkBounds(bounds)
-  const options = {
+  const exploring = {
     bounds,
     settings: { ...figure2Settings, ...timeless, ...settings },
     step,
@@ -91,7 +87,7 @@ export function* searching({
     silences: silencesOf(bounds),
     forget: true,
   }
-  const { way, violation, ...explored } = yield* explore(options)
-  const counterexample = way === null || violation === null ? null : { violation, transcript: transcribe(options, way, violation) }
+  const { way, violation, ...explored } = yield* explore(exploring)
+  const counterexample = way === null || violation === null ? null : { violation, transcript: transcribe(exploring, way, violation) }
   return { ...explored, bounds, counterexample }
 }

@@ -67,7 +67,7 @@ const view = (store: Store, queries: ReadonlyArray<Pick<Range, 'range' | 'limit'
   size: store.keys.size,
   first: store.keys.minKey(),
   bytes: [store.liveBytes, store.history.bytes],
-  ranges: queries.map((query) => right(range(store, query.range, { ...query, count: true }))),
+  ranges: queries.map(({ range: keys, ...query }) => right(range(store, keys, { ...query, count: true }))),
   states: Array.from({ length: store.revision - store.compactRevision + 1 }, (_, i) =>
     right(range(store, everything, { revision: revision(store.compactRevision + i), count: true })),
   ),

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -148,39 +148,6 @@ describe('openStore over TCP and real disks', () => {
     expect((await firstValueFrom(server.applyFrom(1))).command).toBe('hello')
   }, 30_000)
 
-  it.each([
-    [{ archive: {}, slices: {}, snapshots: { keep: 1 } }, [expect.stringContaining('archive, slices, snapshots.keep. Only openStore')]],
-    [{ archive: undefined, leaderWaitMs: 1, maxApplying: 9, heartbeatMs: 50, heal: false, snapshots: { everyEntries: 9 } }, []],
-  ])('openRaft warns of the options that it ignores in %j', async (more: object, warnings) => {
-    const lines: string[] = []
-    opened.push(await openRaft({ id: 'n1', peers: 'local', data: root, codec: utf8, log: ({ message }) => lines.push(message), ...more }))
-    expect(lines.filter((line) => line.includes('ignores'))).toEqual(warnings)
-  })
-
-  it.each([
-    [
-      { everyEntrys: 1, take: () => null },
-      [expect.stringContaining('openStore ignores snapshots.everyEntrys, snapshots.take. Look for the right names in docs/options.md,')],
-    ],
-    [{ everyEntries: 9, everyBytes: 9_000 }, []],
-  ])('openStore warns of the options that it ignores in the snapshots %j', async (snapshots: object, warnings) => {
-    const lines: string[] = []
-    const log = ({ message }: { message: string }) => lines.push(message)
-    opened.push(await openStore({ id: 'n1', peers: 'local', data: root, slices: { counter }, snapshots, log }))
-    expect(lines.filter((line) => line.includes('ignores'))).toEqual(warnings)
-  })
-
-  it('openStore names all options that it ignores in one warning', async () => {
-    const lines: string[] = []
-    const more = { keepMs: 1, größe: 2, stateMachine: 3, constructor: 4, archive: undefined, heartbeatMs: 50, drainMs: 9, heal: false }
-    opened.push(
-      await openStore({ ...more, id: 'n1', peers: 'local', data: root, slices: { counter }, log: ({ message }) => lines.push(message) }),
-    )
-    expect(lines.filter((line) => line.includes('ignores'))).toEqual([
-      expect.stringContaining('ignores keepMs, größe, stateMachine, constructor.'),
-    ])
-  })
-
   it('finishes a directory that a crash left half made, and removes nothing else', async () => {
     const fill = (id: string, record: object | null): void => {
       mkdirSync(join(root, id, 'lost+found'), { recursive: true })
@@ -280,12 +247,5 @@ describe('openStore with an archive', () => {
     [{ archive: { sink, keepMs: 7 } }, 'archive.keepMs'],
   ])('refuses %j', async (options, message) => {
     await expect(open('n1', options as never)).rejects.toThrow(message)
-  })
-
-  it('only warns of keys that are near the options which came after 0.4.0', async () => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-    await open('n1', { archived: true, myVote: 1 } as never)
-    expect(warn.mock.calls.join()).toMatch(/did you mean mayVote.*did you mean archive/)
-    warn.mockRestore()
   })
 })

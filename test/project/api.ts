@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
 
-/** Each public name of a checkout, after its entry: `rxraft/kv createClient`, or `rxraft/kv type CallOptions`. */
-export const apiOf = (root: string): ReadonlyArray<string> => {
+/** The compiler's view of a checkout: its checker, and the module behind each entry. */
+export const compiled = (root: string) => {
   const entries = entriesOf(root)
   const program = ts.createProgram(
     entries.map(({ source }) => source),
@@ -16,6 +16,17 @@ export const apiOf = (root: string): ReadonlyArray<string> => {
     },
   )
   const checker = program.getTypeChecker()
+  const modules = entries.map(({ entry, source }) => ({
+    entry,
+    source,
+    module: checker.getSymbolAtLocation(program.getSourceFile(source)!)!,
+  }))
+  return { checker, modules }
+}
+
+/** Each public name of a checkout, after its entry: `rxraft/kv createClient`, or `rxraft/kv type CallOptions`. */
+export const apiOf = (root: string): ReadonlyArray<string> => {
+  const { checker, modules } = compiled(root)
 
   const namesIn = (module: ts.Symbol, path: string): ReadonlyArray<string> =>
     checker.getExportsOfModule(module).flatMap((symbol) => {
@@ -25,9 +36,7 @@ export const apiOf = (root: string): ReadonlyArray<string> => {
       return [...(exported.flags & ts.SymbolFlags.Value ? [name] : []), ...(exported.flags & ts.SymbolFlags.Type ? [`type ${name}`] : [])]
     })
 
-  return entries.flatMap(({ entry, source }) =>
-    [...namesIn(checker.getSymbolAtLocation(program.getSourceFile(source)!)!, '')].sort().map((name) => `${entry} ${name}`),
-  )
+  return modules.flatMap(({ entry, module }) => [...namesIn(module, '')].sort().map((name) => `${entry} ${name}`))
 }
 
 interface Manifest {

@@ -99,6 +99,9 @@ describe('a sharded store over HTTP', () => {
 
   it.each<[string, string | Uint8Array<ArrayBuffer>, number, RegExp]>([
     ['shards', '{"move":{"group":1e999,"to":"n1"}}', 409, /whole number/],
+    ['shards', '{"move":{"group":1e999,"to":"n1","note":1}}', 409, /whole number/],
+    ['shards', '{"recover":{"group":1e999,"note":1}}', 409, /whole number/],
+    ['members', '{"remove":["n2"],"forced":true}', 400, /did you mean force/],
     ['shards', '{"join":"n5=host:7501"}', 409, /cannot name a machine/],
     ['shards', '{"join":{"id":"n5","clientAddress":{"host":"a:1","port":1}}}', 409, /is not a host/],
     ['shards', '{"divide":"\\ud800"}', 409, /surrogate/],

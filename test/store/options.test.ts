@@ -34,7 +34,8 @@ describe('an option that cannot work is refused before anything starts', () => {
   it.each([
     [{ name: 'a/b' }, 'name: must have letters, and neither / nor $, not "a/b"'],
     [{ initial: new Date(0) }, 'initial: initial is an object of the class Date: a state has JSON values and Uint8Arrays'],
-    [{ initial: undefined, initialState: 0 }, 'initial: must be given'],
+    [{ initial: undefined }, 'initial: must be given'],
+    [{ initial: undefined, initialState: 0 }, 'did you mean initial?'],
     [{ reducers: null }, 'reducers: must be an object, not null'],
   ])('of a slice: %#', (wrong, message) => {
     expect(() => slice({ name: 'a', initial: 0, reducers: {}, ...(wrong as object) })).toThrow(message)

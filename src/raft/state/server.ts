@@ -8,6 +8,7 @@ import { Follower, type Leader, type Role } from './role.js'
 import type { LastRun } from './runs.js'
 import type { Settings } from '../settings.js'
 import { Snapshots, type StoredSnapshot } from './snapshots.js'
+import { checkNames } from '../../options/names.js'
 
 /**
  * Figure 2, "State", and the other variables that an implementation needs. Immutable. A part that a step leaves
@@ -128,23 +129,27 @@ export const restart = (
   id: NodeId,
   settings: Settings,
   { incarnation = null, currentTerm, votedFor, log, commitIndex, snapshot, lastRuns = [] }: Recovered,
-  { firstMessage = 0, lost = [] }: { readonly firstMessage?: number; readonly lost?: ReadonlyArray<string> | undefined } = {},
-): Server => ({
-  id,
-  incarnation,
-  settings,
-  currentTerm,
-  votedFor,
-  log: withLostVoters(log, lost),
-  commitIndex: maxIndex(log.base.index, minIndex(commitIndex, log.lastIndex)),
-  lastApplied: logIndex(0),
-  applyingIndex: logIndex(0),
-  role: new Follower(null),
-  writeProgress: new WriteProgress(log.lastIndex, writeSeq(0), writeSeq(0), []),
-  snapshots: new Snapshots(snapshot),
-  counters: Counters.start(messageSeq(firstMessage)),
-  lastRuns,
-})
+  options: { readonly firstMessage?: number; readonly lost?: ReadonlyArray<string> | undefined } = {},
+): Server => {
+  checkNames(options, ['firstMessage', 'lost'])
+  const { firstMessage = 0, lost = [] } = options
+  return {
+    id,
+    incarnation,
+    settings,
+    currentTerm,
+    votedFor,
+    log: withLostVoters(log, lost),
+    commitIndex: maxIndex(log.base.index, minIndex(commitIndex, log.lastIndex)),
+    lastApplied: logIndex(0),
+    applyingIndex: logIndex(0),
+    role: new Follower(null),
+    writeProgress: new WriteProgress(log.lastIndex, writeSeq(0), writeSeq(0), []),
+    snapshots: new Snapshots(snapshot),
+    counters: Counters.start(messageSeq(firstMessage)),
+    lastRuns,
+  }
+}
 
 /**
  * The leader that this server knows; null if it knows none.

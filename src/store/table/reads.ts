@@ -216,7 +216,10 @@ const headOfValues = ({ name, fields }: Index, given: unknown): string => {
   throw new TypeError(`The index ${name} has only texts, numbers and booleans, not ${kindOf(values.find((one, i) => !fits(one, i)))}.`)
 }
 
-/** Throws `InvalidOption`. A misspelt bound would give other rows, so no unknown name passes. */
+/**
+ * Throws `InvalidOption`. It does not use `checkNames`, because a reducer of a former format that has failed here must
+ * fail again, with the same words.
+ */
 const pageIn = (options: PageOptions, ...others: ReadonlyArray<string>): Omit<SpanBounds, 'low' | 'high'> => {
   record('options', options)
   const known = [...others, 'limit', 'after', 'reverse']

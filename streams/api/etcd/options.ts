@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, having, list, orNull, record, scheduler, text, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { fn, having, list, orNull, record, scheduler, text, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import type { HttpCredentials } from '../../base/http/credentials.js'
 import { checkUsers, type KvUser } from '../../kv/auth/access.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
@@ -136,32 +136,31 @@ const defaults = {
 }
 
 /** The options with defaults. Throws `InvalidOption`. */
-export const tunedEtcd = (options: KvEtcdOptions): TunedEtcd => {
-  const tuned = withDefaults({ ...defaults, scheduler: defaultClock, random: Math.random }, options)
-  check<KvEtcdOptions>(tuned, {
-    server: having('submit', 'submitAll', 'watch', 'store'),
-    port: whole(0, 65_535),
-    host: text,
-    tls: orNull((name, value) => checkCredentials(name, value, ['cert', 'key'])),
-    peers: record,
-    users: orNull(checkUsers),
-    hostNames: list(text),
-    clientUrls: record,
-    leaderWaitMs: whole(),
-    answerTimeoutMs: whole(),
-    maxRequestBytes: whole(),
-    maxBufferedBytes: whole(),
-    maxConnections: whole(),
-    maxConnectionsPerAddress: whole(),
-    maxRequests: whole(),
-    maxWatches: whole(),
-    maxCallsPerConnection: whole(1, 2 ** 32 - 1),
-    progressMs: whole(),
-    tokenTtlMs: whole(),
-    whyNotReady: fn,
-    onTrouble: fn,
-    scheduler,
-    random: fn,
-  })
-  return tuned
-}
+export const tunedEtcd = (options: KvEtcdOptions): TunedEtcd =>
+  checked(options, { ...defaults, scheduler: defaultClock, random: Math.random }, etcdChecks())
+
+export const etcdChecks = () => ({
+  server: having('submit', 'submitAll', 'watch', 'store'),
+  port: whole(0, 65_535),
+  host: text,
+  tls: orNull((name, value) => checkCredentials(name, value, ['cert', 'key'])),
+  peers: record,
+  users: orNull(checkUsers),
+  hostNames: list(text),
+  clientUrls: record,
+  leaderWaitMs: whole(),
+  answerTimeoutMs: whole(),
+  maxRequestBytes: whole(),
+  maxBufferedBytes: whole(),
+  maxConnections: whole(),
+  maxConnectionsPerAddress: whole(),
+  maxRequests: whole(),
+  maxWatches: whole(),
+  maxCallsPerConnection: whole(1, 2 ** 32 - 1),
+  progressMs: whole(),
+  tokenTtlMs: whole(),
+  whyNotReady: fn,
+  onTrouble: fn,
+  scheduler,
+  random: fn,
+})

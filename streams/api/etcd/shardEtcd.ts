@@ -2,10 +2,12 @@ import { either } from 'fp-ts'
 import { combineLatest, distinctUntilChanged, map, type Observable, of, switchMap } from 'rxjs'
 import { isBinary } from '../../../src/shards/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { namesIn, without } from '../../../src/options/names.js'
+import { known } from '../../../src/options/given.js'
 import { prefixOf } from '../../kv/prefix.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { type EtcdListening, kvEtcd } from './kvEtcd.js'
-import type { KvEtcdOptions } from './options.js'
+import { etcdChecks, type KvEtcdOptions } from './options.js'
 
 /** The options of `shardEtcd`: those of `kvEtcd`, and the shard. */
 export interface ShardEtcdOptions extends Omit<KvEtcdOptions, 'server'> {
@@ -25,7 +27,8 @@ export interface ShardEtcdOptions extends Omit<KvEtcdOptions, 'server'> {
  * // kube-apiserver --etcd-servers-overrides=/events#http://127.0.0.1:2381
  * const eventsOf = (groups: ShardedServer) => shardEtcd({ groups, prefix: '/registry/events/', port: 2381 }).subscribe()
  */
-export const shardEtcd = ({ groups, prefix, ...options }: ShardEtcdOptions): Observable<EtcdListening | null> => {
+export const shardEtcd = (given: ShardEtcdOptions): Observable<EtcdListening | null> => {
+  const { groups, prefix, ...options } = known(given, ['groups', 'prefix', ...without(namesIn(etcdChecks()), ['server'])])
   const utf8 = prefixOf(prefix)
   if (either.isLeft(utf8)) throw new InvalidOption('prefix', `cannot be used: ${utf8.left}`)
   // Release 131b461f took a text as Latin-1. Such a shard has what clients wrote to this port, so it comes first.

@@ -1,8 +1,8 @@
 import type { SchedulerLike } from 'rxjs'
 import { checkCredentials, type Renewable } from '../../base/tls/credentials.js'
 import type { HttpCredentials } from '../../base/http/credentials.js'
-import { check, flag, fn, having, list, optional, orNull, record, scheduler, text, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { flag, fn, having, list, optional, orNull, record, scheduler, text, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { checkUsers, type KvUser } from '../../kv/auth/access.js'
@@ -203,8 +203,7 @@ export type TunedHttp = KvHttpOptions & Required<KvHttpTuning>
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tunedHttp = (options: KvHttpOptions): TunedHttp => {
-  const tuning = withDefaults(defaults, options)
-  check(tuning, {
+  const tuning = checked(options, defaults, {
     server: having('submit', 'submitAll', 'watch', 'store'),
     port: whole(0, 65_535),
     cluster: optional(text),

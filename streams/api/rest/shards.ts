@@ -33,7 +33,10 @@ export const shardsNow = ({ context: { options } }: Asked): Observable<HttpAnswe
         map((shards) => json(200, shardsOf(shards))),
       )
 
-const NewMachine = t.intersection([t.type({ id: t.string }), t.partial({ peerAddress: Address, clientAddress: Address })])
+/** These are exact, because `join`, `move` and `recover` throw for a field that they do not know. */
+const NewMachine = t.exact(t.intersection([t.type({ id: t.string }), t.partial({ peerAddress: Address, clientAddress: Address })]))
+const Moved = t.exact(t.intersection([t.type({ group: t.number, to: t.string }), t.partial({ from: t.string })]))
+const Recovered = t.exact(t.intersection([t.type({ group: t.number }), t.partial({ from: t.string })]))
 
 const Force = t.partial({ force: t.boolean })
 
@@ -43,8 +46,8 @@ const Action = t.union([
   t.strict({ join: t.union([t.string, NewMachine]) }),
   t.exact(t.intersection([t.type({ drain: t.string }), Force])),
   t.exact(t.intersection([t.type({ leave: t.string }), Force])),
-  t.exact(t.intersection([t.type({ recover: t.intersection([t.type({ group: t.number }), t.partial({ from: t.string })]) }), Force])),
-  t.strict({ move: t.intersection([t.type({ group: t.number, to: t.string }), t.partial({ from: t.string })]) }),
+  t.exact(t.intersection([t.type({ recover: Recovered }), Force])),
+  t.strict({ move: Moved }),
 ])
 type Action = t.TypeOf<typeof Action>
 

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type { Observable, SchedulerLike } from 'rxjs'
-import { check, fn, scheduler, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { fn, scheduler, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { readText } from '../text/file.js'
 import { realClock } from '../time/clock.js'
 import { type Credentials, credentialsProblem } from './credentials.js'
@@ -27,8 +27,7 @@ export interface CredentialFilesOptions {
  * tcpNetwork({ id: 'n1', clusterId: 'shop', incarnation, listen: { host: '10.0.0.1', port: 7501 }, peers: {}, tls })
  */
 export const credentialFiles = <C extends Partial<Credentials>>(files: C, options: CredentialFilesOptions = {}): Observable<C> => {
-  const tuned = withDefaults(defaults, options)
-  check<CredentialFilesOptions>(tuned, { everyMs: whole(), onTrouble: fn, scheduler })
+  const tuned = checked(options, defaults, { everyMs: whole(), onTrouble: fn, scheduler })
   return rereading(() => readCredentials(files), 'CredentialsUnusable', tuned)
 }
 

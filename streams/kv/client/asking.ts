@@ -6,6 +6,7 @@ import { key as asKey, type KeyRange, withPrefix } from '../../../src/service/ke
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { type Signal, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { oneOf, optional, record, whole } from '../../../src/options/checks.js'
+import { type Names } from '../../../src/options/names.js'
 import { rangeCommand, type RangeOptions } from '../rangeOptions.js'
 import * as commands from './commands.js'
 import type { Consistency, Core } from './core.js'
@@ -31,6 +32,15 @@ export interface KvReadOptions extends CallOptions {
   readonly consistency?: Consistency
 }
 
+export const callNames = ['timeoutMs', 'signal'] as const
+export const readNames = ['timeoutMs', 'signal', 'consistency'] as const
+
+/** Checks the names and the signal in the options of a call. Throws `InvalidOption`. */
+export const checkCall = <O extends CallOptions, Name extends string>(options: O, names: Names<O, Name>): void => {
+  record('options', options) // `put(key, value, lease)` must not write a key that stays for ever.
+  signalIn<O, Name>(options, names)
+}
+
 export type Answer<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { readonly _tag: Tag }>
 
 /** A command, and what its answer means to users. */
@@ -42,8 +52,6 @@ export interface Question<A, C extends KvCommand = KvCommand> {
 
 /** How long a call may take. Checks the other options that all calls have too. Throws `InvalidOption`. */
 export const timeoutOf = (options: CallOptions, defaultMs: number): number => {
-  record('options', options) // `put(key, value, lease)` must not write a key that stays for ever.
-  signalIn(options, 'timeoutMs', 'consistency', 'revision', 'fromRevision', 'lease', 'ttlMs', 'maxInFlight')
   const { timeoutMs } = options
   if (timeoutMs === undefined) return defaultMs
   whole()('timeoutMs', timeoutMs)
@@ -69,8 +77,17 @@ export const asking = ({ execute }: Core, defaultMs: number) => {
     begin,
     beginWith,
     /** Rejects with `InvalidOption` if an option cannot work. */
-    ask: <A>({ command, answerOf }: Question<A>, given: KvReadOptions = {}): Promise<A> =>
-      lastValueFrom(defer(() => beginWith(command, given)).pipe(map(answerIn), map(answerOf))),
+    ask: <A, O extends KvReadOptions, Name extends string>(
+      { command, answerOf }: Question<A>,
+      given: O,
+      names: Names<O, Name>,
+    ): Promise<A> =>
+      lastValueFrom(
+        defer(() => {
+          checkCall<O, Name>(given, names)
+          return beginWith(command, given)
+        }).pipe(map(answerIn), map(answerOf)),
+      ),
     page,
     /** All pages from the first one on. They show one group at the revision of the first. */
     pages: (range: KeyRange, given: CallOptions): Observable<Answer<'Ranged'>> =>

@@ -1,11 +1,11 @@
 import { either } from 'fp-ts'
 import { catchError, map, type Observable, takeUntil, throwError } from 'rxjs'
 import { type Key, withPrefix } from '../../../src/service/key.js'
-import { record, whole } from '../../../src/options/checks.js'
+import { whole } from '../../../src/options/checks.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { WatchError } from '../watchError.js'
 import { textOfKey } from '../text.js'
-import { answerIn, type Asking, type CallOptions, failingOnAbort, timeoutOf } from './asking.js'
+import { answerIn, type Asking, callNames, type CallOptions, checkCall, failingOnAbort, timeoutOf } from './asking.js'
 import type { Client, LockOptions } from './client.js'
 import { keyIn, valueIn } from './commands.js'
 import type { Core } from './core.js'
@@ -37,7 +37,7 @@ export const concurrencyOf = (
     return (onRevoke) => leasing({ ...options, execute, ttlMs, timeoutMs, onRevoke }).pipe(takeUntil(closed$))
   }
   const enqueue = (name: string, value: string | Uint8Array, lockOptions: LockOptions = {}): Holding<Held> => {
-    record('options', lockOptions)
+    checkCall(lockOptions, [...callNames, 'ttlMs'])
     const { ttlMs = 10_000, signal, ...given } = lockOptions
     const lease = leaseFor(ttlMs, lockOptions)
     const execute: WaitQueueOptions['execute'] = (command) => client().execute(command, given).pipe(map(answerIn))
@@ -55,12 +55,13 @@ export const concurrencyOf = (
   }
   return {
     lease: (given) => {
-      record('options', given)
+      checkCall(given, [...callNames, 'ttlMs'])
       return holding(given.signal, leaseFor(given.ttlMs, given))
     },
     lock: (name, given) => enqueue(name, '', given),
     campaign: enqueue,
     leaderOf: (name, given = {}) => {
+      checkCall(given, callNames)
       timeoutOf(given, options.timeoutMs)
       const head$ = named(name, (key) => headOf(reached(given), key))
       return new IterableObservable(head$.pipe(map(itemOrNull), failingOnAbort(given.signal), takeUntil(closed$)))

@@ -5,14 +5,14 @@ import type { KeyRange } from '../../../src/service/key.js'
 import { disposing } from '../../base/dispose.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { optional, whole } from '../../../src/options/checks.js'
-import { checkRange } from '../rangeOptions.js'
-import { asking, failingOnAbort, inRange, timeoutOf } from './asking.js'
+import { checkRange, rangeNames } from '../rangeOptions.js'
+import { asking, callNames, checkCall, failingOnAbort, inRange, readNames, timeoutOf } from './asking.js'
 import type { Client, KvEntry } from './client.js'
 import * as commands from './commands.js'
 import type { Core } from './core.js'
 import { changesOf, itemOf, type KvChanges, pageOf } from './items.js'
 import { load } from './load.js'
-import { compareAndSet, op } from './op.js'
+import { compareAndSet, get, op, put } from './op.js'
 import { type ClientOptions, type ClientTuning, tunedClient } from './options.js'
 import type { Outcome } from './outcome.js'
 import { Shards } from './shards.js'
@@ -69,22 +69,24 @@ export const clientOf = (core: Core, shared: Shared): Client => {
     shards.close()
   }
   const client: Client = {
-    put: (key, value, given) => ask(op.put(key, value, given), given),
-    append: (key, value, given) => ask(op.append(key, value), given),
-    delete: (key, given) => ask(op.delete(key), given),
-    deleteRange: (prefix, given) => ask(op.deleteRange(prefix), given),
+    put: (key, value, given = {}) => ask(put(key, value, given.lease), given, [...callNames, 'lease']),
+    append: (key, value, given = {}) => ask(op.append(key, value), given, callNames),
+    delete: (key, given = {}) => ask(op.delete(key), given, callNames),
+    deleteRange: (prefix, given = {}) => ask(op.deleteRange(prefix), given, callNames),
     deleteIf: (key, given) => deleteIf(ask, key, given),
-    compareAndSet: (key, value, given) => ask(compareAndSet(key, value, given.revision), given),
-    get: (key, given) => ask(op.get(key, given), given),
+    compareAndSet: (key, value, given) => ask(compareAndSet(key, value, given.revision), given, [...callNames, 'revision']),
+    get: (key, given = {}) => ask(get(key, given.revision), given, [...readNames, 'revision']),
     txn: () => txnOf(ask),
-    range: (prefix, given) =>
+    range: (prefix, given = {}) =>
       lastValueFrom(
         defer(() => {
-          checkRange(given ?? {})
+          checkCall(given, [...readNames, ...rangeNames])
+          checkRange(given)
           return inRange(prefix, (range) => page(range, given))
         }).pipe(map(pageOf)),
       ),
     scan: (prefix, given = {}) => {
+      checkCall(given, callNames)
       const timeoutMs = timeoutOf(given, options.timeoutMs)
       return new IterableObservable(
         defer(() => inRange(prefix, (range) => pages(range, { timeoutMs, signal: given.signal }))).pipe(
@@ -92,8 +94,12 @@ export const clientOf = (core: Core, shared: Shared): Client => {
         ),
       )
     },
-    execute: (command, given = {}) => beginWith(commands.checked(command), given),
+    execute: (command, given = {}) => {
+      checkCall(given, readNames)
+      return beginWith(commands.checked(command), given)
+    },
     watch: (prefix, given = {}) => {
+      checkCall(given, [...callNames, 'fromRevision'])
       timeoutOf(given, options.timeoutMs)
       const { fromRevision, timeoutMs, signal } = given
       optional(whole(0))('fromRevision', fromRevision)
@@ -102,15 +108,17 @@ export const clientOf = (core: Core, shared: Shared): Client => {
       return new IterableObservable(defer(() => inRange(prefix, watched)).pipe(failingOnAbort(signal), takeUntil(closed$)))
     },
     ...concurrencyOf(() => client, { ...options, watch: core.watch, begin, pages, closed$ }),
-    load: (entries, { maxInFlight = options.maxInFlight, ...given } = {}) => {
+    load: (entries, given = {}) => {
+      checkCall(given, [...callNames, 'maxInFlight'])
+      const { maxInFlight = options.maxInFlight } = given
       const timeoutMs = timeoutOf(given, options.timeoutMs)
       whole()('maxInFlight', maxInFlight)
       let hasBegun = false
-      const put = ({ key, value }: KvEntry): Observable<Outcome> => {
+      const write = ({ key, value }: KvEntry): Observable<Outcome> => {
         hasBegun = true
         return begin(commands.put(key, value), timeoutMs, undefined, given.signal)
       }
-      const progress$ = load({ entries, maxInFlight, put, retries: () => shards.retries, scheduler: options.scheduler })
+      const progress$ = load({ entries, maxInFlight, put: write, retries: () => shards.retries, scheduler: options.scheduler })
       return new IterableObservable(progress$.pipe(failingOnAbort(given.signal, () => hasBegun)))
     },
     endpoint$: new IterableObservable(shards.target$),

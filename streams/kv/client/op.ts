@@ -2,7 +2,9 @@ import { either } from 'fp-ts'
 import type { KvCommand, TxnOp } from '../../../src/kv/command.js'
 import { type Key, withPrefix } from '../../../src/service/key.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
-import { checkRange, rangeCommand, type RangeOptions } from '../rangeOptions.js'
+import { checkNames } from '../../../src/options/names.js'
+import { known } from '../../../src/options/given.js'
+import { checkRange, rangeCommand, rangeNames, type RangeOptions } from '../rangeOptions.js'
 import { type Answer, expecting, type Question } from './asking.js'
 import * as commands from './commands.js'
 import { itemOrNull, type KvConflict, type KvDeleted, type KvItem, type KvPage, type KvWritten, pageOf } from './items.js'
@@ -29,8 +31,8 @@ const deletedOf = ({ revision, deleted }: Answer<'Deleted'>): KvDeleted => ({ re
  */
 export const op = {
   /** Writes a value. With `lease`, the key is deleted when that lease ends. */
-  put: (key: string, value: string | Uint8Array, { lease }: { readonly lease?: string } = {}): KvOperation<KvWritten> =>
-    question(commands.put(key, value, lease), ['Written'], writtenOf),
+  put: (key: string, value: string | Uint8Array, options: { readonly lease?: string } = {}): KvOperation<KvWritten> =>
+    put(key, value, known(options, ['lease']).lease),
   /** Writes the old value followed by `value`. */
   append: (key: string, value: string | Uint8Array): KvOperation<KvWritten> =>
     question(commands.append(key, value), ['Written'], writtenOf),
@@ -39,10 +41,11 @@ export const op = {
   /** Deletes every key with `prefix`. The empty prefix means all keys. */
   deleteRange: (prefix: string): KvOperation<KvDeleted> => question(commands.removeRange(prefix), ['Deleted'], deletedOf),
   /** Reads a key, now or at `revision`; null if there is none. */
-  get: (key: string, { revision }: Pick<RangeOptions, 'revision'> = {}): KvOperation<KvItem | null> =>
-    question(commands.get(key, revision), ['Got'], ({ kv }) => itemOrNull(kv)),
+  get: (key: string, options: Pick<RangeOptions, 'revision'> = {}): KvOperation<KvItem | null> =>
+    get(key, known(options, ['revision']).revision),
   /** The keys with `prefix`, all that `query` selects if it has no `limit`. Throws `InvalidOption`. */
   range: (prefix: string, query: RangeOptions = {}): KvOperation<KvPage> => {
+    checkNames(query, rangeNames)
     checkRange(query)
     return question(either.map((start: Key) => rangeCommand(withPrefix(start), query))(commands.keyIn(prefix)), ['Ranged'], pageOf)
   },
@@ -57,3 +60,9 @@ export const compareAndSet = (
   question(commands.compareAndSet(key, value, revision), ['Written', 'Conflict'], (answer) =>
     answer._tag === 'Written' ? { _tag: 'Written', revision: answer.revision } : { _tag: 'Conflict', item: itemOrNull(answer.kv) },
   )
+
+export const put = (key: string, value: string | Uint8Array, lease: string | undefined): KvOperation<KvWritten> =>
+  question(commands.put(key, value, lease), ['Written'], writtenOf)
+
+export const get = (key: string, revision: number | undefined): KvOperation<KvItem | null> =>
+  question(commands.get(key, revision), ['Got'], ({ kv }) => itemOrNull(kv))

@@ -1,7 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
 import { defaultMaxUnanswered } from '../../../src/service/limits.js'
-import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { flag, fn, having, list, scheduler, span, text, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { Transport } from '../transport.js'
@@ -87,23 +87,24 @@ const defaults: ClientTuning = {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tunedClient = (options: ClientOptions): ClientOptions & ClientTuning => {
-  const tuning = withClock(withDefaults(defaults, options))
-  check(tuning, {
-    transport: having('send', 'watch'),
-    endpoints: list(text),
-    timeoutMs: whole(),
-    attemptTimeoutMs: whole(),
-    backoffMs: span(),
-    maxInFlight: whole(),
-    maxQueued: whole(),
-    maxBatch: whole(),
-    maxBatchBytes: whole(),
-    maxBatchesInFlight: whole(),
-    session: flag,
-    watchIdleMs: whole(),
-    scheduler,
-    random: fn,
-  })
+  const tuning = withClock(
+    checked(options, defaults, {
+      transport: having('send', 'watch'),
+      endpoints: list(text),
+      timeoutMs: whole(),
+      attemptTimeoutMs: whole(),
+      backoffMs: span(),
+      maxInFlight: whole(),
+      maxQueued: whole(),
+      maxBatch: whole(),
+      maxBatchBytes: whole(),
+      maxBatchesInFlight: whole(),
+      session: flag,
+      watchIdleMs: whole(),
+      scheduler,
+      random: fn,
+    }),
+  )
   if (tuning.endpoints.length === 0) throw new InvalidOption('endpoints', 'name at least one server')
   return tuning
 }

@@ -2,7 +2,8 @@ import { either } from 'fp-ts'
 import type { Txn } from '../../../src/kv/command.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { whole } from '../../../src/options/checks.js'
-import { type Asking, type CallOptions, expecting, type Question } from './asking.js'
+import { known } from '../../../src/options/given.js'
+import { type Asking, callNames, type CallOptions, expecting, type Question } from './asking.js'
 import type { Command } from './commands.js'
 import type { KvConflict, KvWritten } from './items.js'
 import { type KvOperation, op } from './op.js'
@@ -69,7 +70,7 @@ const writing = <Then extends ReadonlyArray<unknown>, Else extends ReadonlyArray
   if: (...added) => writing(ask, { ...parts, conditions: [...parts.conditions, ...made('if', 'compare', added)] }),
   then: (...added) => writing(ask, { ...parts, success: [...parts.success, ...made('then', 'command', added)] }),
   else: (...added) => writing(ask, { ...parts, failure: [...parts.failure, ...made('else', 'command', added)] }),
-  commit: (given) => ask(questionOf<Then, Else>(parts), given),
+  commit: (given = {}) => ask(questionOf<Then, Else>(parts), given, callNames),
 })
 
 /** Throws `InvalidOption` unless `when` or `op` made all of them. An `await` gives `then` two functions. */
@@ -111,8 +112,9 @@ const questionOf = <Then extends ReadonlyArray<unknown>, Else extends ReadonlyAr
 export const deleteIf = async (
   ask: Asking['ask'],
   key: string,
-  { revision, ...given }: CallOptions & { readonly revision: number },
+  options: CallOptions & { readonly revision: number },
 ): Promise<({ readonly _tag: 'Deleted' } & KvWritten) | KvConflict> => {
+  const { revision, ...given } = known(options, [...callNames, 'revision'])
   whole()('revision', revision)
   const result = await txnOf(ask)
     .if(when.modRevision(key, '=', revision))

@@ -4,9 +4,10 @@ import { IterableObservable } from '../../base/rx/iterable.js'
 import { having } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { isStandardSchema, type StandardSchema } from '../../../src/options/standardSchema.js'
+import { checkNames, without } from '../../../src/options/names.js'
 import { checkedJson, type IoTsCodec, outputOf } from '../../raft/wire/checkedJson.js'
-import type { RangeOptions } from '../rangeOptions.js'
-import type { CallOptions, KvReadOptions } from './asking.js'
+import { rangeNames, type RangeOptions } from '../rangeOptions.js'
+import { type CallOptions, type KvReadOptions, readNames } from './asking.js'
 import type { Client } from './client.js'
 import type { KvChanges, KvConflict, KvItem, KvPage, KvWritten } from './items.js'
 
@@ -134,7 +135,8 @@ export const valuesOf = <A, Input = A>(client: Client, codec: ValueCodec<A, Inpu
       const answer = await client.compareAndSet(key, encode(value), options)
       return answer._tag === 'Written' ? answer : { _tag: 'Conflict', item: answer.item && itemIn(answer.item) }
     },
-    range: async (prefix, options) => {
+    range: async (prefix, options = {}) => {
+      checkNames(options, [...readNames, ...without(rangeNames, ['keysOnly'])], withoutValues)
       const page = await client.range(prefix, options)
       return { ...page, items: page.items.map(itemIn) }
     },
@@ -150,3 +152,5 @@ export const valuesOf = <A, Input = A>(client: Client, codec: ValueCodec<A, Inpu
       ),
   }
 }
+
+const withoutValues = { advice: { keysOnly: 'it leaves no value to decode, so call `range` of the client' } }

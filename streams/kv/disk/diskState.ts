@@ -2,6 +2,8 @@ import { BehaviorSubject, defer, Observable, ReplaySubject, tap } from 'rxjs'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore } from '../../../src/kv/store.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
+import { fn } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { takeOf } from '../../raft/stateMachine/durableParts.js'
 import type { OpenStateMachine } from '../../raft/stateMachine/durableStateMachine.js'
 import { stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
@@ -34,9 +36,9 @@ export interface DiskStateOptions {
  *
  * createKvServer({ id: 'n1', network, storage: diskStorage('./data/n1'), state: diskState() })
  */
-export const diskState =
-  (directory?: string, { notify = () => undefined }: DiskStateOptions = {}): KvState =>
-  (options) => {
+export const diskState = (directory?: string, given: DiskStateOptions = {}): KvState => {
+  const { notify } = checked(given, { notify: () => undefined }, { notify: fn })
+  return (options) => {
     const store$ = new BehaviorSubject(emptyStore(options.limits))
     let location = directory
     let state: OpenState | undefined
@@ -75,6 +77,7 @@ export const diskState =
       closed: () => Promise.resolve(used.get(location ?? '')),
     }
   }
+}
 
 /** The directories that this process has open, and those that it closes. They can be opened when that is done. */
 const used = new Map<string, 'open' | Promise<void>>()

@@ -3,10 +3,9 @@ import type { KvResult } from '../../../src/kv/result.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { withClock } from '../../base/time/defaultClock.js'
 import { defaultHashCheckMs } from '../../service/hashCheck/checking.js'
-import { check, type Check, fn, orNull, record, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
-import { addedSettings } from '../../../src/options/misspelt.js'
-import { warnOfMisspelling } from '../../base/warn.js'
+import { check, type Check, fn, orNull, whole } from '../../../src/options/checks.js'
+import { known, withDefaults } from '../../../src/options/given.js'
+import { checkNames, namesIn, without } from '../../../src/options/names.js'
 import { defaultClock, type RaftOptions } from '../../raft/server/options.js'
 import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
 import type { CompactionPolicy } from './housekeeping.js'
@@ -14,6 +13,7 @@ import { imagesFromBytes } from './images.js'
 import { kvLimits } from './limits.js'
 import type { KvState } from './state.js'
 import { stateInMemory } from './stateMachine.js'
+import { checkSnapshotLimits, serverAdvice, serviceNames } from '../../raft/server/optionNames.js'
 
 /**
  * The options of `createRaft`, which has the store as its state machine, and those of the store's service.
@@ -114,7 +114,7 @@ export const kvServerDefaults = {
 const maxLooks = 10_000
 
 const compactionPolicy: Check = (name, policy) => {
-  record(name, policy)
+  checkNames(policy as CompactionPolicy, ['keepRevisions', 'keepMs', 'everyMs'], { within: name })
   const { keepRevisions = 0, keepMs = 0, everyMs } = policy as Partial<Record<keyof CompactionPolicy, unknown>>
   whole(0)(`${name}.keepRevisions`, keepRevisions)
   whole()(`${name}.everyMs`, everyMs)
@@ -131,7 +131,7 @@ const checks = {
   maxRangeKeys: whole(),
   maxRangeBytes: whole(),
   maxBatchReplyBytes: whole(),
-  snapshots: record,
+  snapshots: ((_, snapshots) => checkSnapshotLimits(snapshots as object)) satisfies Check,
   compaction: orNull(compactionPolicy),
   quotaBytes: orNull(whole()),
   otherBytes: fn,
@@ -155,7 +155,11 @@ export const tunedKvServer = (options: KvServerOptions) => {
     },
     options,
   )
-  warnOfMisspelling(options, addedSettings)
   check<Pick<KvServerOptions, keyof typeof checks>>(tuned, checks)
   return withClock(tuned)
 }
+
+export const kvServerNames = () => [...without(serviceNames(), ['answer']), ...namesIn(checks)] as const
+
+/** The options of `createKvServer`. Throws `InvalidOption` for an unknown name. */
+export const knownKvServerOptions = (options: KvServerOptions): KvServerOptions => known(options, kvServerNames(), { advice: serverAdvice })

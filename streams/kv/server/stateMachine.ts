@@ -7,8 +7,8 @@ import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore, type KvStore } from '../../../src/kv/store.js'
 import { InvariantViolation } from '../../../src/raft/error.js'
 import { type StateMachine, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
-import { check, scheduler as isScheduler, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { fn, optional, scheduler as isScheduler, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { defaultClock } from '../../raft/server/options.js'
 import type { Snapshot } from '../../raft/storage/storage.js'
@@ -16,7 +16,7 @@ import { kvLimits } from './limits.js'
 import { timeSlicedMachine, type TimeSlicedMachineOptions } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { streamedSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
 import { ReplayTime } from './shortReplay.js'
-import type { KvState } from './state.js'
+import { type KvState, type KvStateOptions } from './state.js'
 import { inPieces, snapshotOf, storeOf, streamedSnapshotOf } from './storeSnapshots.js'
 
 /** The options of `kvStateMachine`. */
@@ -83,7 +83,7 @@ export const stateInMemory: KvState = ({ writesImage = () => false, ...options }
   const parts = partsOf(options)
   const replay = new ReplayTime(wallNowOf(options.scheduler))
   /** The store of a leader's snapshot, from its check until it is restored. So it is read once. */
-  let checked: { readonly name: string; readonly store: KvStore } | null = null
+  let verified: { readonly name: string; readonly store: KvStore } | null = null
   /** An image that cannot be written stops the server, also if `shrink` has asked for it. */
   const failure$ = new Subject<never>()
   const write = (store: KvStore): Observable<Snapshot> => {
@@ -97,12 +97,12 @@ export const stateInMemory: KvState = ({ writesImage = () => false, ...options }
     ...parts,
     write,
     applying: (store, msgs) => {
-      checked = null
+      verified = null
       return replay.applying(parts.applying(store, msgs))
     },
     read: (snapshot) => {
       replay.reset()
-      return checked?.name === nameOf(snapshot) ? scheduled([checked.store], options.scheduler) : parts.read(snapshot)
+      return verified?.name === nameOf(snapshot) ? scheduled([verified.store], options.scheduler) : parts.read(snapshot)
     },
   })
   const stateMachine: typeof machine.stateMachine = (apply$, snapshot) =>
@@ -111,7 +111,7 @@ export const stateInMemory: KvState = ({ writesImage = () => false, ...options }
     ...machine,
     stateMachine,
     snapshot: () => write(machine.store$.value),
-    check: (snapshot) => parts.read(snapshot).pipe(tap((store) => (checked = { name: nameOf(snapshot), store }))),
+    check: (snapshot) => parts.read(snapshot).pipe(tap((store) => (verified = { name: nameOf(snapshot), store }))),
     images: { layout: () => blocksLayout, replay },
   }
 }
@@ -126,9 +126,13 @@ const nameOf = ({ index, data }: Snapshot): string => [index, data.length, ...da
 /** Commands wait while a packing sums the long values. So it comes after so many bytes of commands at the latest. */
 const maxUnpackedBytes = 8 << 20
 
-const partsOf = (options: KvStateMachineOptions): TimeSlicedMachineOptions<KvStore, KvResult> => {
-  const tuned = withDefaults({ limits: {}, scheduler: defaultClock, maxAppliesPerSlice: 512 }, options)
-  check<KvStateMachineOptions>(tuned, { limits: kvLimits, scheduler: isScheduler, maxAppliesPerSlice: whole() })
+/** `kvStateMachine` may be the option `state` of a server, and then gets `writesImage` too. */
+const partsOf = (options: KvStateMachineOptions & Pick<KvStateOptions, 'writesImage'>): TimeSlicedMachineOptions<KvStore, KvResult> => {
+  const tuned = checked(
+    options,
+    { limits: {}, scheduler: defaultClock, maxAppliesPerSlice: 512 },
+    { limits: kvLimits, scheduler: isScheduler, maxAppliesPerSlice: whole(), writesImage: optional(fn) },
+  )
   const { limits, scheduler, maxAppliesPerSlice } = tuned
   let unpackedBytes = 0
   return {

@@ -4,8 +4,8 @@ import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/service/key.js'
 import { type KeyChange, sizeOfChange } from '../../../src/kv/keyValue.js'
 import type { KvStore } from '../../../src/kv/store.js'
-import { check, having, optional, record, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { having, optional, record, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import type { Turns } from '../../base/rx/inTurn.js'
 import { type WatchEnd, WatchError } from '../watchError.js'
 import { RevisionReader } from './revisionReader.js'
@@ -88,8 +88,7 @@ export const watchFrom = (
   options: WatchOptions,
   catchingUp: Turns = scheduler,
 ): Observable<Changes> => {
-  const tuned = withDefaults({ paused$: EMPTY, asked$: EMPTY, maxBehind: 10_000, joinBytes: 0 }, options)
-  check<WatchOptions>(tuned, checks)
+  const tuned = checked(options, { paused$: EMPTY, asked$: EMPTY, maxBehind: 10_000, joinBytes: 0 }, checks)
   const { range, paused$, asked$, progressMs } = tuned
   return new Observable((subscriber) => {
     const watch = new Watch(subscriber, new RevisionReader(range, store$), scheduler, catchingUp, tuned)

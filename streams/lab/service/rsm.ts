@@ -1,6 +1,6 @@
 import { EMPTY, map, type ObservableInput, Observable, of, type SchedulerLike, type Subscriber, timeout } from 'rxjs'
 import { check, fn, orNull, scheduler as isScheduler, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { checked } from '../../../src/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import type { ApplyMsg } from '../applyMsg.js'
@@ -31,9 +31,11 @@ export interface KvServerOptions {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const serverOptions = (options: KvServerOptions): Required<KvServerOptions> => {
-  const given = withDefaults({ scheduler: defaultClock, random: Math.random, make: makeRaft as MakeRaft<string> }, options)
-  check<KvServerOptions>(given, { scheduler: isScheduler, random: fn, make: fn })
-  return given
+  return checked(
+    options,
+    { scheduler: defaultClock, random: Math.random, make: makeRaft as MakeRaft<string> },
+    { scheduler: isScheduler, random: fn, make: fn },
+  )
 }
 
 /** The position of a server among the peers of its Raft, and what it keeps there. */

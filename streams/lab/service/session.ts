@@ -1,6 +1,6 @@
 import { defer, finalize, type Observable, type SchedulerLike, tap } from 'rxjs'
-import { check, fn, scheduler as isScheduler } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { fn, scheduler as isScheduler } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import type { Stamp } from './sessions.js'
 
@@ -14,9 +14,7 @@ export interface ClerkOptions {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const clerkOptions = (options: ClerkOptions): Required<ClerkOptions> => {
-  const given = withDefaults({ scheduler: defaultClock, random: Math.random }, options)
-  check<ClerkOptions>(given, { scheduler: isScheduler, random: fn })
-  return given
+  return checked(options, { scheduler: defaultClock, random: Math.random }, { scheduler: isScheduler, random: fn })
 }
 
 /** The session of a clerk: it stamps each call with the next number. */

@@ -2,8 +2,8 @@ import { type Dirent, type Stats, statSync } from 'node:fs'
 import { mkdir, open, opendir, readFile, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { Observable } from 'rxjs'
-import { must, optional, record, whole } from '../../../src/options/checks.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { must, optional, whole } from '../../../src/options/checks.js'
+import { checkNames } from '../../../src/options/names.js'
 import { FirstByName } from '../../../src/store/archive/firstByName.js'
 import type { ListedObject } from '../../../src/store/archive/names.js'
 import { inMiB } from '../../../src/store/format/size.js'
@@ -40,8 +40,7 @@ type StatFile = (file: string) => Promise<Stats | null> | Stats | null
 
 const createSink = (path: string, options: DirectorySinkOptions, statFile: StatFile): ArchiveSink => {
   checkPath('path', path)
-  record('options', options)
-  checkSpelling(options, ['reserveBytes'])
+  checkNames(options, ['reserveBytes'])
   optional(whole(0))('reserveBytes', options.reserveBytes)
   const root = resolve(path)
   const fileOf = (name: string): string => {

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream'
 import { distinct, type Observable, type SchedulerLike, Subject } from 'rxjs'
 import { optional, scheduler as checkScheduler, text } from '../../../src/options/checks.js'
+import { known } from '../../../src/options/given.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { ArchiveError, type ArchiveMoment } from '../../../src/store/archive/archiveError.js'
 import { type ArchiveHistory, type Inventory, summarize, takeInventories } from '../../../src/store/archive/ranges.js'
@@ -66,7 +67,7 @@ export interface Archive<S> extends ArchiveHistory {
 
 const accessTo = (sink: ArchiveSink, options: OpenArchiveOptions): SinkAccess => {
   checkSink('sink', sink)
-  const signal = signalIn(options, 'history', 'scheduler')
+  const signal = signalIn(options, ['history', 'scheduler', 'signal'])
   optional(text)('history', options.history)
   optional(checkScheduler)('scheduler', options.scheduler)
   return { sink, signal, scheduler: options.scheduler ?? defaultClock }
@@ -76,7 +77,7 @@ const accessTo = (sink: ArchiveSink, options: OpenArchiveOptions): SinkAccess =>
 export const listHistories = async (
   sink: ArchiveSink,
   options: Omit<OpenArchiveOptions, 'history'> = {},
-): Promise<ReadonlyArray<ArchiveHistory>> => summarizeHistories(accessTo(sink, options))
+): Promise<ReadonlyArray<ArchiveHistory>> => summarizeHistories(accessTo(sink, known(options, ['scheduler', 'signal'])))
 
 export const summarizeHistories = async (access: SinkAccess, list = listObjects): Promise<ReadonlyArray<ArchiveHistory>> => {
   const endOf = ({ ranges }: ArchiveHistory): number => ranges.at(-1)?.last.timeMs ?? 0
@@ -133,7 +134,7 @@ export const archiveOf = (access: SinkAccess, inventory: Inventory): Archive<Sta
     },
     backup: (moment, wait) => backupStream(({ signal }) => reachMoment(createReader(signal), moment).then(makeBackup), signalIn(wait)),
     changes: (given = {}) => {
-      const signal = signalIn(given, 'after', 'since', 'until', 'user', 'type', 'row', 'onUnreadable')
+      const signal = signalIn(given, ['after', 'since', 'until', 'user', 'type', 'row', 'onUnreadable', 'signal'])
       const selection = parseSelection(given)
       return fromPages((reading) => replayChanges(createReader(reading), selection), scheduler, signal)
     },

@@ -1,5 +1,6 @@
 import { record, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkNames } from '../../../src/options/names.js'
 import { dayMs, type WriterSettings } from '../../../src/store/archive/writerState.js'
 import { type ArchiveSink, checkSink } from './sink.js'
 
@@ -19,9 +20,8 @@ export type TunedArchive = WriterSettings & Pick<ArchiveOptions, 'sink'>
 export const tunedArchive = (options: ArchiveOptions): TunedArchive => {
   record('archive', options)
   if ('put' in options) throw new InvalidOption('archive', 'is a sink: write { sink }')
-  const { sink, everyMs = 10_000, keepMs = 7 * dayMs, ...others } = options
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw new InvalidOption(`archive.${unknown}`, 'is not an option: there are sink, everyMs and keepMs')
+  checkNames(options, ['sink', 'everyMs', 'keepMs'], { within: 'archive' })
+  const { sink, everyMs = 10_000, keepMs = 7 * dayMs } = options
   checkSink('archive.sink', sink)
   whole(1, dayMs)('archive.everyMs', everyMs)
   whole(everyMs)('archive.keepMs', keepMs)

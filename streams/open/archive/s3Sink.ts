@@ -1,7 +1,7 @@
 import { AwsV4Signer } from 'aws4fetch'
-import { optional, record, text } from '../../../src/options/checks.js'
+import { optional, text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { checkNames } from '../../../src/options/names.js'
 import type { ListedObject } from '../../../src/store/archive/names.js'
 import { realClock } from '../../base/time/clock.js'
 import { callPatiently, SinkRefusal } from './calls.js'
@@ -39,8 +39,7 @@ const maxSigningKeys = 8
  * credentials. Throws `InvalidOption`.
  */
 export const s3Sink = (options: S3SinkOptions): ArchiveSink => {
-  record('options', options)
-  checkSpelling(options, ['url', 'region', 'credentials'])
+  checkNames(options, ['url', 'region', 'credentials'])
   const { url, region, credentials } = options
   const addresses = parseUrl(url)
   const [{ bucket, folder }] = addresses

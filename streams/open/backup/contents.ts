@@ -7,7 +7,7 @@ import { noRollout } from '../../../src/store/versions/rollout.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { present } from '../../base/rx/present.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
-import type { ReplayOptions } from '../../raft/server/changes.js'
+import { isForBackup, type ReplayOptions } from '../../raft/server/changes.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
@@ -89,7 +89,7 @@ export const raftContents = <C>(
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       const before = await servers.read(undefined, options)
       if (before.log.base.index === 0) return contentsOf(before.log, { index: before.log.base.index, data: none }, before.lastApplied)
-      const asStored: ReplayOptions = { ...options, isForBackup: true }
+      const asStored: ReplayOptions = { ...options, [isForBackup]: true }
       const first = await firstValueFrom(raft.changes(asStored), { defaultValue: null })
       const { log, lastApplied } = await servers.read(undefined, options)
       if (first?._tag === 'State' && first.index >= log.base.index) return contentsOf(log, first, lastApplied)

@@ -12,6 +12,8 @@ import { replicaOf } from '../../store/log/snapshots.js'
 import { BackupError, contentsIn } from './format.js'
 import { bytesOf } from './restore.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
+import { known } from '../../../src/options/given.js'
+import { appNames } from '../../store/appNames.js'
 
 /**
  * Tries the migrations of an application on a backup of its store: a path, bytes or a stream. It writes nothing, and
@@ -26,7 +28,8 @@ export const tryMigration = async <A extends App & { readonly maxStateBytes?: nu
   backup: string | Uint8Array | AsyncIterable<Uint8Array>,
   app: A,
 ): Promise<AppState<A>> => {
-  const { slices, version, migrations, maxStateBytes, scheduler } = tunedStore(app as App as StoreOptions<App['slices']>)
+  const given = known(app as App & { readonly maxStateBytes?: number }, [...appNames, 'maxStateBytes'])
+  const { slices, version, migrations, maxStateBytes, scheduler } = tunedStore(given as StoreOptions<App['slices']>)
   const code = { rootReducer: new RootReducer(slices), version, migrations }
   const { base, snapshot } = contentsIn(inMemory(await bytesOf(backup)))
   const data = snapshot.subarray(0, snapshot.length)

@@ -5,7 +5,7 @@ import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { isBytes } from '../../../src/store/values/plain.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { record } from '../../../src/options/checks.js'
+import { checkNames } from '../../../src/options/names.js'
 import { writeClusterRecord } from '../../raft/storage/disk/clusterFile.js'
 import { copyInto, type CopySource } from '../../raft/storage/copyInto.js'
 import { termOfNewHistory } from '../../raft/storage/recoveredTerm.js'
@@ -34,7 +34,7 @@ export const restoreReplica = async (
   backup: string | Uint8Array | AsyncIterable<Uint8Array>,
   options: RestoreOptions,
 ): Promise<BackupSummary> => {
-  record('options', options)
+  checkNames(options, ['id', 'data'])
   directoryIn(options)
   return restoreFrom(inMemory(await bytesOf(backup)), options)
 }

@@ -3,9 +3,9 @@ import { isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { HostNetwork } from '../network/hostNetwork.js'
 import type { Network } from '../network/network.js'
-import { check, having, record, whole } from '../../../src/options/checks.js'
+import { having, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { checked } from '../../../src/options/given.js'
 import type { Fill, Founders, HostStorage } from '../storage/hostStorage.js'
 import type { Storage } from '../storage/storage.js'
 
@@ -61,10 +61,7 @@ export interface Host {
  * for (const server of servers) server.start()
  */
 export const createHost = (options: HostOptions): Host => {
-  record('options', options)
-  checkSpelling(options, Object.keys(checks))
-  const { id, network, storage } = options
-  check<HostOptions>(options, checks)
+  const { id, network, storage } = checked(options, {}, checks)
   if (!isNodeId(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
   return {
     id,

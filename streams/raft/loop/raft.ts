@@ -1,5 +1,6 @@
 import { defer, merge, type Observable, startWith } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
+import { checkNames } from '../../../src/options/names.js'
 import { outsideRequests, within } from '../../base/asyncContext.js'
 import { router } from './router.js'
 import { Routing } from './routing.js'
@@ -26,8 +27,22 @@ export interface RaftSinks extends NetworkSink, StorageSink, Pick<RunOptions, 's
  * const names = (initial: Server, sinks: RaftSinks): Observable<string> =>
  *   raft(initial, sinks).pipe(map(({ event }) => event._tag)) // Started, then all that happens
  */
-export const raft = (initial: RunOptions['initial'], sinks: RaftSinks): Observable<Inspection> =>
-  defer(() => {
+export const raft = (initial: RunOptions['initial'], sinks: RaftSinks): Observable<Inspection> => {
+  checkNames(sinks, [
+    'timers',
+    'sinks',
+    'stateMachine',
+    'network',
+    'protocols',
+    'user',
+    'rejected',
+    'storage',
+    'maxEffectsPerTurn',
+    'scheduler',
+    'step',
+  ])
+  const { scheduler, maxEffectsPerTurn, step } = sinks
+  return defer(() => {
     const routing = new Routing(initial, sinks.rejected)
 
     const timer$ = fromSinks(routing, sinks.timers)
@@ -39,6 +54,14 @@ export const raft = (initial: RunOptions['initial'], sinks: RaftSinks): Observab
     return merge(timer$, inbound$, command$, persisted$, applied$).pipe(
       startWith<RaftEvent>({ _tag: 'Started' }),
       within(outsideRequests),
-      run({ ...sinks, initial: routing.initial, moved: routing.moved, perform: routing.perform }),
+      run({
+        scheduler,
+        maxEffectsPerTurn,
+        ...(step && { step }),
+        initial: routing.initial,
+        moved: routing.moved,
+        perform: routing.perform,
+      }),
     )
   })
+}

@@ -4,6 +4,7 @@ import type { RaftEvent } from '../../../src/raft/event.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Step } from '../../../src/raft/step.js'
+import { checkNames } from '../../../src/options/names.js'
 
 /**
  * A step of one server, seen from outside: the event, the time, the states before and after, and the effects.
@@ -66,9 +67,10 @@ export interface RunOptions {
  * const started = (initial: Server, perform: (effect: Effect) => void) =>
  *   of<RaftEvent>({ _tag: 'Started' }).pipe(run({ initial, perform, scheduler, maxEffectsPerTurn: 1_024 }))
  */
-export const run =
-  ({ initial, moved, perform, scheduler, maxEffectsPerTurn, step = checkedStep }: RunOptions): OperatorFunction<RaftEvent, Inspection> =>
-  (event$) =>
+export const run = (options: RunOptions): OperatorFunction<RaftEvent, Inspection> => {
+  checkNames(options, ['initial', 'moved', 'perform', 'scheduler', 'maxEffectsPerTurn', 'step'])
+  const { initial, moved, perform, scheduler, maxEffectsPerTurn, step = checkedStep } = options
+  return (event$) =>
     new Observable<Inspection>((subscriber) => {
       let server = typeof initial === 'function' ? initial() : initial
       const queue = new EffectQueue()
@@ -123,6 +125,7 @@ export const run =
       )
       drain()
     })
+}
 
 /**
  * Effects that wait, in order. The array is used again and again: a new one for each event would be an eighth of all

@@ -58,7 +58,7 @@ export const fromNetwork = ({ toNetwork$, state$ }: Routing, sink: NetworkSink):
 export const fromStorage = ({ toDisk$, toSnapshots$, perform }: Routing, { storage }: StorageSink): Observable<RaftEvent> =>
   merge(
     toDisk$.pipe(
-      groupCommit(storage),
+      groupCommit({ write: storage.write, maxWaitingSends: storage.maxWaitingSends }),
       filterMap((answer) => {
         if (answer._tag === 'Persisted') return answer
         perform(answer) // Its write is done, so it waits for nothing.

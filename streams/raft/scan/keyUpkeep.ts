@@ -1,9 +1,8 @@
 import { EMPTY, interval, type Observable, type SchedulerLike, switchMap } from 'rxjs'
-import { optional, record, whole } from '../../../src/options/checks.js'
-import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { whole } from '../../../src/options/checks.js'
+import { checkNames } from '../../../src/options/names.js'
 import { defaultKeyLimits, generationMs, type KeyLimits } from '../../../src/scan/keys/admit.js'
 import { bytesOf, countOf } from '../../../src/scan/keys/table.js'
-import { warnOfMisspelling } from '../../base/warn.js'
 import type { KeyMetrics } from '../server/metrics.js'
 import type { ScanRaftOptions } from '../server/scanRaft.js'
 import type { RunningScan } from './runningScan.js'
@@ -13,12 +12,9 @@ const maxMaxBytes = 1 << 30
 
 /** The option `idempotencyKeys`, with its defaults. Throws `InvalidOption`. */
 export const keyLimitsOf = (options: Pick<ScanRaftOptions<never, unknown>, 'idempotencyKeys'>): KeyLimits => {
-  const given = options.idempotencyKeys
-  warnOfMisspelling(options, ['idempotencyKeys'])
-  optional(record)('idempotencyKeys', given)
-  const unknown = Object.keys(given ?? {}).find((name) => !Object.hasOwn(defaultKeyLimits, name))
-  if (unknown !== undefined) throw new InvalidOption(`idempotencyKeys.${unknown}`, 'is not an option: there are keepMs and maxBytes')
-  const { keepMs = defaultKeyLimits.keepMs, maxBytes = defaultKeyLimits.maxBytes } = given ?? {}
+  const { idempotencyKeys: given = {} } = options
+  checkNames(given, ['keepMs', 'maxBytes'], { within: 'idempotencyKeys' })
+  const { keepMs = defaultKeyLimits.keepMs, maxBytes = defaultKeyLimits.maxBytes } = given
   whole(1_000)('idempotencyKeys.keepMs', keepMs)
   whole(1, maxMaxBytes)('idempotencyKeys.maxBytes', maxBytes)
   return { keepMs, maxBytes }

@@ -8,7 +8,7 @@ import { follow } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import { restoreReplica } from '../../../src/scan/snapshot.js'
 import { CursorObservable, type Step } from '../../base/rx/cursor.js'
-import { changesOptions, type ChangesSources, isFromNow } from '../server/changes.js'
+import { changesOptions, type ChangesSources } from '../server/changes.js'
 import { refusedCommand, refusedState } from '../server/changesError.js'
 import { LogCursor, type LogReading } from '../server/logCursor.js'
 import { entryPosition, firstIndexAfter, statePosition } from '../server/position.js'
@@ -64,8 +64,8 @@ export const outcomesOf = (
   const present$ = afterReadIndex(sources.readIndex, sources.scheduler).pipe(map(() => ({ index: scan.index, replica: scan.replica })))
 
   return (options) => {
-    const { after, signal } = changesOptions(options)
-    if (isFromNow(options) && after === null) return read({ first: 0, after, signal, firstState$: present$ })
+    const { after, signal, fromNow } = changesOptions(options)
+    if (fromNow) return read({ first: 0, after, signal, firstState$: present$ })
     const first = firstIndexAfter(after)
     return read({ first, after, signal, firstState$: checkpointBefore(first) })
   }

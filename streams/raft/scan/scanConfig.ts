@@ -1,12 +1,10 @@
 import type { SchedulerLike } from 'rxjs'
-import { optional, record } from '../../../src/options/checks.js'
-import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { Code } from '../../../src/scan/code.js'
 import type { KeyLimits } from '../../../src/scan/keys/admit.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import type { Conditions } from '../server/conditions.js'
-import { tuned, type Tuning } from '../server/options.js'
+import { tuningIn, type Tuning } from '../server/options.js'
 import type { ScanRaftOptions, ScanTestWiring } from '../server/scanRaft.js'
 import { consoleOf, type Warn } from '../server/warnings.js'
 import type { Wiring } from '../server/wiring.js'
@@ -35,9 +33,8 @@ export interface ScanConfig {
 
 /** Throws `InvalidOption`. */
 export const scanConfigOf = <C, S, R>(options: ScanRaftOptions<C, S, R, C, unknown>, wiring: Wiring & ScanTestWiring): ScanConfig => {
-  checkSnapshots(options.snapshots)
   const { conditions, warn = consoleOf(options.id), keepsIndexes = false } = wiring
-  const tuning = tuned(options)
+  const tuning = tuningIn(options)
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   return {
     code: userCodeOf(options.stateMachine as ScanMachine<C, unknown>, options.codec, warn),
@@ -59,9 +56,3 @@ const maxEntryBytesOf = (tuning: Tuning, { everyBytes = defaultSnapshots.everyBy
     tuning.maxCommandBytes,
     Math.min(tuning.maxBytesPerMessage, Math.floor(tuning.maxUncommittedBytes / 2), tuning.maxLogBytes - everyBytes),
   )
-
-const checkSnapshots = (snapshots: SnapshotOptions | undefined): void => {
-  optional(record)('snapshots', snapshots)
-  for (const name of ['take', 'check'] as const)
-    if (snapshots?.[name] !== undefined) throw new InvalidOption(`snapshots.${name}`, 'is made by scanMachine: leave it out')
-}

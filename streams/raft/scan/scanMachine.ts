@@ -1,8 +1,9 @@
 import { type Draft, enableMapSet } from 'immer'
-import { fn, having, optional, record } from '../../../src/options/checks.js'
+import { fn, having, optional } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { classOf } from '../../../src/options/kind.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
+import { checkNames } from '../../../src/options/names.js'
 import { freezeState } from '../../../src/scan/freezing.js'
 import type { Answer, Decline, ReasonOf } from '../../../src/store/reduce/reply.js'
 import { describeThrown } from '../../base/text/thrown.js'
@@ -178,9 +179,7 @@ export function scanMachine<S, C>(
 const checkArguments = <C, S>(reducer: unknown, options: ScanOptions<C, S, unknown>): void => {
   fn('reducer', reducer)
   if (classOf(reducer) === 'AsyncFunction') throw new InvalidOption('reducer', notAsync)
-  record('options', options)
-  const unknown = Object.keys(options).find((name) => name !== 'codec' && name !== 'result')
-  if (unknown !== undefined) throw new InvalidOption(unknown, 'is not an option of scanMachine: there are codec and result')
+  checkNames(options, ['codec', 'result'])
   optional(fn)('result', options.result)
   if (isStandardSchema(options.codec)) throw new InvalidOption('codec', 'is a schema: write json(schema)')
   optional(having('encode', 'decode'))('codec', options.codec)

@@ -5,7 +5,7 @@ import { signalIn, type WaitOptions } from '../../base/abort.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import type { Raft } from '../server/raftServer.js'
 import type { ScanMembers } from '../server/scanRaft.js'
-import type { ReadOptions } from '../sinks/reads.js'
+import { readNames, type ReadOptions } from '../sinks/reads.js'
 import { liveOf, type LiveScan } from './live.js'
 import type { Outcome } from './outcome.js'
 import { readableState, whyUnreadable } from './readability.js'
@@ -21,7 +21,7 @@ type Members = Omit<ScanMembers<unknown, unknown, never, unknown>, 'propose'> &
 /** The members that a scan adds to a plain server, or replaces. */
 export const scanMembers = <C>(raft: Raft<C, Outcome>, scan: RunningScan): Members => ({
   value$: new IterableObservable(scan.value$),
-  readValue: (how) => raft.read$(() => readableState(scan), { ...how, signal: signalIn(how, 'consistency'), waitsForLeader: true }),
+  readValue: (how) => raft.read$(() => readableState(scan), { ...how, signal: signalIn(how, readNames), waitsForLeader: true }),
   read$: (read: (index: LogIndex) => unknown, how?: ReadOptions) => {
     fn('read', read)
     return raft.read$((index) => {

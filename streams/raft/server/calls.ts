@@ -1,7 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
 import { escapeMark } from '../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import { type Aborted, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
+import { type Aborted, onlySignal, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import type { CallHandle, CallKind } from '../../base/callHandle.js'
 import { byteArray, fn, oneOf, optional } from '../../../src/options/checks.js'
 import { membershipKind, MembershipStory } from '../sinks/membershipProgress.js'
@@ -9,7 +9,7 @@ import { LeadershipTransfer, transferKind } from '../sinks/leadershipTransfer.js
 import { Proposal, proposalKind } from '../sinks/proposal.js'
 import type { ProposalsSink } from '../sinks/proposals.js'
 import { Reading, readKind } from '../sinks/reading.js'
-import type { ReadOptions } from '../sinks/reads.js'
+import { readNames, type ReadOptions } from '../sinks/reads.js'
 import { stopped } from '../sinks/stopped.js'
 import { proposedBytes } from '../wire/codec.js'
 import { Abortable } from './abortable.js'
@@ -17,7 +17,7 @@ import type { Asks } from './asks.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { Closing } from './closing.js'
 import type { ServerConfig } from './config.js'
-import { idempotencyKeyIn, warnOfIgnoredKey } from './idempotencyKey.js'
+import { idempotencyKeyIn, keyedNames, type KeyedOptions, withoutKeys } from './idempotencyKey.js'
 import type { Lifecycle } from './lifecycle.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
@@ -69,16 +69,16 @@ export const callsOf = <C, R>(
     return reading
   }
   const read$ = (read: (index: LogIndex) => unknown, how?: ReadOptions & WaitOptions) => {
-    const signal = signalIn(how, 'consistency')
+    const signal = signalIn(how, readNames)
     fn('read', read)
     aConsistency('consistency', how?.consistency)
-    return call(signal, readKind, () => beginRead((index) => (signal?.aborted === true ? undefined : read(index)), how))
+    const reading = how && ({ consistency: how.consistency, waitsForLeader: how.waitsForLeader } as ReadOptions)
+    return call(signal, readKind, () => beginRead((index) => (signal?.aborted === true ? undefined : read(index)), reading))
   }
   // Only a call with a signal can end as `Aborted`. The overloads of `Raft` say so.
   return {
-    propose: (command: C, how?: WaitOptions) => {
-      const signal = signalIn(how)
-      if (scan === undefined) warnOfIgnoredKey('propose', how)
+    propose: (command: C, how?: KeyedOptions) => {
+      const signal = scan ? signalIn(how, keyedNames) : signalIn<WaitOptions, 'signal'>(how, onlySignal, withoutKeys)
       const key = scan && idempotencyKeyIn(how)
       const bytes = proposedBytes(codec, command)
       if (scan === undefined || key === undefined) return call(signal, proposalKind, () => work.track(propose(escapeMark(bytes))))

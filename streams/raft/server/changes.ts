@@ -1,13 +1,13 @@
 import type { Observable } from 'rxjs'
 import { flag, optional } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkNames } from '../../../src/options/names.js'
 import { contentIn, kindIn } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
 import { type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import { CursorObservable, type Step } from '../../base/rx/cursor.js'
-import { warnOfMisspelling } from '../../base/warn.js'
 import type { ApplyMsg } from '../stateMachine/stateMachine.js'
 import type { Snapshot } from '../storage/storage.js'
 import { LogCursor, type LogReading, type LogSources } from './logCursor.js'
@@ -30,12 +30,16 @@ export interface ChangesOptions extends WaitOptions {
   readonly after?: string | null | undefined
 }
 
+// These are symbols, so that no program can name them.
+export const isReplay = /* @__PURE__ */ Symbol('isReplay')
+export const isForBackup = /* @__PURE__ */ Symbol('isForBackup')
+
 /** `ChangesOptions` for a reader that needs the state at its position. */
 export interface ReplayOptions extends ChangesOptions {
   /** True: the stream begins with the last snapshot, and `after` is only checked. */
-  readonly isReplay?: boolean
+  readonly [isReplay]?: boolean
   /** True: a snapshot keeps the annotation of a `scanMachine`, which a backup needs. */
-  readonly isForBackup?: boolean
+  readonly [isForBackup]?: boolean
 }
 
 /** Only a server with a `scanMachine` knows which applied entries have failed, or hold a whole state. */
@@ -55,18 +59,17 @@ export interface ChangesSources<C> extends LogSources {
 }
 
 /** The options with a position that was read. Throws `InvalidOption`. */
-export const changesOptions = (options: ChangesOptions = {}): { readonly after: Position | null; readonly signal: Signal | undefined } => {
+export const changesOptions = (
+  options: ChangesOptions & { readonly fromNow?: boolean | undefined } = {},
+): { readonly after: Position | null; readonly signal: Signal | undefined; readonly fromNow: boolean } => {
   if (typeof options !== 'object') throw new InvalidOption('options', 'must be an object: write { after: position }')
-  const signal = signalIn(options, 'after')
-  return { after: options.after === undefined || options.after === null ? null : positionIn(options.after), signal }
+  const signal = signalIn(options, ['after', 'fromNow', 'signal'])
+  optional(flag)('fromNow', options.fromNow)
+  const after = options.after === undefined || options.after === null ? null : positionIn(options.after)
+  return { after, signal, fromNow: options.fromNow === true && after === null }
 }
 
-/** The option `fromNow`. Throws `InvalidOption`. */
-export const isFromNow = (options: ChangesOptions & { readonly fromNow?: boolean | undefined } = {}): boolean => {
-  warnOfMisspelling(options, ['fromNow'])
-  optional(flag)('fromNow', options.fromNow)
-  return options.fromNow === true
-}
+const withoutState = { advice: { fromNow: 'only a scanMachine or a store has a present state, so leave it out, or use apply$' } }
 
 /**
  * The changes after a position. The log is the only buffer, and each reader has a cursor in it.
@@ -76,14 +79,15 @@ export const isFromNow = (options: ChangesOptions & { readonly fromNow?: boolean
  *   slow       1----2-----S9     S: the state after 8
  */
 export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions): CursorObservable<Change<C>> => {
-  const { after, signal } = changesOptions(options)
   const { scan, decode, scheduler } = sources
-  const dataOf = options?.isForBackup === true ? (data: Uint8Array) => data : (scan?.stateIn ?? contentIn)
+  const { after, signal, fromNow } = changesOptions(options)
+  if (scan === undefined && options !== undefined) checkNames(options, ['after', 'signal'], withoutState)
+  const dataOf = options?.[isForBackup] === true ? (data: Uint8Array) => data : (scan?.stateIn ?? contentIn)
   const reading: LogReading<Change<C>, Snapshot> = {
-    first: firstIndexAfter(options?.isReplay === true ? null : after),
+    first: firstIndexAfter(options?.[isReplay] === true ? null : after),
     after,
     signal,
-    firstState$: scan !== undefined && isFromNow(options) && after === null ? scan.presentState(sources) : undefined,
+    firstState$: fromNow ? scan?.presentState(sources) : undefined,
     ofEntry: (index, entry) => {
       const ofScan = scan?.changeOf(index, entry)
       if (ofScan !== undefined) return ofScan

@@ -1,12 +1,10 @@
-import { flag, fn, must } from '../../../src/options/checks.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
-import { withValidHooks } from '../../base/warn.js'
 import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import { bytes, type Codec } from '../wire/codec.js'
 import { Observed } from './observed.js'
-import { checkedId, checkNames, checkParts, type RaftOptions, tuned } from './options.js'
+import { checkedId, checkParts, type RaftOptions, tuningIn } from './options.js'
 import { consoleOf } from './warnings.js'
 import type { ServerContext, Wiring } from './wiring.js'
 
@@ -22,14 +20,10 @@ export interface ServerConfig<C, R> extends ServerContext, Required<Pick<RaftOpt
   readonly observed: Observed
 }
 
-const aDuration = /* @__PURE__ */ must('milliseconds', (value) => typeof value === 'number' && value >= 0)
-const snapshotHooks = { sink: fn, readStored: fn, isReplayLong: fn, isAnnotated: flag }
-
 /** Throws `InvalidOption`. */
 export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWaitMs?: number }, wiring: Wiring): ServerConfig<C, R> => {
-  checkNames(options)
   const scheduler = clockOf(options.scheduler ?? defaultClock)
-  const tuning = tuned(options)
+  const tuning = tuningIn(options)
   checkParts(options)
   const id = checkedId(options.id)
   const { network, storage, stateMachine, group, answer, lost } = options
@@ -43,8 +37,8 @@ export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWai
     codec: options.codec ?? (bytes as unknown as Codec<C>), // `commandBytes` checks each command.
     random: options.random ?? Math.random,
     step: options.step ?? checkedStep,
-    snapshots: options.snapshots && withValidHooks(options.snapshots, snapshotHooks, warn, 'snapshots.'),
-    leaderWaitMs: withValidHooks(options, { leaderWaitMs: aDuration }, warn).leaderWaitMs,
+    snapshots: options.snapshots,
+    leaderWaitMs: options.leaderWaitMs,
     wiring,
     warn,
     observed,

@@ -3,7 +3,7 @@ import { type Address, isAddress } from '../../../src/raft/state/address.js'
 import type { Versions } from '../../../src/raft/state/version.js'
 import { isWhole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { checkNames, namesIn } from '../../../src/options/names.js'
 import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
 
 /**
@@ -59,10 +59,8 @@ export const membershipRequest = (membership: Membership): MembershipRequest => 
   if (typeof membership !== 'object' || (membership as unknown) === null) throw new InvalidOption('membership', 'must be an object')
   const { versions } = membership
   if (areVersions(versions)) return { versions }
-  const names = Object.keys(membership).filter((name) => !flags.includes(name))
-  if (Array.isArray(membership) || (names.length > 0 && !names.some((name) => lists.includes(name))))
-    throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)
-  checkSpelling(membership, [...lists, ...flags], 'membership.')
+  if (Array.isArray(membership)) throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)
+  checkNames(membership as Omit<Membership, 'versions'>, [...lists, 'mayReturn', 'force'], { within: 'membership' })
   return {
     add: listOf('add', membership.add).map((server) => serverIn('add', fields, typeof server === 'string' ? { id: server } : server)),
     promote: listOf('promote', membership.promote).map(nameIn('promote')),
@@ -74,8 +72,7 @@ export const membershipRequest = (membership: Membership): MembershipRequest => 
   }
 }
 
-const lists = ['add', 'promote', 'demote', 'remove', 'move']
-const flags = ['mayReturn', 'force']
+const lists = ['add', 'promote', 'demote', 'remove', 'move'] as const
 
 const isSet = (name: string, flag: unknown = false): boolean => {
   if (typeof flag !== 'boolean') throw new InvalidOption(`membership.${name}`, 'must be true or false')
@@ -106,7 +103,7 @@ const fields: Fields<NewServer> = {
 
 const serverIn = <A extends { readonly id: NodeId }>(list: 'add' | 'move', known: Fields<A>, server: Exclude<ServerToAdd, string>): A => {
   nameIn(list)((server as { readonly id?: string } | null)?.id as string)
-  checkSpelling(server, Object.keys(known), `membership.${list}.`)
+  checkNames<Record<string, unknown>, string>(server, namesIn(known), { within: `membership.${list}` })
   const given = Object.entries<(value: unknown) => boolean>(known).flatMap(([name, isFit]) => {
     const value = server[name as keyof typeof server]
     if (value === undefined) return []

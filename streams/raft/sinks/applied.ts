@@ -15,6 +15,7 @@ import { type LogIndex, logIndex, type SnapshotRef, type Term } from '../../../s
 import { outsideRequests, within } from '../../base/asyncContext.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { kindOf } from '../../../src/options/kind.js'
+import { checkNames } from '../../../src/options/names.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Snapshot, StorageError } from '../storage/storage.js'
@@ -98,6 +99,16 @@ export interface AppliedSink<C, R> {
  * machine.result$.subscribe(({ _tag, index }) => console.log(_tag, index)) // Applied, for each command in its order
  */
 export const applied = <C, R>(options: AppliedOptions<C, R>): AppliedSink<C, R> => {
+  checkNames(options, [
+    'stateMachine',
+    'decode',
+    'scheduler',
+    'maxAppliesPerTurn',
+    'maxApplyMsPerTurn',
+    'isAnnotated',
+    'onRefused',
+    'readSnapshot',
+  ])
   const apply$ = new Hot<ApplyMsg<C>>()
   const restore$ = new Hot<Snapshot>()
   const result$ = new Hot<Result<R>>()

@@ -2,6 +2,7 @@ import type { SchedulerLike } from 'rxjs'
 import type { EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { stretchedDraw } from '../../../src/raft/lag.js'
+import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { deadline } from './deadlineInternals.js'
 
@@ -27,7 +28,9 @@ export interface ElectionTimerOptions {
  *   effects  --a--b---------     a and b arm it, with a timeout of 5 ms
  *   events   ----------B----
  */
-export const electionTimer = ({ timeoutMs, priority = 100, random, scheduler, isPatient, lagMs }: ElectionTimerOptions): Sink => {
+export const electionTimer = (options: ElectionTimerOptions): Sink => {
+  checkNames(options, ['timeoutMs', 'priority', 'random', 'scheduler', 'isPatient', 'lagMs'])
+  const { timeoutMs, priority = 100, random, scheduler, isPatient, lagMs } = options
   const { min, max } = timeoutMs
   const longerMs = Math.ceil((max * (100 - priority)) / 100)
   const draw = (span: ElectionTimerOptions['timeoutMs']): number => span.min + Math.floor(random() * (span.max - span.min + 1))

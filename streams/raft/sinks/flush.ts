@@ -1,6 +1,7 @@
 import { Observable, type SchedulerAction, type SchedulerLike, type Subscription } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 
 /** The options of `flush`. */
@@ -20,8 +21,10 @@ export interface FlushOptions {
  * @example
  * const sinks = [heartbeat({ heartbeatMs: 100, scheduler }), flush({ scheduler })]
  */
-export const flush = ({ scheduler, commitNoticeMs = 0 }: FlushOptions): Sink =>
-  sinkOf(
+export const flush = (options: FlushOptions): Sink => {
+  checkNames(options, ['scheduler', 'commitNoticeMs'])
+  const { scheduler, commitNoticeMs = 0 } = options
+  return sinkOf(
     ['ScheduleFlush'],
     (effect$, state$) =>
       new Observable<RaftEvent>((subscriber) => {
@@ -57,6 +60,7 @@ export const flush = ({ scheduler, commitNoticeMs = 0 }: FlushOptions): Sink =>
         )
       }),
   )
+}
 
 /** True if a leader has more to send than a new commit index. */
 const hasToSend = ({ role, log }: Server): boolean =>

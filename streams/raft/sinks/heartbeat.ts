@@ -1,23 +1,11 @@
 import type { SchedulerLike } from 'rxjs'
 import type { EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
+import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { deadline } from './deadlineInternals.js'
 
-/**
- * The leader's rhythm (§5.2): emits once, `heartbeatMs` after it was last armed. The rules arm it again after each
- * heartbeat, and also when another message has gone to every follower.
- *
- *   effects  --a------a-----     a arms it, and it is due after 4 ms
- *   events   ------A------A-
- */
-export const heartbeat = ({
-  heartbeatMs,
-  scheduler,
-  isTogether = false,
-  isPatient,
-  beforeBeat,
-}: {
+interface HeartbeatOptions {
   readonly heartbeatMs: number
   readonly scheduler: SchedulerLike
   /** True: the heartbeats of all groups on this machine leave together. They come earlier for that, never later. */
@@ -26,7 +14,18 @@ export const heartbeat = ({
   readonly isPatient?: (() => boolean) | undefined
   /** @internal A heartbeat makes the leader judge its followers, and this call comes first. */
   readonly beforeBeat?: (() => void) | undefined
-}): Sink => {
+}
+
+/**
+ * The leader's rhythm (§5.2): emits once, `heartbeatMs` after it was last armed. The rules arm it again after each
+ * heartbeat, and also when another message has gone to every follower.
+ *
+ *   effects  --a------a-----     a arms it, and it is due after 4 ms
+ *   events   ------A------A-
+ */
+export const heartbeat = (options: HeartbeatOptions): Sink => {
+  checkNames(options, ['heartbeatMs', 'scheduler', 'isTogether', 'isPatient', 'beforeBeat'])
+  const { heartbeatMs, scheduler, isTogether = false, isPatient, beforeBeat } = options
   let armedAt: number | null = null
   /** The length of an announced block that has kept the heartbeat from its time; 0 if there was none. */
   const blockedMs = (): number => {

@@ -2,6 +2,7 @@ import { EMPTY, Observable, type SchedulerLike, type Subscriber } from 'rxjs'
 import type { EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
+import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
 import { present } from '../../base/rx/present.js'
@@ -41,6 +42,7 @@ const maxChanges = 16
  * const sinks = [operators.sink]
  */
 export const membership = (options: MembershipOptions): MembershipSink => {
+  checkNames(options, ['scheduler', 'catchUpTimeoutMs'])
   const operators = new Operators(options)
   return { sink: operators.sink, changeMembership: (request) => operators.changeMembership(request) }
 }

@@ -5,6 +5,7 @@ import { after, logIndex } from '../../../src/raft/ids.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { byteArray } from '../../../src/options/checks.js'
+import { checkNames } from '../../../src/options/names.js'
 import { endTimeSlice } from '../../base/time/clock.js'
 import type { Result } from './applied.js'
 import { EarlyResults } from './earlyResults.js'
@@ -90,6 +91,17 @@ export interface ProposalsSink<R> {
  * }
  */
 export const proposals = <R>(options: ProposalsOptions<R>): ProposalsSink<R> => {
+  checkNames(options, [
+    'scheduler',
+    'maxProposals',
+    'maxCommandBytes',
+    'result$',
+    'forwards',
+    'leaderWaitMs',
+    'isLeaderClosing',
+    'termOfWork',
+    'mayPassOn',
+  ])
   const clients = new Clients(options)
   return { sink: clients.sink, propose: (command) => clients.propose(command), counts: () => clients.counts() }
 }

@@ -6,6 +6,7 @@ import type { LogIndex, Term } from '../../../src/raft/ids.js'
 import { nextRoundInMs, type RoundTrips, withRoundTrip } from '../../../src/raft/readPace.js'
 import { leaseIndex } from '../../../src/raft/rules/leases.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
+import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { LeaderWait } from './leaderWait.js'
 import { Reading } from './reading.js'
@@ -40,6 +41,14 @@ export interface ReadOptions {
   /** @internal True: the read waits while no leader is known, and asks again if it loses its leader. */
   readonly waitsForLeader?: boolean
 }
+
+/** Throws `InvalidOption` for an unknown name. */
+export const checkReadOptions = (options: ReadOptions | undefined): void => {
+  if (options !== undefined) checkNames(options, ['consistency', 'waitsForLeader'])
+}
+
+/** The names of `ReadOptions & WaitOptions`. */
+export const readNames = ['consistency', 'signal', 'waitsForLeader'] as const
 
 /**
  * The number of reads, by how they ended.
@@ -78,8 +87,13 @@ export interface ReadsSink {
  * readers.read((index) => index).subscribe(({ _tag }) => console.log(_tag)) // Read
  */
 export const reads = (options: ReadsOptions): ReadsSink => {
+  checkNames(options, ['scheduler', 'maxReads', 'checkPause', 'leaderWaitMs'])
   const readers = new Readers(options)
-  return { sink: readers.sink, read: (read, how) => readers.read(read, how), counts: () => readers.counts() }
+  const read: ReadsSink['read'] = (select, how) => {
+    checkReadOptions(how)
+    return readers.read(select, how)
+  }
+  return { sink: readers.sink, read, counts: () => readers.counts() }
 }
 
 /** A read that has not ended. */

@@ -8,6 +8,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { stateMachineFailed } from '../stateMachine/stateMachine.js'
 import { byteArray, isWhole, whole } from '../../../src/options/checks.js'
 import { isBytes, kindOf } from '../../../src/options/kind.js'
+import { checkNames } from '../../../src/options/names.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { present } from '../../base/rx/present.js'
 import { type Configuration, members } from '../../../src/raft/state/configuration.js'
@@ -121,6 +122,20 @@ export interface SnapshotPolicy {
  * console.log(policy.offer(1, Uint8Array.of(1))) // { _tag: 'NotGiven' }: no server runs with this sink yet
  */
 export const snapshotPolicy = (options: SnapshotPolicyOptions): SnapshotPolicy => {
+  checkNames(options, [
+    'scheduler',
+    'maxEveryBytes',
+    'isTrailing',
+    'warn',
+    'take',
+    'check',
+    'everyEntries',
+    'everyBytes',
+    'sink',
+    'readStored',
+    'isReplayLong',
+    'isAnnotated',
+  ])
   const { maxEveryBytes, everyEntries = defaultSnapshots.everyEntries } = options
   const { everyBytes = Math.min(defaultSnapshots.everyBytes, maxEveryBytes) } = options
   whole()('snapshots.everyEntries', everyEntries)

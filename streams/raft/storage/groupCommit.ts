@@ -2,6 +2,7 @@ import { EMPTY, from, Observable, type ObservableInput, type OperatorFunction, t
 import type { DiscardSnapshots, Persist, Send } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { WriteSeq } from '../../../src/raft/ids.js'
+import { checkNames } from '../../../src/options/names.js'
 import type { OpenStorage } from './storage.js'
 
 /** The acknowledgement of writes, for the core. */
@@ -45,9 +46,10 @@ const loseOldest = (waiting: Waiting[]): void => {
  * const durably = (effect$: Observable<EffectOf<'Persist' | 'Send' | 'DiscardSnapshots'>>, disk: OpenStorage) =>
  *   effect$.pipe(groupCommit({ write: (batch) => disk.write(batch), maxWaitingSends: 4_096 }))
  */
-export const groupCommit =
-  ({ write, maxWaitingSends }: GroupCommitOptions): OperatorFunction<Persist | Waiting, Persisted | Waiting> =>
-  (effect$) =>
+export const groupCommit = (options: GroupCommitOptions): OperatorFunction<Persist | Waiting, Persisted | Waiting> => {
+  checkNames(options, ['write', 'maxWaitingSends'])
+  const { write, maxWaitingSends } = options
+  return (effect$) =>
     new Observable<Persisted | Waiting>((subscriber) => {
       let gathered: Persist[] = []
       let writing = false
@@ -118,3 +120,4 @@ export const groupCommit =
         }),
       )
     })
+}

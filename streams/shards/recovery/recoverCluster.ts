@@ -3,8 +3,9 @@ import { rootGroup } from '../../../src/kv/part.js'
 import { Address } from '../../../src/raft/state/address.js'
 import { type Configuration, memberOf, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
 import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
-import { type Check, check, flag, having, list, optional } from '../../../src/options/checks.js'
+import { type Check, flag, having, list, optional } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checked } from '../../../src/options/given.js'
 import { refuse } from '../../raft/storage/refuse.js'
 import { noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
 import { readClusterRecord, writeClusterRecord } from '../../raft/storage/disk/clusterFile.js'
@@ -89,8 +90,7 @@ export const recoverCluster = (
   recovery: Recovery,
   fileSystem: FileSystem = nodeFileSystem,
 ): Observable<RecoveredCluster> => {
-  check(recovery, checks)
-  const { from, commands = [], withoutRoot = false, ...changed } = recovery
+  const { from, commands = [], withoutRoot = false, ...changed } = checked(recovery, {}, checks)
   const given = typeof commands === 'function' ? commands : (group: number) => (group === rootGroup ? commands : [])
   const commandsOf = (old: OpenDisk, identity: Identity, kind: LogKind, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
     const { group = rootGroup } = identity

@@ -1,7 +1,7 @@
 import type { Draft } from 'immer'
 import * as t from 'io-ts'
 import { fn, record } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { StandardSchema } from '../../../src/options/standardSchema.js'
 import { InvalidCommand } from '../../../src/store/reduce/rootReducer.js'
@@ -56,11 +56,10 @@ export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]:
   { name, getInitialState, caseReducers, actions }: ReduxSlice<S, Actions>,
   options: FromSliceOptions = {},
 ): Slice<S, { readonly [Name in keyof Actions]: Reducer<Draft<S>, unknown, Parameters<Actions[Name]>> }> => {
-  const { codecs } = withDefaults({ codecs: {} as NonNullable<FromSliceOptions['codecs']> }, options)
+  const { codecs } = checked(options, { codecs: {} as NonNullable<FromSliceOptions['codecs']> }, { codecs: record })
   fn('getInitialState', getInitialState)
   record('caseReducers', caseReducers)
   record('actions', actions)
-  record('codecs', codecs)
   const unknownCodec = Object.keys(codecs).find((one) => !Object.hasOwn(caseReducers, one))
   if (unknownCodec !== undefined) throw new InvalidOption(`codecs.${unknownCodec}`, `the slice ${name} has no such reducer`)
   const reducers = Object.entries<unknown>({ ...caseReducers }).map(([key, reduce]): [string, AnyReducer] => {

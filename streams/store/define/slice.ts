@@ -4,6 +4,7 @@ import type { StoreCommand } from '../../../src/store/format/command.js'
 import { findFlaw } from '../../../src/store/values/plain.js'
 import { record, text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkNames } from '../../../src/options/names.js'
 import { warn } from '../../base/warn.js'
 import { type AnyReducer, checkedReducer, reducer, type ReducerFor } from '../../../src/store/reduce/reducer.js'
 import type { AnswerOf, ReasonOf } from '../../../src/store/reduce/reply.js'
@@ -106,15 +107,14 @@ export function slice<S, R extends { readonly [Name in keyof R]: ReducerOf<Draft
 /** Defines a slice with tables from a plain object of reducers. Declare each draft as a `SliceDraft`. */
 export function slice<S, R extends { readonly [Name in keyof R]: ReducerOf<SliceDraft<S>> }>(options: SliceOptions<S, R>): Slice<S, R>
 export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
-  record('options', options)
+  checkNames(options, ['name', 'initial', 'reducers'])
   const { name, initial, reducers: given } = options
   text('name', name)
   if (!/^[^/$]+$/.test(name)) throw new InvalidOption('name', `must have letters, and neither / nor $, not ${JSON.stringify(name)}`)
   const made = typeof given === 'function' ? (given as (make: typeof reducer) => unknown)(reducer) : given
   record('reducers', made)
   const reducers = Object.entries(made as object).map(([key, one]) => [key, checkedReducer(`reducers.${key}.`, one)] as const)
-  for (const [key, { recipe, warning }] of reducers) {
-    if (warning !== undefined) warn(`The reducer ${name}/${key} ignores an option. ${warning}`)
+  for (const [key, { recipe }] of reducers) {
     if (isAsync(recipe)) warn(`The reducer ${name}/${key} is async, so its commands end as \`Threw\`: wait before \`dispatch\`.`)
   }
   if (initial === undefined) throw new InvalidOption('initial', 'must be given: it is the state before the first command')

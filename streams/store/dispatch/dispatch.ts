@@ -51,6 +51,10 @@ export interface DispatchOptions extends WaitOptions {
   readonly version?: number | undefined
 }
 
+export const withoutKeys = {
+  advice: { idempotencyKey: 'let the reducer remember the key, as in docs/production.md' },
+}
+
 /**
  * Why a command did not succeed. It has changed nothing, except that an `Indeterminate` command may have been applied.
  */

@@ -1,10 +1,10 @@
 import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, firstValueFrom, merge, type Observable, of, takeUntil } from 'rxjs'
-import { type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
+import { onlySignal, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
-import type { Dispatched, DispatchOptions } from '../dispatch/dispatch.js'
+import { type Dispatched, withoutKeys } from '../dispatch/dispatch.js'
 import type { Batch } from '../../../src/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
@@ -168,8 +168,11 @@ const lacksQueries = (): never => {
 
 const withoutQueries: Querying<Queries> = { query$: lacksQueries, queryStore: lacksQueries, query: lacksQueries }
 
-const signalAtPage = (options: DispatchOptions | undefined): Signal | undefined => {
-  if (options?.user !== undefined) throw new InvalidOption('user', 'is not an option at a page: its server takes the user from the token')
-  if (options?.version !== undefined) throw new InvalidOption('version', 'is not an option at a page: give it to `connectStore`')
-  return signalIn(options)
-}
+const signalAtPage = (options: WaitOptions | undefined): Signal | undefined =>
+  signalIn(options, onlySignal, {
+    advice: {
+      ...withoutKeys.advice,
+      user: "a page's server takes the user from the token",
+      version: 'at a page, give it to `connectStore`',
+    },
+  })

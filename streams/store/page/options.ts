@@ -1,14 +1,15 @@
 import type { SchedulerLike } from 'rxjs'
 import { check, fn, scheduler, span, text, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { known } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { namesIn } from '../../../src/options/names.js'
 import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { OfflineStorage } from './offline/types.js'
 import type { RemoteQueries } from './queries/types.js'
 import type { Queries } from '../../../src/store/query/query.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { webSocketUrl } from '../../base/net/webSocketUrl.js'
+import { appNames } from '../appNames.js'
 
 /**
  * The members of a `WebSocket` that a page uses. The browsers' class fits, and so does the class from the package `ws`.
@@ -106,11 +107,12 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     scheduler: defaultClock,
     random: Math.random,
   }
-  const { url, slices, offline, queries, version, ...tuning } = withClock(withDefaults(defaults, options))
+  const names = [...appNames, 'url', 'queries', 'offline', ...namesIn(defaults)] as const
+  const given = known(options as ConnectOptions<Slices> & Partial<Record<(typeof appNames)[number], unknown>>, names)
+  const { url, slices, offline, queries, version, ...tuning } = withClock({ ...defaults, ...given })
   const urls = typeof url === 'string' ? [url] : url
   if (!Array.isArray(urls) || urls.length === 0) throw new InvalidOption('url', 'must be an address, or an array with some')
   for (const one of urls) webSocketUrl('url', one)
-  checkSpelling(options, ['version', 'queries'])
   if (version !== undefined) whole()('version', version)
   if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.visit !== 'function')
     throw new InvalidOption('offline', 'must be made by `offlineStorage({ name, user })`')

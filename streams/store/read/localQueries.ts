@@ -1,7 +1,6 @@
 import { either } from 'fp-ts'
 import { defer, EMPTY, ignoreElements, interval, map, merge, Observable, of, pairwise, shareReplay, switchMap, tap } from 'rxjs'
-import { record } from '../../../src/options/checks.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { checkNames } from '../../../src/options/names.js'
 import { loadingResult, type QueryResult } from '../../../src/store/query/results.js'
 import { authorizeQuery, type Evaluation, type ParsedQuery, parseQuery, runShared, unwrapValue } from '../../../src/store/query/evaluate.js'
 import { ComputationCache, tickMs } from '../../../src/store/query/computationCache.js'
@@ -56,8 +55,7 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
   }
 
   const query$ = (query: AnyQuery, args?: unknown, options: QueryAs<unknown> = {}): IterableObservable<QueryResult<unknown>> => {
-    record('options', options)
-    checkSpelling(options, ['user'])
+    checkNames(options, ['user'])
     const evaluate = prepareQuery(query, args, options)
     const follow = (computations: ComputationCache<() => void>): Observable<QueryResult<unknown>> =>
       new Observable((subscriber) => {
@@ -72,9 +70,9 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
   }
 
   const query = async (one: AnyQuery, args?: unknown, options: QueryAs<unknown> & WaitOptions = {}): Promise<unknown> => {
-    const signal = signalIn(options, 'user')
+    const signal = signalIn(options, ['user', 'signal'])
     const evaluate = prepareQuery(one, args, options)
-    return firstLiveValue(of(await read((state) => evaluate(new ComputationCache(state), null, 0), { signal })), undefined)
+    return firstLiveValue(of(await read((state) => evaluate(new ComputationCache(state), null, 0), { signal })))
   }
 
   return { query$, query } as StoreQueries<State>

@@ -1,10 +1,10 @@
 import { either } from 'fp-ts'
 import type * as t from 'io-ts'
-import { fn, optional, record } from '../../../src/options/checks.js'
+import { fn, optional } from '../../../src/options/checks.js'
 import { explain } from '../../../src/options/explain.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
 import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
+import { checkNames } from '../../../src/options/names.js'
 import type { AnyQuery, Query, QueryOptions } from '../../../src/store/query/query.js'
 import { isCodec } from '../../../src/store/reduce/reducer.js'
 import { createLocalQueries } from './localQueries.js'
@@ -39,9 +39,8 @@ export function query<Input, Args, Value, S, User = unknown>(
 /** Defines a query without arguments (docs/queries.md). */
 export function query<Value, S, User = unknown>(options: QueryOptions<S, User, undefined, Value>): Query<S, User, undefined, Value>
 export function query(...given: ReadonlyArray<unknown>): AnyQuery {
-  const options = given.at(-1) as AnyQuery
-  record('options', options)
-  checkSpelling(options, ['allow', 'select'])
+  const options = given.at(-1) as Pick<AnyQuery, 'allow' | 'select'>
+  checkNames(options, ['allow', 'select'])
   const { allow, select } = options
   fn('select', select)
   optional(fn)('allow', allow)

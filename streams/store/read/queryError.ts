@@ -3,9 +3,8 @@ import { text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { canonicalize, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/query/results.js'
 import { findFlaw } from '../../../src/store/values/plain.js'
-import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
+import { type Aborted, aborted, type Signal, whenAborted } from '../../base/abort.js'
 import { stopped, type Stopped } from '../../raft/sinks/stopped.js'
-import { warnOfMisspelling } from '../../base/warn.js'
 
 /**
  * The error that `query` rejects with. `reason` says why there is no value.
@@ -27,9 +26,8 @@ export class QueryError extends Error {
 }
 
 /** The first value that is live. */
-export const firstLiveValue = <T>(result$: Observable<QueryResult<T>>, options: WaitOptions | undefined): Promise<T> => {
-  warnOfMisspelling({ ...options }, ['linearizable'])
-  const aborted$ = whenAborted(signalIn(options)).pipe(
+export const firstLiveValue = <T>(result$: Observable<QueryResult<T>>, signal?: Signal): Promise<T> => {
+  const aborted$ = whenAborted(signal).pipe(
     map((cause) => {
       throw new QueryError(aborted, { cause })
     }),

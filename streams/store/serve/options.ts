@@ -2,10 +2,9 @@ import type { Server as HttpServer } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import type { SchedulerLike, TeardownLogic } from 'rxjs'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { check, fn, having, list, optional, scheduler, text, whole } from '../../../src/options/checks.js'
-import { given, withDefaults } from '../../../src/options/given.js'
+import { fn, having, list, optional, scheduler, text, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
 import { checkQueries, type Queries } from '../../../src/store/query/query.js'
 import type { State } from '../../../src/store/values/state.js'
 import { defaultClock } from '../../raft/server/options.js'
@@ -152,47 +151,41 @@ export type AnyServeStoreOptions = ServeStoreOptions<State, string, Authenticate
 
 export type TunedServeStore = ReturnType<typeof tunedServeStore>
 
+export const serveChecks = () => ({
+  port: optional(whole(0, 65_535)),
+  server: optional(having('on', 'address')),
+  host: text,
+  path: optional(text),
+  authenticate: fn,
+  reauthenticateMs: whole(),
+  view: optional(fn),
+  queries: optional(checkQueries),
+  onPage: optional(fn),
+  mayDispatch: optional(fn),
+  defaultVersion: optional(whole()),
+  hostNames: list(text),
+  corsOrigins: list(text),
+  maxConnections: whole(),
+  maxMessageBytes: whole(1_024),
+  maxBufferedBytes: whole(),
+  maxRingBytes: whole(),
+  maxQueries: whole(),
+  maxQueryRows: whole(),
+  maxQueryBytes: whole(),
+  heartbeatMs: whole(),
+  onTrouble: fn,
+  scheduler,
+})
+
 /** The options with defaults. Throws `InvalidOption`. */
 export const tunedServeStore = (options: AnyServeStoreOptions) => {
-  const tuned = withDefaults({ ...defaults, scheduler: defaultClock }, options)
-  checkSpelling(options, ['authenticate', 'reauthenticateMs', 'view', 'queries', 'onPage', 'mayDispatch', 'defaultVersion'])
+  const tuned = checked(options, { ...defaults, scheduler: defaultClock }, serveChecks())
   if ((tuned.port === undefined) === (tuned.server === undefined))
     throw new InvalidOption('port', 'must be given, or else `server`, and never both')
   if (tuned.queries !== undefined && tuned.view === undefined)
     throw new InvalidOption('view', 'must be given with `queries`, or else each page gets the whole state: `() => ({})` gives it nothing')
-  const checks = {
-    port: optional(whole(0, 65_535)),
-    server: optional(having('on', 'address')),
-    host: text,
-    path: optional(text),
-    authenticate: fn,
-    reauthenticateMs: whole(),
-    view: optional(fn),
-    queries: optional(checkQueries),
-    onPage: optional(fn),
-    mayDispatch: optional(fn),
-    defaultVersion: optional(whole()),
-    hostNames: list(text),
-    corsOrigins: list(text),
-    maxConnections: whole(),
-    maxMessageBytes: whole(1_024),
-    maxBufferedBytes: whole(),
-    maxRingBytes: whole(),
-    maxQueries: whole(),
-    maxQueryRows: whole(),
-    maxQueryBytes: whole(),
-    heartbeatMs: whole(),
-    onTrouble: fn,
-    scheduler,
-  }
-  check<AnyServeStoreOptions>(tuned, checks)
   const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
   const admitsAll = options.authenticate === undefined
-  // The name may belong to the caller, who spreads a larger object into the options. So it is not refused.
-  for (const name of Object.keys(given(options)).filter((one) => !Object.hasOwn(checks, one))) {
-    const effect = admitsAll && /^auth/i.test(name) ? 'lets every page in: did you mean authenticate?' : 'ignores it.'
-    onTrouble(`\`serveStore\` has no option ${name}, and ${effect}`)
-  }
   return {
     ...tuned,
     onTrouble,

@@ -1,11 +1,14 @@
 import { check, type Check, flag, fn, list, oneOf, optional, record, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { checkNames, namesIn, without } from '../../../src/options/names.js'
 import { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { AnyApp } from './application.js'
 import { faultNames, lackOf } from './faults/plan.js'
 import { defaults, type SimulateStoreOptions, type TunedOptions } from './options.js'
+import { checkSnapshotLimits } from '../../raft/server/optionNames.js'
+import { storeAdvice, storeNames } from '../../store/options.js'
+import { type AnyServeStoreOptions, serveChecks } from '../../store/serve/options.js'
 
 const each =
   (checkOne: Check): Check =>
@@ -37,28 +40,27 @@ const checks: Readonly<Record<keyof SimulateStoreOptions, Check>> = {
 }
 
 /** Fills in the defaults. Throws `InvalidOption`. */
-export const tunedOptions = (options: SimulateStoreOptions): TunedOptions => {
-  const tuned = withDefaults(defaults, options)
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(checks, name))
-  if (unknown !== undefined) throw new InvalidOption(unknown, `is not an option: there are ${Object.keys(checks).join(', ')}`)
-  check<SimulateStoreOptions>(tuned, checks)
-  return tuned
-}
+export const tunedOptions = (options: SimulateStoreOptions): TunedOptions => checked(options, defaults, checks)
 
 const functions = ['replica', 'setup', 'page', 'always', 'pagesAlways', 'eventually'] as const
 
-/**
- * Another function would never be called, and it may be meant as a rule. `log` and `random` come with shared options.
- */
-const checkFunctions = (release: object, path = ''): void => {
-  const known: ReadonlyArray<string> = [...functions, 'onTrouble', 'log', 'random']
-  const [unknown] = Object.entries(release).find(([name, value]) => typeof value === 'function' && !known.includes(name)) ?? []
-  if (unknown !== undefined)
-    throw new InvalidOption(path + unknown, `would never be called: the functions of an application are ${functions.join(', ')}`)
+/** An application has the options of its store, except those that the simulation sets. */
+const releaseNames = () =>
+  [...without(storeNames(), ['id', 'network', 'storage', 'scheduler', 'random', 'lost', 'group']), 'archive', 'replica', 'setup'] as const
+
+const checkAppNames = (app: AnyApp): void => {
+  const misplaced = Object.fromEntries(namesIn(checks).map((name) => [name, 'it belongs in the third argument of simulateStore']))
+  checkNames(app, [...releaseNames(), ...functions, 'users', 'serve', 'previous'], { advice: { ...storeAdvice(), ...misplaced } })
+  const { serve = {}, previous } = app
+  const served = serve as typeof serve & Omit<AnyServeStoreOptions, 'port' | 'server'>
+  checkNames(served, [...without(namesIn(serveChecks()), ['port', 'server']), 'tokenOf', 'offline'], { within: 'serve' })
+  checkSnapshotLimits(app.snapshots)
+  if (previous === undefined) return
+  checkNames(previous, [...releaseNames(), 'changedReducers', 'page', 'users'], { within: 'previous', advice: storeAdvice() })
+  checkSnapshotLimits(previous.snapshots)
 }
 
 const checkChangedReducers = (previous: NonNullable<AnyApp['previous']>): void => {
-  checkSpelling(previous, ['changedReducers'], 'previous.')
   const isType: Check = (name, type) => {
     if (typeof type !== 'string' || new RootReducer(previous.slices).reducerOf(type) === undefined)
       throw new InvalidOption(
@@ -72,23 +74,18 @@ const checkChangedReducers = (previous: NonNullable<AnyApp['previous']>): void =
 /** The store and `serveStore` check their own options. Throws `InvalidOption`. */
 export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStoreOptions): void => {
   record('the application', app)
-  checkSpelling(app, ['slices', 'users', 'serve', 'previous', ...functions])
-  const misplaced = Object.keys(checks).find((name) => name in app)
-  if (misplaced !== undefined) throw new InvalidOption(misplaced, 'belongs in the third argument of simulateStore')
+  checkAppNames(app)
   for (const name of functions) optional(fn)(name, app[name])
   const { slices, users = {}, serve = {}, previous } = app
   check({ slices, users, serve, previous }, { slices: record, users: each(fn), serve: record, previous: optional(record) })
-  checkFunctions(app)
-  checkFunctions(previous ?? {}, 'previous.')
   optional(record)('archive', app.archive)
   optional(each(fn))('previous.users', previous?.users)
   if (previous !== undefined) checkChangedReducers(previous)
-  const namesIn = (all: object): string => Object.keys(all).sort().join(', ')
-  if (namesIn(previous?.users ?? users) !== namesIn(users))
-    throw new InvalidOption('previous.users', `must have the names of \`users\`: ${namesIn(users)}`)
+  const listed = (all: object): string => Object.keys(all).sort().join(', ')
+  if (listed(previous?.users ?? users) !== listed(users))
+    throw new InvalidOption('previous.users', `must have the names of \`users\`: ${listed(users)}`)
   if (previous?.page !== undefined && previous.users === undefined)
     throw new InvalidOption('previous.page', 'would never be called: old pages need `previous.users`')
-  checkSpelling(serve, ['tokenOf', 'offline'], 'serve.')
   optional(fn)('serve.tokenOf', serve.tokenOf)
   optional(flag)('serve.offline', serve.offline)
   const ofPages = (['page', 'pagesAlways'] as const).find((name) => app[name] !== undefined)

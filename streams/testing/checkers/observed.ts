@@ -1,4 +1,6 @@
 import type { OperatorFunction } from 'rxjs'
+import { checkNames } from '../../../src/options/names.js'
+import { known } from '../../../src/options/given.js'
 import { allChecks } from './all.js'
 import { SameAnswers, sameValue } from './answers.js'
 import type { Violation } from './checker.js'
@@ -73,7 +75,9 @@ export interface ToldTheTruthOptions<R> {
  *   .pipe(observing([toldTheTruth<number>()]))
  *   .subscribe(({ message }) => alarm(message))
  */
-export const toldTheTruth = <R>({ same = sameValue, effectiveIndex }: ToldTheTruthOptions<R> = {}): SeenCheckOf<R> => {
+export const toldTheTruth = <R>(options: ToldTheTruthOptions<R> = {}): SeenCheckOf<R> => {
+  checkNames(options, ['same', 'effectiveIndex'])
+  const { same = sameValue, effectiveIndex } = options
   return ({ committed }) => {
     const answers = new SameAnswers(same)
     const view = new ClientView(answers, committed, answers.same)
@@ -131,5 +135,7 @@ export interface ObservedOptions<R> extends ToldTheTruthOptions<R> {
  *   .pipe(observed())
  *   .subscribe(({ name, message }) => alarm(`${name}: ${message}`))
  */
-export const observed = <R>({ recovery, ...options }: ObservedOptions<R> = {}): OperatorFunction<Seen<R>, Violation> =>
-  observing<R>([noneStops, sameAnswers(options.same), toldTheTruth(options), watchesInOrder, recovers(recovery)], allChecks)
+export const observed = <R>(given: ObservedOptions<R> = {}): OperatorFunction<Seen<R>, Violation> => {
+  const { recovery, ...options } = known(given, ['recovery', 'same', 'effectiveIndex'])
+  return observing<R>([noneStops, sameAnswers(options.same), toldTheTruth(options), watchesInOrder, recovers(recovery)], allChecks)
+}

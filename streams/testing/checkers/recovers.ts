@@ -2,6 +2,7 @@ import { defaultTuning } from '../../raft/server/options.js'
 import { checkLimits } from '../limit.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import { checkNames } from '../../../src/options/names.js'
 import { isMajority, isSameMember, takesPartIn } from './majority.js'
 import type { SeenCheckOf } from './seen.js'
 
@@ -34,11 +35,9 @@ const timeoutMs = defaultTuning.electionTimeoutMs.max
  *   .pipe(observing([recovers({ leaderMs: 5_000 })]))
  *   .subscribe(({ message }) => alarm(message)) // 'there is no leader that a majority follows within 5000 ms'
  */
-export const recovers = ({
-  leaderMs = 10 * timeoutMs,
-  appliedMs = 40 * timeoutMs,
-  servedMs = 50 * timeoutMs,
-}: Recovery = {}): SeenCheckOf => {
+export const recovers = (options: Recovery = {}): SeenCheckOf => {
+  checkNames(options, ['leaderMs', 'appliedMs', 'servedMs'])
+  const { leaderMs = 10 * timeoutMs, appliedMs = 40 * timeoutMs, servedMs = 50 * timeoutMs } = options
   checkLimits({ leaderMs, appliedMs, servedMs: servedMs ?? 0 })
   return (record) => {
     const down = new Set<NodeId>()

@@ -1,5 +1,5 @@
-import { check, flag, fn, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { flag, fn, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { delivery, everyNetwork, incarnations, once, order, senders, unreachable } from './networkTests.js'
 import { type NetworkTrial, NetworkUse } from './networkTrial.js'
 import { inTime, type TestIt } from './testIt.js'
@@ -57,8 +57,7 @@ const checks = {
  * networkConformance(it, { make: () => memoryNetwork(), ...reliable, ...reports })
  */
 export const networkConformance = (it: TestIt, options: NetworkConformance): void => {
-  const promises = withDefaults({ limitMs: 4_000 }, options)
-  check<NetworkConformance>(promises, checks)
+  const promises = checked(options, { limitMs: 4_000 }, checks)
   const { make, limitMs } = promises
   const tests = {
     ...everyNetwork,

@@ -1,5 +1,5 @@
-import { check, type Check, fn, list, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { type Check, fn, list, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { everyStateMachine } from './stateMachineTests.js'
 import type { StateMachineConformance } from './stateMachineTrial.js'
 import { inTime, type TestIt } from './testIt.js'
@@ -16,8 +16,7 @@ import { done } from './use.js'
  *   stateMachineConformance(it, { make, commands: ['a', 'b', 'c'], look: '?' })
  */
 export const stateMachineConformance = <C>(it: TestIt, options: StateMachineConformance<C>): void => {
-  const tuned = withDefaults({ limitMs: 10_000 }, options)
-  check<StateMachineConformance<C>>(tuned, { make: fn, commands: list(anything), look: anything, limitMs: whole() })
+  const tuned = checked(options, { limitMs: 10_000 }, { make: fn, commands: list(anything), look: anything, limitMs: whole() })
   for (const [sentence, run] of Object.entries(everyStateMachine)) {
     it(sentence, async () => {
       const trial = await tuned.make()

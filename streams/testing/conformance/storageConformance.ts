@@ -1,5 +1,5 @@
-import { check, flag, fn, optional, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { flag, fn, optional, whole } from '../../../src/options/checks.js'
+import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import {
   type DamageTrial,
@@ -67,8 +67,7 @@ const checks = {
  * storageConformance(it, { make, hasIncarnation: false, survivesPowerLoss: false })
  */
 export const storageConformance = (it: TestIt, options: StorageConformance): void => {
-  const tuned = withDefaults({ limitMs: 4_000 }, options)
-  check<StorageConformance>(tuned, checks)
+  const tuned = checked(options, { limitMs: 4_000 }, checks)
   const { make, hasIncarnation, survivesPowerLoss: survives, losingPower, failing, damaged, limitMs } = tuned
   if (survives && losingPower === undefined) throw new InvalidOption('losingPower', 'is needed to prove survivesPowerLoss')
 

@@ -1,6 +1,7 @@
-import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { kindOf } from '../../../src/options/kind.js'
+import { namesIn } from '../../../src/options/names.js'
+import { known } from '../../../src/options/given.js'
 import { checkLimits } from '../limit.js'
 import type { Model } from './model.js'
 import { checkTimes, type Operation } from './operation.js'
@@ -64,7 +65,7 @@ export const checkLinearizability = <State, Input, Output>(
   model: Model<State, Input, Output>,
   limits: Partial<SearchLimits> = {},
 ): Verdict<Input, Output> => {
-  const bounds = withDefaults(defaultLimits, limits)
+  const bounds = { ...defaultLimits, ...known(limits, namesIn(defaultLimits)) }
   checkLimits({ maxStates: bounds.maxStates, maxSteps: bounds.maxSteps })
   const partitions = new Map<string, Operation<Input, Output>[]>()
   for (const operation of history) {

@@ -1,4 +1,5 @@
 import { map, type OperatorFunction, take, toArray } from 'rxjs'
+import { known } from '../../../src/options/given.js'
 import { checkLimits } from '../limit.js'
 import { checkLinearizability, type Verdict } from './check.js'
 import type { Model } from './model.js'
@@ -27,8 +28,9 @@ export interface LinearizableOptions extends Partial<SearchLimits> {
  */
 export const linearizable = <State, Input, Output>(
   model: Model<State, Input, Output>,
-  { maxOperations = 10_000_000, ...limits }: LinearizableOptions = {},
+  options: LinearizableOptions = {},
 ): OperatorFunction<Operation<Input, Output>, Verdict<Input, Output>> => {
+  const { maxOperations = 10_000_000, ...limits } = known(options, ['maxOperations', 'maxStates', 'maxSteps'])
   checkLimits({ maxOperations })
   return (history$) =>
     history$.pipe(

@@ -1,8 +1,9 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { text as isText } from '../../../src/options/checks.js'
+import { checkNames } from '../../../src/options/names.js'
 import { isStreams, type Played, playScenario, type Tested } from './check.js'
 import { type Scenario, scenariosInTest } from './file.js'
-import { checkCluster, type MarbleCluster } from './options.js'
+import { checkCluster, clusterNames, type MarbleCluster } from './options.js'
 import { playAtOnce, type Runs } from './runs.js'
 import type { MarbleStreams } from './streams.js'
 
@@ -51,8 +52,8 @@ type ReadableRun = Readonly<Record<`${string}run`, MarbleStreams['run']>>
 export function* checkMarbles(text: string, tested: Tested): Runs<void> {
   isText('text', text)
   if (tested !== undefined && !isStreams(tested)) checkCluster(tested)
-  const ofCluster = ['rows', 'never', 'stateMachine'].find((name) => isStreams(tested) && name in tested)
-  if (ofCluster !== undefined) throw new InvalidOption(ofCluster, 'needs a cluster, and with run there is none: leave one out')
+  const advice = Object.fromEntries(clusterNames().map((name) => [name, 'it needs a cluster, and with run there is none: leave one out']))
+  if (isStreams(tested)) checkNames(tested, ['run', 'values'], { advice })
   for (const scenario of scenariosInTest(text)) {
     const played = yield* playScenario(scenario, () => tested)
     if (played.difference !== null) throw errorOf(played)

@@ -1,7 +1,7 @@
 import type { Observable } from 'rxjs'
 import { check, fn, having, optional, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { checkNames, namesIn } from '../../../src/options/names.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Role } from '../../../src/raft/state/role.js'
 import type { ScanServer } from '../../raft/server/scanRaft.js'
@@ -68,6 +68,11 @@ const rows = (name: string, value: unknown): void => {
   }
 }
 
+/** The test that a search prints repeats a run with the options of that search. */
+const ofSearch = ['seed', 'runs', 'faults'] as const
+
+export const clusterNames = () => namesIn(checks)
+
 const checks = {
   rows: optional(rows),
   never: optional(fn),
@@ -81,11 +86,7 @@ const checks = {
 
 /** Throws `InvalidOption` if the options cannot work. An unknown one could be a rule that is never checked. */
 export const checkCluster = (options: MarbleCluster): void => {
-  record('options', options)
-  const known = [...Object.keys(checks), 'seed', 'runs', 'faults']
-  checkSpelling(options, known)
-  const unknown = Object.keys(options).find((name) => !known.includes(name))
-  if (unknown !== undefined) throw new InvalidOption(unknown, `is not an option: there are ${known.join(', ')}`)
+  checkNames(options as MarbleCluster & Partial<Record<(typeof ofSearch)[number], unknown>>, [...clusterNames(), ...ofSearch])
   check(options, checks)
   const { stateMachine, snapshotMachine, commands = {}, values = {} } = options
   if (stateMachine !== undefined && snapshotMachine !== undefined)

@@ -1,5 +1,6 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../src/options/misspelt.js'
+import { fn, optional } from '../../../src/options/checks.js'
+import { checkNames } from '../../../src/options/names.js'
 import { tuned } from '../../raft/server/options.js'
 import { faultNames } from './faults/index.js'
 import type { SimulateOptions } from './options.js'
@@ -19,7 +20,7 @@ const bounds = {
   clients: { min: 1, max: 10_000, whole: true },
 } as const
 
-const others = ['faults', 'checks', 'tuning', 'workload', 'disk', 'plan', 'history', 'linearizable', 'tell', 'inspect']
+const others = ['faults', 'checks', 'tuning', 'workload', 'disk', 'plan', 'history', 'linearizable', 'tell', 'inspect', 'step'] as const
 
 type Bounded = keyof typeof bounds
 
@@ -42,10 +43,11 @@ const isPlan = (plan: NonNullable<SimulateOptions['plan']>): boolean =>
  * Throws `InvalidOption` if a simulation cannot run as asked. A mistake of the caller must not look like a mistake of
  * Raft.
  */
-export const checkOptions = (seed: number, options: SimulateOptions): void => {
+export const checkOptions = (seed: number, options: SimulateOptions & { readonly step?: unknown }): void => {
   const { servers, groups, forMs, operationsPerSecond, clients, faults = {}, tuning = {}, plan } = options
   checkNumber('seed', seed)
-  checkSpelling(options, [...Object.keys(bounds), ...others])
+  checkNames(options, ['servers', 'groups', 'forMs', 'operationsPerSecond', 'clients', ...others])
+  optional(fn)('step', options.step)
   for (const [name, value] of Object.entries({ servers, groups, forMs, operationsPerSecond, clients }))
     if (value !== undefined) checkNumber(name as Bounded, value)
   for (const [name, weight] of Object.entries(faults)) {
@@ -55,7 +57,7 @@ export const checkOptions = (seed: number, options: SimulateOptions): void => {
   }
   if (plan !== undefined && !isPlan(plan))
     throw new InvalidOption('plan', 'must be the plan of a result: rounds with chaosMs and known faults')
-  checkSpelling(tuning, Object.keys(tuned(tuning)))
+  tuned(tuning)
 }
 
 /** Throws `InvalidOption` if a workload lacks what it must have. */
@@ -63,7 +65,6 @@ export const checkWorkload = (workload: Pick<Workload<unknown, unknown>, 'linear
   for (const name of ['codec', 'stateMachine', 'command'])
     if (!(name in workload))
       throw new InvalidOption('workload', `must give an object with codec, stateMachine and command: ${name} is not there`)
-  checkSpelling(workload, ['reads', 'retries', 'model', 'operation', 'linearizable'])
   const { linearizable, operation } = workload
   if (linearizable !== undefined && operation === undefined)
     throw new InvalidOption('workload', 'must have operation beside linearizable: without it there is no history to check')

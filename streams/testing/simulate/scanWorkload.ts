@@ -1,7 +1,8 @@
 import { identity, map, NEVER, noop, type Observable } from 'rxjs'
 import { flag } from '../../../src/options/checks.js'
+import { checkNames } from '../../../src/options/names.js'
+import { known } from '../../../src/options/given.js'
 import type { WaitOptions } from '../../base/abort.js'
-import { warnOfMisspelling } from '../../base/warn.js'
 import type { Outcome } from '../../raft/scan/outcome.js'
 import type { Judged } from '../../raft/scan/runningScan.js'
 import { createScanServer } from '../../raft/scan/scanServer.js'
@@ -36,12 +37,14 @@ export interface ScanWorkload<C, S, R = S, E = never> extends Partial<
   readonly idempotencyKeys?: boolean
 }
 
+const names = ['codec', 'stateMachine', 'command', 'reads', 'retries', 'same', 'model', 'operation', 'linearizable'] as const
+
 /** The servers and clients of either kind of workload. */
 export const softwareOf = (workload: Workload<unknown, unknown> | ScanWorkload<unknown, unknown>): Software => {
   const { stateMachine, codec = json() } = workload
-  if (!isScanMachine(stateMachine)) return overRaft(workload as Workload<unknown, unknown>)
+  if (!isScanMachine(stateMachine)) return overRaft(known(workload as Workload<unknown, unknown>, names, { within: 'workload' }))
   const { idempotencyKeys = false } = workload as ScanWorkload<unknown, unknown>
-  warnOfMisspelling(workload, ['idempotencyKeys'])
+  checkNames(workload as ScanWorkload<unknown, unknown>, [...names, 'idempotencyKeys'], { within: 'workload' })
   flag('workload.idempotencyKeys', idempotencyKeys)
   const withoutMachine = overRaft({ retries: idempotencyKeys, ...workload, codec, stateMachine: () => () => NEVER })
   const scan: SimulatedScan = { stateMachine, codec, idempotencyKeys, keyChecks: new KeyChecks(), bookmark: { read: undefined } }

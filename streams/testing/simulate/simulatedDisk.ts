@@ -1,4 +1,6 @@
 import type { Subscription } from 'rxjs'
+import { namesIn } from '../../../src/options/names.js'
+import { known } from '../../../src/options/given.js'
 import type { FileSystem } from '../../raft/storage/disk/fileSystem.js'
 import type { SimulatedDirectory } from '../../raft/storage/simulated/simulatedDirectory.js'
 import { type DiskCall, type Fate, SimulatedFiles } from '../../raft/storage/simulated/simulatedFiles.js'
@@ -29,12 +31,12 @@ export class SimulatedDisk {
     protected readonly random: () => number,
     faults: Partial<DiskFaults>,
   ) {
-    this.faults = { writeMs: { min: 0, max: 0 }, hung: false, failing: false, full: false, onCrash: 'kept', ...faults }
+    this.faults = withFaults({ writeMs: { min: 0, max: 0 }, hung: false, failing: false, full: false, onCrash: 'kept' }, faults)
     this.hasDsync = random() < 0.5
   }
 
   setFaults(changed: Partial<DiskFaults>): void {
-    this.faults = { ...this.faults, ...changed }
+    this.faults = withFaults(this.faults, changed)
     if (this.faults.hung) return
     for (const each of this.inFlight) each.timer ??= this.finishIn(each, 1)
   }
@@ -82,3 +84,5 @@ export class SimulatedDisk {
     return failing ? 'failed' : full ? 'full' : 'done'
   }
 }
+
+const withFaults = (faults: DiskFaults, changed: Partial<DiskFaults>): DiskFaults => ({ ...faults, ...known(changed, namesIn(faults)) })

@@ -1,5 +1,3 @@
-import { fn } from '../../../src/options/checks.js'
-import { withValidHooks } from '../../base/warn.js'
 import type { RaftOptions } from '../../raft/server/options.js'
 import { seeded } from '../random.js'
 import { checkOptions } from './checkOptions.js'
@@ -57,7 +55,7 @@ export class Simulation {
     this.software = software
     const keepsHistory = history || (checks && linearizable && software.judged.linearizable !== undefined)
     const { disk: makeDisk = memoryDisk } = options
-    const { step } = withValidHooks(options, { step: fn })
+    const { step } = options
     const common = { servers, groups, clients, operationsPerSecond, checks, tuning, software, makeDisk, keepsHistory, tell, inspect }
     this.cluster = new SimulatedCluster({ ...common, step, seed: subSeed() })
     this.nemesis = new Nemesis(this.cluster, options.faults !== undefined)

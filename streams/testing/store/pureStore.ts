@@ -1,7 +1,8 @@
 import { freeze, type Patch } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { check, orNull, record, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { known } from '../../../src/options/given.js'
+import { namesIn } from '../../../src/options/names.js'
 import { checkUser } from '../../../src/store/format/users.js'
 import { buildOwnIndexes, makeVersionSpec } from '../../../src/store/versions/migration.js'
 import { runFirstTrial, runSecondTrial } from '../../../src/store/versions/trial.js'
@@ -14,6 +15,8 @@ import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { newestLogFormat } from '../../../src/store/format/formats.js'
 import { computeEdit } from '../../../src/store/changes/edits.js'
 import { loadPatches } from '../../base/immerPatches.js'
+import { appNames } from '../../store/appNames.js'
+import { type App } from '../../store/app.js'
 
 /** The outcome of a command in a `PureStore`, and the state after it. Only `Reduced` can change the state. */
 export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
@@ -44,14 +47,14 @@ export interface PureStore<S, Type extends string = string> {
 export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   app: Pick<StoreOptions<Slices>, 'slices' | 'version' | 'migrations'>,
 ): PureStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
-  const { slices, version: newest, migrations } = tunedStore(app as StoreOptions<Slices>)
+  const { slices, version: newest, migrations } = tunedStore(known(app as App<Slices>, appNames) as StoreOptions<Slices>)
   loadPatches() // Programs give the patches of a store to immer's `applyPatches`.
   const rootReducer = new RootReducer(slices)
   const { initial } = rootReducer
 
   const reduce = (before: State, given: Command, context: Partial<ReducerContext> = {}): Reduction<State> => {
     const defaults: ReducerContext = { version: newest, user: null, now: 0 }
-    const { version, user, now } = withDefaults(defaults, context)
+    const { version, user, now } = { ...defaults, ...known(context, namesIn(defaults)) }
     check({ state: before, version, user, now }, { state: record, version: whole(1, newest), user: orNull(checkUser), now: whole(0) })
     const { command } = rootReducer.validate(given)
     const { since } = rootReducer.reducerOf(command.type)!

@@ -2,6 +2,8 @@ import { map, type OperatorFunction, take, toArray } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import { checkNames } from '../../../src/options/names.js'
+import { known } from '../../../src/options/given.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import { checkLimits } from '../limit.js'
 import { stateIn } from '../../recorder/checkpoint.js'
@@ -61,7 +63,9 @@ export interface ReplayDiffers {
  *
  * server.inspect$.pipe(record()).subscribe((recording) => writeFileSync('n1.ndjson', toNdjson(recording)))
  */
-export const record = ({ maxSteps = 100_000 }: RecordOptions = {}): OperatorFunction<Inspection, Recording> => {
+export const record = (options: RecordOptions = {}): OperatorFunction<Inspection, Recording> => {
+  checkNames(options, ['maxSteps'])
+  const { maxSteps = 100_000 } = options
   checkLimits({ maxSteps })
   return (step$) => step$.pipe(take(maxSteps), map(lineOf), toArray())
 }
@@ -73,7 +77,8 @@ export const record = ({ maxSteps = 100_000 }: RecordOptions = {}): OperatorFunc
  * @example
  * replay(recording) // { _tag: 'Same', steps: [{ at, event, before, after, effects }, …] }
  */
-export const replay = (recording: Recording, { step = checkedStep }: ReplayOptions = {}): Replayed | ReplayDiffers => {
+export const replay = (recording: Recording, options: ReplayOptions = {}): Replayed | ReplayDiffers => {
+  const { step = checkedStep } = known(options, ['step'])
   const steps: Inspection[] = []
   let server: Server | null = null
   const hasLengths = recording[0]?.event._tag === 'Resumed'
@@ -130,8 +135,9 @@ export const fork = (
   recording: Recording,
   k: number,
   events: Iterable<RaftEvent>,
-  { step = checkedStep }: ReplayOptions = {},
+  options: ReplayOptions = {},
 ): ReadonlyArray<Inspection> => {
+  const { step = checkedStep } = known(options, ['step'])
   const last = k > recording.length ? undefined : replay(recording.slice(0, Math.max(0, k)), { step }).steps.at(-1)
   if (last === undefined) throw new RangeError(`the recording has ${recording.length} steps and does not replay to step ${k}`)
   const { at } = last

@@ -104,7 +104,7 @@ describe('rxraft archive', () => {
     const { err } = await rxraft(`backup ${file} --before ${positionAt(deleted)}`)
     expect(err).toMatch(/lacks teams\/named of cy.*\n.*migration again.*\n.*due work/)
     const options = site.optionsOf('n1')
-    await restoreReplica(file, options)
+    await restoreReplica(file, { id: options.id, data: options.data })
     const store = await openStore({ ...options, cluster: 'shop', peers: 'local', slices: { teams } })
     site.opened.push(store)
     await store.dispatch(teams.named(['t3', 'Acme'])).result()

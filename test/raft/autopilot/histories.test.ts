@@ -49,7 +49,7 @@ const forks = {
   restore: async (server: Closing) => {
     const bytes = await buffer(server.backup())
     await lastValueFrom(server.close())
-    await restoreReplica(bytes, at('new'))
+    await restoreReplica(bytes, { id: at('new').id, data: at('new').data })
   },
 }
 

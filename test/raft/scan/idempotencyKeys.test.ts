@@ -1,8 +1,8 @@
-import { describe, expect, it, jest } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import { filter, mergeMap, NEVER, type Observable, of } from 'rxjs'
 import { z } from 'zod'
-import { createRaft, IdempotencyError, json, memoryNetwork, memoryStorage, scanMachine, type ScanServer } from 'rxraft'
-import { answer, createStore, decline, slice } from 'rxraft/store'
+import { IdempotencyError, json, scanMachine, type ScanServer } from 'rxraft'
+import { answer, decline } from 'rxraft/store'
 import { annotationIn, kindIn } from '../../../src/raft/annotated.js'
 import { KeyedResent } from '../../../src/raft/annotatedKinds.js'
 import type { Message } from '../../../src/raft/messages.js'
@@ -10,6 +10,7 @@ import { decodeUtf8 } from '../../../src/platform.js'
 import { raftFamilies } from '../../../streams/raft/server/metricFamilies.js'
 import { now } from '../server/cluster.js'
 import { type Create, scanCluster, thisRelease } from './cluster.js'
+import { isForBackup } from '../../../streams/raft/server/changes.js'
 
 const seen = <T, S = T>(stream$: Observable<T>, print = (value: T) => value as unknown as S): S[] => {
   const values: S[] = []
@@ -331,7 +332,7 @@ describe('the table of keys', () => {
     send(0, [0, 0, 0])
     const stored = seen(
       server(0)
-        .changes({ isForBackup: true } as object)
+        .changes({ [isForBackup]: true } as object)
         .pipe(filter((change) => change._tag === 'State')),
       ({ data }) => decodeUtf8(annotationIn(data)),
     )
@@ -419,27 +420,5 @@ describe('a key that cannot be honoured', () => {
     expect(once(2, 7, 'a')).toEqual({ _tag: 'NotInForce' })
     run(10_000)
     expect(once(2, 1, 'b')).toMatchObject({ result: 8 })
-  })
-
-  it('is reported once by a plain server and by a store, and so is a misspelt option', () => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-    const parts = () => ({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
-    const counter = slice({
-      name: 'counter',
-      initial: { n: 0 },
-      reducers: (reducer) => ({ added: reducer(z.number(), (state, n) => void (state.n += n)) }),
-    })
-    const [server, store] = [createRaft({ ...parts(), codec: json() }), createStore({ ...parts(), slices: { counter } })]
-    for (const options of [{ idempotencyKey: 'a' }, { idempotencyKey: 'b' }, { idempotencykey: 'c' }] as object[]) {
-      server.propose(1, options)
-      store.dispatch(counter.added(1), options)
-    }
-    store.kill()
-    expect(warn.mock.calls.flat()).toEqual([
-      expect.stringContaining('propose ignores the option idempotencyKey'),
-      expect.stringContaining('dispatch ignores the option idempotencyKey'),
-      expect.stringContaining('did you mean idempotencyKey?'),
-    ])
-    warn.mockRestore()
   })
 })

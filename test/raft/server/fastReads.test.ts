@@ -1,4 +1,4 @@
-import { describe, expect, it, jest } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import { simulate } from 'rxraft/testing'
 import { cluster, leading, now, type Options, seen, type Server } from './cluster.js'
 
@@ -55,14 +55,6 @@ describe('fastReads', () => {
     const reads = [10, 10, 10, 1].map((ms) => (run(ms), follower.readIndex()))
     follower.kill()
     expect(reads.map((read) => now(read)?._tag)).toEqual(['Stopped', 'Stopped', 'Stopped', 'Stopped'])
-  })
-
-  it('only warns of a similar key, which may belong to an older program', () => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-    const options = { preVote: true, lastReads: 5 }
-    cluster({ ids: ['n1'], server: options })
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('did you mean fastReads?')]])
-    warn.mockRestore()
   })
 
   it.each([1, 2, 3, 4])('is safe under random faults, seed %d', (seed) => {

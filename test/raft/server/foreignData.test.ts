@@ -139,7 +139,7 @@ describe.each([
     const run = oneStorage(hasSnapshots)
     run(kinds.keyValue)
     const byHand: Open = (parts) => {
-      const { stateMachine, store$, take } = kvStateMachine(parts)
+      const { stateMachine, store$, take } = kvStateMachine({ scheduler: parts.scheduler })
       const raft = createRaft({
         ...parts,
         codec: codec as Codec<Uint8Array, unknown>,

@@ -121,9 +121,9 @@ describe('an invalid option is refused, with its name and the rule', () => {
   })
 })
 
-it('an option that is missing or undefined has its default; unknown ones are ignored', () => {
+it('an option that is missing or undefined has its default', () => {
   expect(tuned({})).toEqual(defaultTuning)
-  expect(tuned({ id: 'n1', heartbeatMs: undefined, maxProposals: 7 } as object)).toEqual({ ...defaultTuning, maxProposals: 7 })
+  expect(tuned({ heartbeatMs: undefined, maxProposals: 7 } as object)).toEqual({ ...defaultTuning, maxProposals: 7 })
 })
 
 describe('the bounds that a proposal meets, at the limit and one beyond', () => {

@@ -35,12 +35,12 @@ const fromLater = (entries = 0, prevLogIndex = 99): RaftEvent => ({
 })
 
 /** Clients of a server that the test controls. */
-const atLeader = (options: Partial<ProposalsOptions & { readonly settings: Partial<Settings> }> = {}) => {
+const atLeader = ({ settings, ...options }: Partial<ProposalsOptions & { readonly settings: Partial<Settings> }> = {}) => {
   const scheduler = new VirtualScheduler()
   const result$ = new Subject<Result<string>>()
   const clients = proposals<string>({ scheduler, maxProposals: 1_000, maxCommandBytes: 9, ...options, result$ })
   const effect$ = new Subject<Effect>()
-  let server: Server = { ...leader, settings: { ...defaultSettings, ...options.settings } }
+  let server: Server = { ...leader, settings: { ...defaultSettings, ...settings } }
   const state$ = new BehaviorSubject(server)
   const tell = (event: RaftEvent): void => {
     const stepped = step(server, event, 0)

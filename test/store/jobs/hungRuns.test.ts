@@ -113,11 +113,9 @@ describe('timeoutMs', () => {
     expect(ticks.map(({ signal }) => signal.aborted)).toEqual([true])
   })
 
-  it('is checked, and a near miss only warns, because a program may have such a key', () => {
-    const warned = consoleWarnings()
+  it('is checked, and so is its name', () => {
     const store = storeCluster({ counter }).make('n1')
     expect(() => store.schedule('job', { everyMs: 1, timeoutMs: 0 }, () => undefined)).toThrow('timeoutMs: must be')
-    store.schedule('job', { everyMs: 1, timeout: 5 } as ScheduleOptions, () => undefined)
-    expect(warned).toEqual([[expect.stringContaining('did you mean timeoutMs?')]])
+    expect(() => store.schedule('job', { everyMs: 1, timeout: 5 } as ScheduleOptions, () => undefined)).toThrow('did you mean timeoutMs?')
   })
 })

@@ -91,8 +91,3 @@ it('pages, their queries and each refusal are counted', async () => {
   await page.goOffline()
   expect(pageCounts).toMatchObject({ pages: 0, queries: 0 })
 })
-
-it('an unknown option causes a warning', async () => {
-  const { warnings } = await site({ maxRows: 5 } as object)
-  expect(warnings[0]).toBe('`serveStore` has no option maxRows, and ignores it.')
-})

@@ -106,7 +106,7 @@ describe('a page', () => {
 
   it('refuses the option `user`, and says when it was closed', async () => {
     const page = (await app()).open('ben')
-    expect(() => page.dispatch(notes.added('one'), { user: 'ann' } as never)).toThrow('user: is not an option at a page')
+    expect(() => page.dispatch(notes.added('one'), { user: 'ann' } as never)).toThrow("user: is not an option: a page's server")
     page.close()
     await expect(page.dispatch(notes.added('one')).result()).rejects.toThrow('The page was closed.')
   })

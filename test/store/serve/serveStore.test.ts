@@ -87,13 +87,3 @@ it.each([
   server.emit('listening')
   expect(warnings).toEqual(Array(count).fill(expect.stringContaining('without `authenticate`')))
 })
-
-it.each([
-  [{ auth: () => false }, 'did you mean authenticate?'],
-  [{ authentication: () => false }, 'did you mean authenticate?'],
-  [{ authority: 'its own', authenticate: () => false }, 'has no option authority, and ignores it'],
-])('with %o it warns that the name is not an option', (options, advice) => {
-  const warnings: string[] = []
-  serve({ ...(options as object), server: createServer(), onTrouble: (warning) => warnings.push(warning) })
-  expect(warnings).toEqual([expect.stringContaining(advice)])
-})

@@ -247,7 +247,7 @@ describe('a run fails, and says why', () => {
 
   it.each<readonly [string, object, object]>([
     ['did you mean always?', { allways: () => true }, {}],
-    ['invariant: would never be called', { invariant: () => false }, {}],
+    ['invariant: is not an option', { invariant: () => false }, {}],
     ['previous.replcia', { previous: { slices, replcia: oh } }, {}],
     ['not a command of `previous.slices`', { previous: { slices, changedReducers: ['added'] } }, {}],
     ['belongs in the third argument', { faults: [] }, {}],

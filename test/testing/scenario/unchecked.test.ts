@@ -108,7 +108,7 @@ it.each([
   ['did you mean workload?', () => kit.simulate(1, { workLoad: () => null } as object)],
   ['did you mean terms?', () => kit.search({ term: 3 } as object)],
   ['seed: must be a number', () => kit.seeded(undefined as never)],
-  ['size: must be a whole number', () => new kit.ClusterByHand({ servers: 3 } as never)],
+  ['servers: is not an option: there are size', () => new kit.ClusterByHand({ servers: 3 } as never)],
   ['there is no server n9', () => kit.transcript('cluster 3\ncut n1 | n9')],
 ])('a typo is an error: %s', (sentence, act) => {
   expect(act).toThrow(sentence)

@@ -1,4 +1,4 @@
-import { describe, expect, it, jest } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import { from, map, of } from 'rxjs'
 import type { ApplyMsg } from '../../../streams/raft/stateMachine/stateMachine.js'
 import { type Codec, json, utf8 } from '../../../streams/raft/wire/codec.js'
@@ -34,12 +34,8 @@ describe('simulate', () => {
     expect(simulate(1, { forMs: 15_000, step }).violation).not.toBeNull()
   })
 
-  it('warns of a step that is not a function', () => {
-    const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-    const options: object = { forMs: 1_000, faults: {}, step: 5 }
-    expect(simulate(1, options).violation).toBeNull()
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('The option step is ignored')]])
-    warn.mockRestore()
+  it('refuses a step that is not a function', () => {
+    expect(() => simulate(1, { step: 5 } as object)).toThrow('step: must be a function')
   })
 
   it('other seeds give other histories', () => {

@@ -1,7 +1,7 @@
 import { map, type ObservableInput } from 'rxjs'
 import { disposing, type Disposing } from '../../../base/dispose.js'
-import { check, orNull, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { orNull, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { readsHistory } from './readsHistory.js'
 import { encodeRequests } from '../../batchCodec.js'
 import { checkCredentials, type Credentials } from '../../../base/tls/credentials.js'
@@ -76,8 +76,7 @@ const defaults = { tls: {}, token: null, maxFreeSockets: 8, keepAliveMs: 30_000,
  * createClient({ transport: httpTransport(), endpoints: ['http://127.0.0.1:7401', 'http://127.0.0.1:7402', 'http://127.0.0.1:7403'] })
  */
 export const httpTransport = (options: HttpTransportOptions = {}): HttpTransport => {
-  const tuned = withDefaults(defaults, options)
-  check<HttpTransportOptions>(tuned, {
+  const tuned = checked(options, defaults, {
     tls: (name, value) => checkCredentials(name, value, []),
     token: orNull(text),
     maxFreeSockets: whole(),

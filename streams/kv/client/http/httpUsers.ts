@@ -2,8 +2,8 @@ import { either, function as F } from 'fp-ts'
 import type * as t from 'io-ts'
 import { concat, defer, filter, firstValueFrom, map, type Observable, of, tap, timeout } from 'rxjs'
 import { signalIn, type WaitOptions } from '../../../base/abort.js'
-import { check, list, orNull, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { list, orNull, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { checkCredentials, type Credentials } from '../../../base/tls/credentials.js'
 import { failingOnAbort } from '../asking.js'
 import { ClientError, type ClientFailure, indeterminate, malformed, unavailable } from '../outcome.js'
@@ -85,8 +85,7 @@ type Verdict<A> = either.Either<ClientFailure, A> | null
  * createClient({ transport: httpTransport({ token }), endpoints })
  */
 export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
-  const tuned = withDefaults(defaults, options)
-  check<HttpUsersOptions>(tuned, {
+  const tuned = checked(options, defaults, {
     endpoints: list(text),
     tls: (name, value) => checkCredentials(name, value, []),
     token: orNull(text),

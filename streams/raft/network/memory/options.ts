@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, flag, fn, probability, scheduler, span, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { flag, fn, probability, scheduler, span, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { defaultClock, withClock } from '../../../base/time/defaultClock.js'
 import { type Faults, noFaults } from './faults.js'
@@ -35,17 +35,11 @@ const defaults = {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tunedMemoryNetwork = (options: MemoryNetworkOptions): Required<MemoryNetworkOptions> => {
-  const tuned = withClock(withDefaults(defaults, options))
-  check<MemoryNetworkOptions>(tuned, { ...faultChecks, scheduler, random: fn, maxInFlight: whole(), tellsEnds: flag })
-  return tuned
+  return withClock(checked(options, defaults, { ...faultChecks, scheduler, random: fn, maxInFlight: whole(), tellsEnds: flag }))
 }
 
 /** Changes some faults and checks them. Throws `InvalidOption`. */
-export const changedFaults = (faults: Faults, changed: Partial<Faults>): Faults => {
-  const next = withDefaults(faults, changed)
-  check<Faults>(next, faultChecks)
-  return next
-}
+export const changedFaults = (faults: Faults, changed: Partial<Faults>): Faults => checked(changed, faults, faultChecks)
 
 /** The delay of `slow`. Throws `InvalidOption`, because a delay of NaN would cancel every other delay of the link. */
 export const addedDelayOf = (moreMs: number | Faults['delayMs'] | undefined): Faults['delayMs'] => {

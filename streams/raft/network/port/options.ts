@@ -1,8 +1,8 @@
 import { either } from 'fp-ts'
 import { isObservable, type Observable, type SchedulerLike } from 'rxjs'
 import { NodeId } from '../../../../src/raft/ids.js'
-import { check, fn, having, record, scheduler, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { fn, having, record, scheduler, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { realClock } from '../../../base/time/clock.js'
 
@@ -58,7 +58,7 @@ export interface PortSettings extends Required<MessagePortNetworkOptions> {
   readonly id: NodeId
 }
 
-const defaults = {
+export const portDefaults = {
   maxInFlight: 4_096,
   maxInFlightBytes: 32 << 20,
   answerTimeoutMs: 1_500,
@@ -66,7 +66,7 @@ const defaults = {
   scheduler: realClock,
 }
 
-const checks = {
+export const portChecks = {
   id: text,
   peers: record,
   maxInFlight: whole(),
@@ -78,8 +78,7 @@ const checks = {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const portSettings = (options: MessagePortNetworkOptions): PortSettings => {
-  const tuned = withDefaults(defaults, options)
-  check<MessagePortNetworkOptions>(tuned, checks)
+  const tuned = checked(options, portDefaults, portChecks)
   const id = NodeId.decode(tuned.id)
   if (either.isLeft(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(tuned.id)}`)
   if (!isStream(tuned.peers)) checkPorts(tuned.peers)

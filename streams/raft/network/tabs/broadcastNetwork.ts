@@ -1,11 +1,12 @@
 import { from, Observable, switchMap, throwError } from 'rxjs'
 import { NodeId } from '../../../../src/raft/ids.js'
 import { locked } from '../../../base/browser/locks.js'
-import { type Check, check, list, text } from '../../../../src/options/checks.js'
+import { type Check, list, text } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { checked } from '../../../../src/options/given.js'
 import type { Network, NetworkError, NetworkEvent } from '../network.js'
 import { messagePortNetwork } from '../port/messagePortNetwork.js'
-import type { MessagePortLike, MessagePortNetworkOptions } from '../port/options.js'
+import { type MessagePortLike, type MessagePortNetworkOptions, portChecks, portDefaults } from '../port/options.js'
 import { insecure } from './freeName.js'
 
 /** The options of `broadcastNetwork`. */
@@ -63,10 +64,10 @@ const nodeName: Check = (option, value) => {
  * @example
  * const network = broadcastNetwork({ id: 'n1', site: 'shop', peers: ['n2', 'n3'] })
  */
-export const broadcastNetwork = ({ site, peers, ...options }: BroadcastNetworkOptions): Network => {
-  check({ site, peers }, { site: text, peers: list(nodeName) })
+export const broadcastNetwork = (given: BroadcastNetworkOptions): Network => {
+  const { site, peers, ...options } = checked(given, portDefaults, { ...portChecks, site: text, peers: list(nodeName) })
   const { id } = options
-  messagePortNetwork({ ...options, peers: {} }) // It checks the other options.
+  messagePortNetwork({ ...options, peers: {} }) // It checks the id.
   return (message$, user) => {
     const onBus$ = new Observable<NetworkEvent>((subscriber) => {
       const bus = new BroadcastChannel(site)

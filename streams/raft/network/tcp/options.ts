@@ -4,8 +4,8 @@ import type { Observable, SchedulerLike } from 'rxjs'
 import { checkCredentials, type Credentials, type Renewable } from '../../../base/tls/credentials.js'
 import { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import { realClock } from '../../../base/time/clock.js'
-import { check, fn, optional, orNull, record, scheduler, span, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { fn, optional, orNull, record, scheduler, span, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import type { Address } from '../../../../src/raft/state/address.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
@@ -177,9 +177,8 @@ export const identityOf = (options: Pick<TcpNetworkOptions, 'id' | 'clusterId' |
 
 /** Fills in the defaults and checks the options. `undefined` counts as left out. Throws `InvalidOption`. */
 export const tcpSettings = (options: TcpNetworkOptions): TcpOptions => {
+  const settings = checked(options, defaults, checks)
   const identity = identityOf(options)
-  const settings = withDefaults(defaults, options)
-  check<TcpNetworkOptions>(settings, checks)
   for (const [peer, address] of Object.entries(settings.peers)) {
     checkPeerName(peer)
     checkAddress('peers', `${peer} must be at`, address)

@@ -1,10 +1,10 @@
 import type { Server as HttpServer } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import { isObservable, type Observable } from 'rxjs'
-import { checkPeerName, type MessagePortNetworkOptions, portSettings } from '../port/options.js'
+import { checkPeerName, type MessagePortNetworkOptions, portChecks, portDefaults } from '../port/options.js'
 import { identityOf, type TcpNetworkOptions } from '../tcp/options.js'
-import { check, fn, having, orNull, record, span, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { fn, having, optional, orNull, span, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { webSocketUrl } from '../../../base/net/webSocketUrl.js'
 
@@ -77,24 +77,27 @@ export type WebSocketSettings = ReturnType<typeof webSocketSettings>
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const webSocketSettings = (options: WebSocketNetworkOptions) => {
-  const { peers, ...others } = options
-  const tuned = { ...withDefaults(defaults, others), ...identityOf(options) }
-  const { random, scheduler, maxInFlight, maxInFlightBytes, answerTimeoutMs } = portSettings({ ...others, peers: {} })
-  check<Omit<WebSocketNetworkOptions, keyof MessagePortNetworkOptions | 'clusterId' | 'incarnation'>>(tuned, {
-    server: having('on', 'address'),
-    path: orNull(text),
-    ca: orNull(text),
-    token: orNull(visible),
-    authenticate: fn,
-    maxFrameBytes: whole(),
-    maxConnections: whole(),
-    connectTimeoutMs: whole(),
-    idleTimeoutMs: whole(),
-    backoffMs: span(),
-  })
-  record('peers', peers)
+  const { peers, ...tuned } = checked(
+    options,
+    { ...portDefaults, ...defaults },
+    {
+      ...portChecks,
+      clusterId: text,
+      incarnation: optional(text),
+      server: having('on', 'address'),
+      path: orNull(text),
+      ca: orNull(text),
+      token: orNull(visible),
+      authenticate: fn,
+      maxFrameBytes: whole(),
+      maxConnections: whole(),
+      connectTimeoutMs: whole(),
+      idleTimeoutMs: whole(),
+      backoffMs: span(),
+    },
+  )
   if (!isObservable(peers)) checkUrls(peers)
-  return { ...tuned, peers, random, scheduler, maxInFlight, maxInFlightBytes, answerTimeoutMs }
+  return { ...tuned, ...identityOf(options), peers }
 }
 
 const visible = (name: string, value: unknown): void => {

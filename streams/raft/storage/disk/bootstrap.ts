@@ -4,6 +4,7 @@ import { configurationBytes, maxConfigurationBytes } from '../../../../src/raft/
 import { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import type { Check } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { checkNames } from '../../../../src/options/names.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { handlesOn } from './handles.js'
 import type { Identity } from './identity.js'
@@ -35,6 +36,7 @@ export interface Bootstrap {
  * bootstrap('./data/n1', { id: 'n1', clusterId: 'demo', configuration: votersOnly([nodeId('n1')]) }).subscribe()
  */
 export const bootstrap = (directory: string, options: Bootstrap, fileSystem: FileSystem = nodeFileSystem): Observable<Identity> => {
+  checkNames(options, ['id', 'clusterId', 'configuration', 'incarnation'])
   const identity = identityFor(options)
   return makeDirectory(directory, identity, options.configuration, fileSystem)
 }

@@ -1,5 +1,6 @@
 import type { Observable } from 'rxjs'
 import { noMembers } from '../../../../src/raft/state/configuration.js'
+import { known } from '../../../../src/options/given.js'
 import { type Bootstrap, makeDirectory, newIdentity } from './bootstrap.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import type { Identity } from './identity.js'
@@ -21,4 +22,4 @@ export const bootstrapToJoin = (
   directory: string,
   options: BootstrapToJoin,
   fileSystem: FileSystem = nodeFileSystem,
-): Observable<Identity> => makeDirectory(directory, newIdentity(options), noMembers, fileSystem)
+): Observable<Identity> => makeDirectory(directory, newIdentity(known(options, ['id', 'clusterId', 'incarnation'])), noMembers, fileSystem)

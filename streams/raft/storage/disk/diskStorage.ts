@@ -1,5 +1,5 @@
-import { check, fn, optional, record, scheduler, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { fn, optional, record, scheduler, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import type { Observable } from 'rxjs'
 import type { HostStorage } from '../hostStorage.js'
 import type { Storage } from '../storage.js'
@@ -36,8 +36,7 @@ const maxSegmentBytes = 2 ** 30
  * createRaft({ id: 'n1', network, storage: diskStorage('./data/n1', { id: 'n1' }) })
  */
 export const diskStorage = (directory: string, options: DiskOptions = {}): DiskStorage & HostStorage => {
-  const tuned = withDefaults({ segmentBytes: 64 << 20, growBytes: 1 << 20 }, options)
-  check<DiskOptions>(tuned, checks)
+  const tuned = checked(options, { segmentBytes: 64 << 20, growBytes: 1 << 20 }, checks)
   const lock = new DirectoryLock(directory)
   const groups = new GroupDirectories(lock, tuned)
   const open = (): Observable<OpenDisk> => groups.openFirst()

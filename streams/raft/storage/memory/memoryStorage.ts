@@ -4,9 +4,8 @@ import type { Persist, Write } from '../../../../src/raft/effect.js'
 import { Incarnation, type LogIndex, logIndex, term } from '../../../../src/raft/ids.js'
 import { logFrom } from '../../../../src/raft/state/chunkedLog.js'
 import { fresh, type Recovered } from '../../../../src/raft/state/server.js'
-import { checkSpelling } from '../../../../src/options/misspelt.js'
-import { check, fn, oneOf, optional, scheduler, text, whole } from '../../../../src/options/checks.js'
-import { given } from '../../../../src/options/given.js'
+import { fn, oneOf, optional, scheduler, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { entryHeaderBytes } from '../../wire/entries.js'
 import { configurationOf } from '../configurationOf.js'
@@ -76,9 +75,7 @@ export interface MemoryStorage extends Storage, HostStorage {
  * const storage = memoryStorage(['n1', 'n2', 'n3'], { writeMs: 5, scheduler, onAbandon: 'lost' })
  */
 export const memoryStorage = (cluster: ReadonlyArray<string> | Configuration, memoryOptions: MemoryStorageOptions = {}): MemoryStorage => {
-  const options = given(memoryOptions)
-  checkSpelling(options, Object.keys(checks))
-  check(options, checks)
+  const options = checked(memoryOptions, {}, checks)
   if (options.writeMs !== undefined && options.scheduler === undefined)
     throw new InvalidOption('scheduler', 'is needed where writes take time')
   const { incarnation } = options

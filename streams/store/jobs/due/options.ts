@@ -1,5 +1,5 @@
-import { check, fn, span, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { fn, optional, span, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { RootReducer } from '../../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../../src/store/values/state.js'
@@ -74,11 +74,20 @@ export type AnyDueOptions = DueOptions<State, unknown, Record<string, number>>
 /** The options with their defaults, the `path` of the table, and the `field` of its time. Throws `InvalidOption`. */
 export const tunedDue = (options: AnyDueOptions, { initial, tables }: RootReducer, maxPending: number) => {
   const most = Math.ceil(maxPending / 2)
-  const tuned: Required<Omit<AnyDueOptions, 'since'>> = withDefaults(
-    { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, pauseMs: { min: 60_000, max: 86_400_000 }, timeoutMs: 60_000 },
+  const tuned: Required<Omit<AnyDueOptions, 'since'>> = checked(
     options,
+    { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, pauseMs: { min: 60_000, max: 86_400_000 }, timeoutMs: 60_000 },
+    {
+      rows: fn,
+      at: text,
+      work: fn,
+      concurrency: whole(1, most),
+      retryMs: span(),
+      pauseMs: span(),
+      timeoutMs: whole(),
+      since: optional(whole()),
+    },
   )
-  check(tuned, { rows: fn, at: text, work: fn, concurrency: whole(1, most), retryMs: span(), pauseMs: span(), timeoutMs: whole() })
   const rows: unknown = tuned.rows(initial)
   const [placed, twin] = tables.filter(({ table }) => table === rows)
   if (placed === undefined || twin !== undefined)

@@ -1,6 +1,6 @@
 import { firstValueFrom, Subject, switchMap } from 'rxjs'
-import { check, fn, orNull, record, text, whole } from '../../../../src/options/checks.js'
-import { withDefaults } from '../../../../src/options/given.js'
+import { type Check, fn, orNull, text, whole } from '../../../../src/options/checks.js'
+import { checked } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { defaultClock } from '../../../base/time/defaultClock.js'
 import { neverThrowing, warn } from '../../../base/warn.js'
@@ -34,10 +34,7 @@ export interface OfflineOptions {
  *   connectStore({ url: 'wss://example.org/store', slices: { counter }, token, offline: offlineStorage({ name: 'shop', user }) })
  */
 export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
-  record('options', options)
-  const tuned = withDefaults({ version: 1, onTrouble: warn }, options)
-  if (!('user' in (tuned as object))) throw new InvalidOption('user', 'must be given: the id of the user, or null if the pages have none')
-  check<OfflineOptions>(tuned, { name: text, user: orNull(checkUser), version: whole(), onTrouble: fn })
+  const tuned = checked(options, { version: 1, onTrouble: warn }, { name: text, user: aUser, version: whole(), onTrouble: fn })
   const { user, version } = tuned
   const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
   const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
@@ -63,4 +60,9 @@ export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
       return commands?.length ?? 0
     },
   }
+}
+
+const aUser: Check = (name, user) => {
+  if (user === undefined) throw new InvalidOption(name, 'must be given: the id of the user, or null if the pages have none')
+  orNull(checkUser)(name, user)
 }

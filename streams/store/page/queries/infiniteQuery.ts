@@ -1,7 +1,7 @@
 import { defer, distinctUntilChanged, map, Observable, Subject, type Subscription } from 'rxjs'
 import { fn, optional, record, whole } from '../../../../src/options/checks.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
-import { checkSpelling } from '../../../../src/options/misspelt.js'
+import { checkNames } from '../../../../src/options/names.js'
 import {
   firstPage,
   hasMoreRows,
@@ -87,8 +87,7 @@ interface ListSource {
 /** Throws `InvalidOption`. */
 export const listSource = (page: Querying<Queries>, name: string, args: unknown, options: InfiniteOptions<unknown>): ListSource => {
   record('args', args)
-  record('options', options)
-  checkSpelling(options, ['pageSize', 'rows'])
+  checkNames(options, ['pageSize', 'rows'])
   const { pageSize = 50, rows } = options
   whole()('pageSize', pageSize)
   optional(fn)('rows', rows)

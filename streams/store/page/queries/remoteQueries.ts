@@ -48,6 +48,7 @@ import type { PageState } from '../pageState.js'
 import { ConnectionLost } from '../socket.js'
 import { createResultSelector, type Freshness } from './resultSelector.js'
 import type { PageQueries, PageQueryOptions, QueryHost, Querying, RemoteQueries, ResultChoice } from './types.js'
+import { signalIn } from '../../../base/abort.js'
 
 /**
  * For the option `queries` of `connectStore`: lets the page follow the queries of its servers. It takes only their
@@ -164,9 +165,10 @@ class QueryClient implements PageQueries {
         return externalStore(result$, current, loadingResult)
       },
       query: async (name: string, args?: unknown, options?: PageQueryOptions) => {
+        const signal = signalIn(options, ['linearizable', 'signal'])
         const awaited = this.#pending()
         const ask = (query: string, input: unknown): Promise<unknown> =>
-          firstLiveValue(untilStopped(merge(this.#refused$, follow(query, input, currentResult, awaited).result$), stopped$), options)
+          firstLiveValue(untilStopped(merge(this.#refused$, follow(query, input, currentResult, awaited).result$), stopped$), signal)
         if (options?.linearizable) await ask(readBarrier, this.#barriers++)
         return ask(name, args)
       },

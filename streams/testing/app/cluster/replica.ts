@@ -84,9 +84,7 @@ export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
     return wired
   }
   const log: ReplicaOptions['log'] = ({ _tag, level, message }) => {
-    // An application has more keys than the options of its store, such as its users. `checkApp` has checked those.
-    const isOfOptions = message.startsWith('openStore ignores') && !message.includes('snapshots.')
-    if (_tag === 'Notice' && level !== 'info' && !isOfOptions) process.run.story.warn(process.name, message)
+    if (_tag === 'Notice' && level !== 'info') process.run.story.warn(process.name, message)
   }
   const disk = { fileSystem, scheduler, segmentBytes: oneOf(random, [20_000, 1 << 20]), growBytes: 4_096 }
   const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heap: heapOf(Infinity) }

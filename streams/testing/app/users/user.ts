@@ -2,7 +2,7 @@ import { firstValueFrom, Observable, tap } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { QueryResult } from '../../../../src/store/query/results.js'
 import type { State } from '../../../../src/store/values/state.js'
-import type { WaitOptions } from '../../../base/abort.js'
+import { signalIn, type WaitOptions } from '../../../base/abort.js'
 import { ReadError } from '../../../raft/sinks/reading.js'
 import type { Command } from '../../../store/define/slice.js'
 import { Dispatched, type DispatchError, type DispatchEvent } from '../../../store/dispatch/dispatch.js'
@@ -102,7 +102,7 @@ export class User {
       read: (select, options) => this.read(select, options),
       getState: () => this.getState(),
       query$: (query: string, args?: unknown) => this.query$(query, args),
-      query: async (query: string, args?: unknown, options?: WaitOptions) => firstLiveValue(this.query$(query, args), options),
+      query: async (query: string, args?: unknown, options?: WaitOptions) => firstLiveValue(this.query$(query, args), signalIn(options)),
       request: (route) => cluster.request(process, route) as never,
       pick: (values) => oneOf(random, [...values]),
       sleep: (ms) => process.sleep(ms),
