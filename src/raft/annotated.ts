@@ -1,8 +1,8 @@
 import * as Kind from './annotatedKinds.js'
 
 /*
- * The leader of a `scanMachine` annotates each command with its outcome. Raft's rules never look inside, but every
- * server can take the annotation off, so a member without the `scanMachine` still reads commands and snapshots.
+ * The leader of a `scanMachine` annotates each command with its outcome. Every server can take the annotation off, so
+ * a member without the `scanMachine` still reads commands and snapshots.
  *
  *   mark (8) | kind (1) | length of the annotation (4) | content | annotation
  */
@@ -43,8 +43,27 @@ export const hasCommand = (bytes: Uint8Array): boolean => kindIn(bytes) < Kind.S
 /** True for a command whose leader has not reduced it. */
 export const lacksOutcome = (entry: Uint8Array): boolean => kindIn(entry) <= Kind.Resent
 
+export const hasKey = (command: Uint8Array): boolean => kindIn(command) === Kind.Keyed || kindIn(command) === Kind.KeyedResent
+
 /** The command in an entry, or the state in a snapshot. It is a copy, because a codec may read its whole `buffer`. */
 export const contentIn = (bytes: Uint8Array): Uint8Array =>
   isMarked(bytes) ? new Uint8Array(bytes.subarray(headerBytes, contentEnd(bytes))) : bytes
 
 export const annotationIn = (bytes: Uint8Array): Uint8Array => bytes.subarray(contentEnd(bytes))
+
+/*
+ * A batch asks for outcomes if its first command has an annotation. The leader of a scan takes that annotation off, and
+ * any other leader refuses the batch. A command with an idempotency key has an annotation already.
+ */
+
+const emptyJson = /* @__PURE__ */ Uint8Array.of(0x7b, 0x7d)
+
+export const asksForOutcomes = ([first]: ReadonlyArray<Uint8Array>): boolean =>
+  first !== undefined && isMarked(first) && (lacksOutcome(first) || hasKey(first)) && annotationIn(first).length > 0
+
+export const askingForOutcomes = <B extends { readonly commands: ReadonlyArray<Uint8Array> }>(batch: B): B => ({
+  ...batch,
+  commands: batch.commands.map((command, i) =>
+    i > 0 || hasKey(command) ? command : annotate(kindIn(command), contentIn(command), emptyJson),
+  ),
+})

@@ -39,6 +39,7 @@ export const meanings = {
   NoRoomForSnapshot: { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   ThinLink:          { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   HungStateMachine:  { isReady: true,  reduces: true,  stores: true,  rank: unable },
+  NoScanMachine:     { isReady: true,  reduces: true,  stores: true,  rank: unable },
   WrongClock:        { isReady: true,  reduces: false, stores: true,  rank: unable },
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
   RefusingCodec:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },

@@ -1,8 +1,7 @@
-import { annotate, annotationIn, contentIn, kindIn } from '../raft/annotated.js'
+import { annotate, annotationIn, contentIn, hasKey, kindIn } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { RaftEvent } from '../raft/event.js'
 import type { Propose } from '../raft/messages.js'
-import { hasKey } from './keys/request.js'
 
 export type Proposed = Extract<RaftEvent, { readonly _tag: 'Proposed' }>
 export type Forwarded = Extract<RaftEvent, { readonly _tag: 'Received' }> & { readonly message: Propose }
@@ -29,17 +28,3 @@ export const isResent = (batch: Batch): boolean => {
 /** The first command of a batch that goes to a second leader. */
 export const asResent = (command: Uint8Array): Uint8Array =>
   hasKey(command) ? annotate(Kind.KeyedResent, contentIn(command), annotationIn(command)) : annotate(Kind.Resent, contentIn(command))
-
-/*
- * A leader of 0.8.0 logs an `edit` only for a batch whose first command has an annotation. So a follower gives it one,
- * which every leader takes off. A command with an idempotency key has an annotation already.
- */
-
-const emptyJson = /* @__PURE__ */ Uint8Array.of(0x7b, 0x7d)
-
-export const acceptingEdits = <B extends Pick<Proposed, 'commands'>>(batch: B): B => ({
-  ...batch,
-  commands: batch.commands.map((command, i) =>
-    i === 0 && !hasKey(command) ? annotate(kindIn(command), contentIn(command), emptyJson) : command,
-  ),
-})

@@ -1,12 +1,11 @@
 import { either } from 'fp-ts'
-import { annotationIn, contentIn, kindIn, lacksOutcome } from '../raft/annotated.js'
+import { annotationIn, contentIn, hasKey, kindIn, lacksOutcome } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import { concatBytes } from '../store/rows/byteLines.js'
 import { applyDelta } from '../store/values/delta.js'
 import { type Annotation, readAnnotation, type Verdict } from './annotation.js'
 import type { Code } from './code.js'
 import { compareSeed } from './fields.js'
-import { hasKey } from './keys/request.js'
 import { noPieces, readState, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
 import { shareParts, sharePatch } from './sharing.js'
 
@@ -27,7 +26,7 @@ export interface Followed<S> {
  */
 export const follow = <S>(code: Code<S>, before: Replica<S>, entry: Uint8Array): Followed<S> => {
   if (lacksOutcome(entry)) return reduceHere(code, before, contentIn(entry))
-  // Only a leader without the `scanMachine` appends such a command as it came.
+  // A leader of 0.8.0 without the `scanMachine` has appended such a command as it came.
   if (hasKey(entry)) return { replica: unchanged(before), verdict: { refused: 'NotInForce' } }
   const kind = kindIn(entry)
   const own = annotationIn(entry)
@@ -56,7 +55,7 @@ const applyChange = <S>(code: Code<S>, before: Replica<S>, annotation: Annotatio
   return { origin: isWhole ? 'Log' : before.origin, stored: shared, value, fields, deleted, pieces: noPieces, isAnnotated: true }
 }
 
-/** A delta follows a state that is not stored only after the snapshot of a leader without the `scanMachine`. */
+/** A delta follows a state that is not stored only after the snapshot of a plain state machine. */
 const applyDeltaTo = <S>(code: Code<S>, { stored, value }: Replica<S>, { patches = [], splices = [] }: Annotation): unknown => {
   const base = stored === undefined && either.isRight(value) ? storedOf(code, value.right) : stored
   return base === undefined ? undefined : applyDelta(base, { patches: patches.map((patch) => sharePatch(base, patch)), splices })[0]

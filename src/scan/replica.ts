@@ -12,7 +12,7 @@ import { unsharedBytes } from './unshared.js'
 export interface Replica<S = unknown> {
   /**
    * The source of the state. Only a state of the `Log` is the same at all servers, whatever their code. A server's own
-   * `Reducer` runs for a command without an outcome, which a leader of 0.5.0 or without the `scanMachine` appends.
+   * `Reducer` runs for a command without an outcome, which a plain server or a scan of 0.5.0 has appended.
    */
   readonly origin: 'Seed' | 'Reducer' | 'Log'
   /**

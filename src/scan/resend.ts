@@ -1,5 +1,5 @@
 import { absurd } from '../absurd.js'
-import { annotationIn, contentIn, hasCommand, kindIn, lacksOutcome } from '../raft/annotated.js'
+import { annotationIn, contentIn, hasCommand, hasKey, kindIn, lacksOutcome } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { EffectOf } from '../raft/effect.js'
 import { after, type LogIndex, type MessageSeq, type NodeId, type Term } from '../raft/ids.js'
@@ -9,7 +9,6 @@ import { leaderOf, type Server } from '../raft/state/server.js'
 import type { Transition } from '../transition.js'
 import { readAnnotation } from './annotation.js'
 import { asResent, isResent, type Proposed } from './batch.js'
-import { hasKey } from './keys/request.js'
 import { areEqual } from './replica.js'
 
 /*

@@ -1,6 +1,8 @@
+import { asksForOutcomes } from '../annotated.js'
 import { type Member, withIncarnations } from '../state/configuration.js'
 import type { Decision, Decisions, Sent } from '../decision.js'
 import { commandEntry, configurationEntry, type Entry, noopEntry } from '../state/entry.js'
+import type { Transferring } from '../error.js'
 import type { RequestId } from '../event.js'
 import { after, logIndex } from '../ids.js'
 import type { LeaderLimit, ProposeReply } from '../messages.js'
@@ -14,7 +16,7 @@ import { others } from './membership.js'
 import { heartbeat, replicate, withoutEntries } from './replication.js'
 import { armHeartbeat, scheduleFlush, transferInProgress } from './shared.js'
 import { mustGiveWay } from './stalledDisk.js'
-import { endInTime, resendTimeoutNow } from './transfer.js'
+import { endInTime, mostUpToDate, resendTimeoutNow } from './transfer.js'
 import { areNewest, raiseVersions } from './versions.js'
 
 /**
@@ -60,7 +62,7 @@ type Taken = Pick<ProposeReply, 'firstIndex' | 'count' | 'refusal'>
 
 /** Appends the commands that fit. */
 export const appendCommands = (leader: LeaderDraft, commands: ReadonlyArray<Uint8Array>): Taken => {
-  const transferring = transferInProgress(leader)
+  const transferring = transferInProgress(leader) ?? transferForOutcomes(leader, commands)
   if (transferring !== null) return { firstIndex: logIndex(0), count: 0, refusal: transferring }
   const { count, limit } = admissible(leader, commands)
   const firstIndex = count === 0 ? logIndex(0) : after(leader.log.lastIndex)
@@ -68,6 +70,10 @@ export const appendCommands = (leader: LeaderDraft, commands: ReadonlyArray<Uint
   if (count > 0) leader.log = leader.log.append(taken.map((command) => commandEntry(leader.currentTerm, command)))
   return { firstIndex, count, refusal: limit === null ? null : { _tag: 'Overloaded', limit } }
 }
+
+/** Not in the paper: only a scan's leader gives commands their outcomes. Any other leader hands over when it is asked. */
+const transferForOutcomes = (leader: LeaderDraft, commands: ReadonlyArray<Uint8Array>): Transferring | null =>
+  asksForOutcomes(commands) ? { _tag: 'Transferring', to: mostUpToDate(leader) ?? leader.id } : null
 
 /** The number of commands that fit, and the limit that the next one would exceed. */
 export const admissible = (

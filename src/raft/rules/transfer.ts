@@ -41,7 +41,7 @@ const isVoting = ({ log }: LeaderDraft, id: NodeId): boolean => voterSets(log.co
  * The voter with the greatest matchIndex among those that answer. If several are equal, the first by name. Null if none
  * answers.
  */
-const mostUpToDate = (leader: LeaderDraft): NodeId | null => {
+export const mostUpToDate = (leader: LeaderDraft): NodeId | null => {
   let best: Progress | null = null
   for (const progress of leader.role.followers)
     if (isVoting(leader, progress.id) && answers(leader, progress.id) && (best === null || progress.matchIndex > best.matchIndex))

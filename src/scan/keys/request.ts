@@ -19,9 +19,4 @@ export const withKey = (command: Uint8Array, request: KeyRequest): Uint8Array =>
   return keyed
 }
 
-export const hasKey = (command: Uint8Array): boolean => {
-  const kind = kindIn(command)
-  return kind === Kind.Keyed || kind === Kind.KeyedResent
-}
-
 export const requestIn = (command: Uint8Array): KeyRequest => JSON.parse(decodeUtf8(annotationIn(command))) as KeyRequest

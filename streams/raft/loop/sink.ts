@@ -1,4 +1,4 @@
-import type { Observable } from 'rxjs'
+import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
 import type { Effect, EffectOf } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -33,3 +33,11 @@ export const sinkOf = <Tag extends Effect['_tag']>(tags: ReadonlyArray<Tag>, sin
   Object.assign<Sink, Required<Pick<Sink, 'byTag'>>>((effect$, state$) => sink(effect$.pipe(ofTag<Effect, Tag>(...tags)), state$), {
     byTag: { tags, sink: sink as ByTag['sink'] },
   })
+
+/** The same sink, whose events pass through an operator. */
+export const piped = (sink: Sink, operator: MonoTypeOperatorFunction<RaftEvent>): Sink => {
+  const { byTag } = sink
+  return byTag === undefined
+    ? (effect$, state$) => sink(effect$, state$).pipe(operator)
+    : sinkOf(byTag.tags, (effect$, state$) => byTag.sink(effect$, state$).pipe(operator))
+}

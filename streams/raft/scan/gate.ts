@@ -1,10 +1,10 @@
 import { filter, Observable, Subject, type Subscriber, type Subscription } from 'rxjs'
+import { askingForOutcomes, hasKey } from '../../../src/raft/annotated.js'
 import { isMember } from '../../../src/raft/beside/senders.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { acceptingEdits, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
-import { hasKey } from '../../../src/scan/keys/request.js'
+import { isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes } from '../../../src/scan/lead.js'
 import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
 import { isWorkDone } from '../../../src/scan/slowWork.js'
@@ -95,7 +95,7 @@ export class Gate implements Protocol {
     if (batch.isResent === true) this.noteSuspect(batch)
     if (this.leading.isInOffice) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
-    this.submit(this.forLeader(server, sent))
+    this.submit(askingForOutcomes(sent))
     if (hasOutcomes(server)) this.stepResend({ _tag: 'Forwarded', batch })
   }
 
@@ -174,14 +174,9 @@ export class Gate implements Protocol {
     }, this.options.heartbeatMs)
   }
 
-  /** Only a scan with the option `result` has a use for edits. */
-  private forLeader<B extends Pick<Proposed, 'commands'>>(server: Server, batch: B): B {
-    return hasOutcomes(server) && this.options.scan.code.result !== undefined ? acceptingEdits(batch) : batch
-  }
-
   private beat(server: Server): void {
     const copy = this.electionWaiting.isInGrace() ? null : copyOfResent(this.resend, server)
-    if (copy !== null) this.message$.next(this.forLeader(server, copy))
+    if (copy !== null) this.message$.next(askingForOutcomes(copy))
     this.notices.dispatch({ _tag: 'HeartbeatDue' })
     this.leading.beat(server)
     this.wake()

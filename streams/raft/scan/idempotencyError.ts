@@ -7,8 +7,7 @@ const sentences = {
     'Another command with this idempotency key has run already, so this one was not applied. Give each command its own key, and keep values such as the time out of a command that you repeat.',
   TooManyKeys:
     'The table of idempotency keys is full, so the command was not applied. Try again when older keys have expired, or raise idempotencyKeys.maxBytes.',
-  NotInForce:
-    'The cluster cannot honour idempotency keys, so the command was not applied. Finish the upgrade of rxraft, and let only members with the scanMachine vote.',
+  NotInForce: 'The cluster cannot honour idempotency keys, so the command was not applied. Finish the upgrade of rxraft.',
 }
 
 /**

@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { contentIn, lacksOutcome } from '../../../src/raft/annotated.js'
+import { contentIn, hasKey, lacksOutcome } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
@@ -7,7 +7,6 @@ import { type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.
 import { type Code, InvalidState } from '../../../src/scan/code.js'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
 import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
-import { hasKey } from '../../../src/scan/keys/request.js'
 import { type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
 import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
@@ -122,7 +121,7 @@ export class LeaderReducer {
       const begunAt = time
       const re = batch._tag === 'Received' && entries.length === 0 ? batch.message.seq : undefined
       const fit = replica.value === first.value ? this.codecWatch.look(first) : codecFitOf(code, replica)
-      const admission = hasKey(command) ? this.leaderKeys.admit(server, keys, command) : undefined
+      const admission = hasKey(command) ? this.leaderKeys.admit(keys, command) : undefined
       const decided =
         admission?._tag === 'Answered'
           ? decideByKeys(replica, admission.verdict, re)

@@ -54,8 +54,6 @@ export class RunningScan<S = unknown> {
   index = logIndex(0)
   replica: Replica<S>
   keys = noKeys
-  /** When a leader's snapshot last replaced the state without saying which idempotency keys there are. */
-  keysLostAt = -Infinity
   /** The time that a restart would spend on the entries since the last snapshot. A leader counts its reducer's. */
   replayMs = 0
   readonly decisions = new OwnDecisions<S>()
@@ -65,7 +63,6 @@ export class RunningScan<S = unknown> {
   private readonly loggedPlaces = new Set<string | undefined>()
   private readonly now: () => number
   private history: History | null = null
-  private hasBegun = false
 
   constructor(
     readonly code: Code<S>,
@@ -80,7 +77,6 @@ export class RunningScan<S = unknown> {
 
   readonly stateMachine: StateMachine<Uint8Array, Outcome | undefined> = (apply$, snapshot) => {
     if (snapshot !== null) this.restore(snapshot)
-    this.hasBegun = true
     this.show()
     return apply$.pipe(map((msg) => this.apply(msg)))
   }
@@ -126,7 +122,6 @@ export class RunningScan<S = unknown> {
     this.index = index
     this.replica = restoreReplica(this.code, data)
     this.setKeys(restoreKeys(data))
-    if (this.hasBegun && !this.replica.isAnnotated) this.keysLostAt = this.scheduler.now()
     this.history?.checkpoints.noteSnapshot({ index, replica: this.replica })
     this.applied$.next({ index, data })
   }
@@ -151,7 +146,6 @@ export class RunningScan<S = unknown> {
     if (this.applied$.observed) this.applied$.next({ index, term, entry, before, followed })
     if ('thrown' in followed) this.failedEntries.add(entry)
     if (kindIn(entry) === Kind.State) this.noteWholeState(entry, before)
-    if (before.origin === 'Log' && replica.origin === 'Reducer') this.code.warnOnce(leaderWithoutScan)
     if (verdict.threw !== undefined && hasCommand(entry)) this.logError(verdict.threw)
     if (either.isLeft(before.value) || either.isLeft(replica.value) || !Object.is(before.value.right, replica.value.right)) this.show()
     const outcome = this.judge !== undefined || this.isAwaited() ? outcomeOf(this.code, index, entry, before, followed) : undefined
@@ -199,6 +193,3 @@ const haveEqualBytes = <S>({ encode }: Code<S>, a: S, b: S): boolean => {
     return false
   }
 }
-
-const leaderWithoutScan =
-  'A leader without the scanMachine has appended commands, so each server reduces those itself, and a changed reducer can change their outcomes. Take the vote from that member.'

@@ -47,7 +47,7 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
   const plannedTransfer = transferAfterWork(draining?.aroundTransfers?.(transfer) ?? transfer, leader)
   const members = resignAfterWork(calls.membership.sink, leader)
   const sinks = [
-    calls.proposals.sink,
+    wiring.standIn?.aroundProposals(calls.proposals.sink) ?? calls.proposals.sink,
     calls.reads.sink,
     draining?.aroundMembers?.(members, transfer) ?? members,
     ...leases.sinks,

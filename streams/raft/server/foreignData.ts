@@ -14,6 +14,8 @@ export interface DataOwner {
   readonly isOwn: (command: Uint8Array) => boolean
   /** True if the server can continue the data of another kind. A scan can continue a plain state machine's data. */
   readonly takesOver: (other: DataKind, stateMachineVersion: number) => boolean
+  /** Gets that other kind, if the log has no command of this one. */
+  readonly onTakenOver?: (other: DataKind) => void
 }
 
 /**
@@ -47,7 +49,14 @@ const foreignKindOf = ({ recovered: { log, snapshot }, snapshots }: OpenStorage,
     snapshot === null
       ? of(first.length === 0 ? null : kindOfCommands(first, version))
       : defer(() => snapshots.read(snapshot.ref, 0, signatureBytes)).pipe(take(1), map(kindOfSnapshot), defaultIfEmpty(null))
-  return found$.pipe(map((found) => (found === null || found === owner.kind || owner.takesOver(found, version) ? null : found)))
+  return found$.pipe(
+    map((found) => {
+      if (found === null || found === owner.kind) return null
+      if (!owner.takesOver(found, version)) return found
+      owner.onTakenOver?.(found)
+      return null
+    }),
+  )
 }
 
 const commandsOf = (log: Log, end: 'First' | 'Last'): ReadonlyArray<Uint8Array> => {

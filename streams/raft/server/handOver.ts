@@ -50,7 +50,7 @@ export const createHandOver =
     return { reports, takeOver, run, successor: () => state$.value && (successorsOf(state$.value, fitnessOf)[0]?.id ?? null) }
   }
 
-/** For a server of `createRaft`, which has no reports. The condition must name its successors. */
+/** For a server of `createRaft`, which has no reports. Each voter counts as fit, unless the condition names some. */
 export const handOverFor =
   (condition$: Observable<Condition | null>): HandOverOf =>
   ({ state$, scheduler }, hung) => ({

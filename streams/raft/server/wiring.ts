@@ -55,6 +55,8 @@ export interface Wiring extends SharedWiring {
   readonly dataOwner?: DataOwner
   readonly queueWatch?: QueueWatch
   readonly scan?: ScanWiring
+  /** Wraps two sinks of a server without a `scanMachine`: see `withStandIn`. */
+  readonly standIn?: { readonly [Name in 'aroundProposals' | 'aroundSnapshots']: (sink: Sink) => Sink }
   /** The protocols that this kind of server runs beside those of every server. */
   readonly protocols?: ReadonlyArray<Protocol>
   /** True if every member has the option `answer`. Default: a member is asked once its run has said so. */

@@ -233,20 +233,6 @@ describe('a member without the scanMachine', () => {
     run(1_000)
     expect(restored).toEqual([6])
   })
-
-  it('may lead, with a warning', () => {
-    const { deploy, send, servers, run, warnings, leader } = scanCluster()
-    deploy((i) => ({ codec: json(), stateMachine: i < 2 ? mended : undefined }))
-    const results = ['n3', 'n1', 'n2'].flatMap((next) => {
-      const ended = send(1, [1])
-      leader()!.transferLeadership(next)
-      run(500)
-      return ended
-    })
-    expect(results).toMatchObject([{ result: 1 }, { result: 2 }, { result: 3 }])
-    expect(now(servers[0]!.value$)).toBe(3)
-    expect(warnings).toContainEqual(expect.stringContaining('without the scanMachine'))
-  })
 })
 
 it.each([[undefined], [scanMachine((count: number) => count + 1, 0)]])(

@@ -394,31 +394,8 @@ describe('a key that cannot be honoured', () => {
     }
   })
 
-  const plain = { codec: json(), snapshots: { everyEntries: 3, take: (index: number) => of({ index, data: json().encode(7) }) } }
-
-  it('is refused under a leader without the scanMachine, which skips the command too', () => {
+  it('waits for a leader with the scanMachine', () => {
     const { once, server } = keyedCluster((i) => (i === 0 ? { codec: json() } : { stateMachine: sum }))
-    const applied = seen(server(0).apply$)
-    expect([once(1, 1, 'a'), now(server(1).value$), applied]).toEqual([{ _tag: 'NotInForce' }, 0, []])
-  })
-
-  it('is refused for keepMs by a server that has lost its keys to the snapshot of such a leader', () => {
-    const scan = { stateMachine: sum, idempotencyKeys: { keepMs: 10_000 } }
-    const { once, network, run, leader, send } = keyedCluster((i) => (i === 0 ? plain : scan))
-    const lead = (id: string) => {
-      leader()!.transferLeadership(id)
-      run(500)
-    }
-    lead('n2')
-    once(2, 7, 'a')
-    lead('n1')
-    network.isolate('n3')
-    for (let i = 0; i < 5; i++) send(0, [0, 0, 0])
-    network.heal()
-    run(1_000)
-    lead('n3')
-    expect(once(2, 7, 'a')).toEqual({ _tag: 'NotInForce' })
-    run(10_000)
-    expect(once(2, 1, 'b')).toMatchObject({ result: 8 })
+    expect([once(1, 1, 'a'), once(2, 1, 'a'), now(server(1).value$)]).toMatchObject([{ result: 1 }, { result: 1 }, 1])
   })
 })

@@ -1,0 +1,98 @@
+import { describe, expect, it } from '@jest/globals'
+import { map, of } from 'rxjs'
+import { json, scanMachine, type StateMachine } from 'rxraft'
+import { lacksOutcome } from '../../../src/raft/annotated.js'
+import { now } from '../server/cluster.js'
+import { asReplica, type Create, scanCluster, thisRelease } from './cluster.js'
+
+const sum = { stateMachine: scanMachine((total: number, n: number) => total + n, 0), snapshots: { everyEntries: 3 } }
+/** Its snapshots would give a scan the sum -1. */
+const tieBreaker = { codec: json(), snapshots: { everyEntries: 3, take: (index: number) => of({ index, data: json().encode(-1) }) } }
+
+describe.each<[string, Create]>([
+  ['createRaft', thisRelease],
+  ['openRaft', (options) => asReplica()(options)],
+])('a voter of %s without the scanMachine', (_, create) => {
+  /** Two servers of a scan, and n3 as their tie-breaker. */
+  const withTieBreaker = () => {
+    const cluster = scanCluster()
+    cluster.deploy((i) => (i < 2 ? sum : tieBreaker), create)
+    const state = (i: number) => now(cluster.servers[i]!.state$)
+    /** n2 has never heard of the commands, and n1 is gone. So only n3 can win. */
+    const leaveItToN3 = (commands: ReadonlyArray<number>) => {
+      cluster.servers[1]!.kill()
+      for (const command of commands) cluster.send(0, [command])
+      cluster.servers[0]!.kill()
+      cluster.start(2, tieBreaker, create)
+      cluster.start(1, sum, create)
+      cluster.run(3_000)
+    }
+    return { ...cluster, state, leaveItToN3 }
+  }
+
+  it('passes on the log that only it has, and hands over', () => {
+    const { leaveItToN3, send, leader, warnings } = withTieBreaker()
+    leaveItToN3([1])
+    expect([leader()!.id, send(1, [2])]).toMatchObject(['n2', [{ result: 3 }]])
+    expect(warnings).toEqual([expect.stringContaining('n3: This server leads a scan and lacks its scanMachine')])
+  })
+
+  it.each([3, 4, 5, 6])('takes no command and sends no snapshot after %i commands and a restart', (count) => {
+    const { leaveItToN3, send, leader, servers, state, start, run } = withTieBreaker()
+    leaveItToN3(Array.from({ length: count }, () => 1))
+    expect([leader()!.id, state(2).log.base.index > 0]).toEqual(['n3', true])
+    expect([...send(1, [5]), ...send(2, [5])]).toMatchObject([{ _tag: 'Transferring' }, { _tag: 'Transferring' }])
+    expect(now(servers[1]!.value$)).toBe(0)
+    start(0, sum, create)
+    run(10_000)
+    expect(send(1, [10])).toMatchObject([{ result: count + 10 }])
+  })
+
+  it.each([false, true])('knows the scan from the snapshot of its leader alone (restarted: %s)', (restarts) => {
+    const { servers, send, start, run, state } = withTieBreaker()
+    servers[2]!.kill()
+    while (state(0).log.base.index < state(0).log.lastIndex || state(0).log.lastIndex < 5) send(0, [1])
+    start(2, tieBreaker, create)
+    run(1_000)
+    if (restarts) start(2, tieBreaker, create)
+    run(1_000)
+    const endings: unknown[] = []
+    servers[2]!.role$.subscribe((role) => role === 'Leader' && servers[2]!.propose(100).subscribe((event) => endings.push(event)))
+    servers[0]!.transferLeadership('n3')
+    run(1_000)
+    expect(endings).toMatchObject([{ _tag: 'Transferring' }])
+  })
+
+  it('hands over at the first command of a new cluster', () => {
+    const { servers, send, run, state, leader } = withTieBreaker()
+    servers[0]!.transferLeadership('n3')
+    run(500)
+    expect([leader()!.id, send(1, [1])]).toMatchObject(['n3', [{ _tag: 'Transferring' }]])
+    expect(send(1, [2])).toMatchObject([{ result: 2 }])
+    const { log } = state(1)
+    expect(log.from(log.firstIndex).filter((entry) => entry.kind === 'command' && lacksOutcome(entry.command))).toEqual([])
+  })
+})
+
+it('a cluster of plain state machines becomes a scan, one server after another', () => {
+  const { deploy, start, send, run, values } = scanCluster()
+  const plain = () => {
+    let total = 0
+    const stateMachine: StateMachine<number, number> = (apply$, snapshot) => {
+      total = snapshot === null ? 0 : json<number>().decode(snapshot.data)
+      return apply$.pipe(map(({ index, command }) => ({ index, result: (total += command) })))
+    }
+    const take = (index: number) => of({ index, data: json().encode(total) })
+    return { codec: json(), stateMachine, snapshots: { everyEntries: 3, take } }
+  }
+  deploy(plain)
+  let applied = 0
+  const add = (i: number) => (applied += send(i, [1]).filter((ending) => ending._tag === 'Applied').length)
+  for (const i of [2, 1, 0]) {
+    for (let n = 0; n < 5; n++) add(0)
+    start(i, sum)
+    run(3_000)
+    for (let n = 0; n < 5; n++) add(i)
+  }
+  expect([values(), applied]).toEqual([[29, 29, 29], 29])
+})
