@@ -38,9 +38,17 @@ const visit = async (port: number, key: string): Promise<unknown> => {
     .finally(() => page.close())
 }
 
+const keyBy = (random: () => number): string => `k${Math.floor(random() * keys)}`
+
+const write = (port: number, random: () => number): Promise<unknown> =>
+  send(port, 'PUT', `/v1/kv/${keyBy(random)}`, 'x'.repeat(1 + Math.floor(random() * 500)))
+
+/** Gives false if it has failed. */
+export const writeOnce = async (port: number, random: () => number): Promise<boolean> => (await write(port, random)) !== null
+
 /** One request of the mix. Gives false if it has failed. */
 export const askOnce = async (port: number, hasPages: boolean, random: () => number): Promise<boolean> => {
-  const key = `k${Math.floor(random() * keys)}`
+  const key = keyBy(random)
   const mix: ReadonlyArray<readonly [upTo: number, ask: () => Promise<unknown>]> = [
     [0.3, () => send(port, 'GET', '/readyz')],
     [0.6, () => send(port, 'GET', '/livez')],
@@ -48,7 +56,7 @@ export const askOnce = async (port: number, hasPages: boolean, random: () => num
     [0.64, () => send(port, 'GET', '/v1/watch?prefix=k1')],
     [hasPages ? 0.645 : 0, () => visit(port, key)],
     [0.85, () => send(port, 'GET', `/v1/kv/${key}`)],
-    [1, () => send(port, 'PUT', `/v1/kv/${key}`, 'x'.repeat(1 + Math.floor(random() * 500)))],
+    [1, () => write(port, random)],
   ]
   const drawn = random()
   return (await mix.find(([upTo]) => drawn < upTo)![1]()) !== null

@@ -9,7 +9,7 @@ import { tell } from '../../../bench/report.js'
 import { seeded } from '../../../streams/testing.js'
 import { freePorts, killAll, run, Running } from '../../e2e/processes.js'
 import { growthOf, mebibytes } from './growth.js'
-import { askOnce, send } from './load.js'
+import { askOnce, send, writeOnce } from './load.js'
 
 export const kinds = ['scan', 'store', 'service', 'shards'] as const
 export type Kind = (typeof kinds)[number]
@@ -31,6 +31,8 @@ interface Replica {
 
 const rounds = 20
 const clients = 18
+/** The first requests only write. Each group of shards keeps a few blocks of 512 changes, which must fill first. */
+const fillingWrites = 6_000
 const heapMiB = 128
 const maxGrowth = { heap: 2 << 20, disk: 8 << 20 }
 /** A replica drains for five seconds at most. */
@@ -38,11 +40,15 @@ const closeMs = 10_000
 /** An election may fail some requests. */
 const maxFailedPart = 0.02
 
-/** Each process answers a message with the bytes that a collection has left. */
-const meter = `process.on('message', () => {
+/**
+ * Each process answers a message with the bytes that a collection has left. Compiled code does not count, because the
+ * engine goes on optimizing rare paths for minutes.
+ */
+const meter = `import { getHeapSpaceStatistics } from 'node:v8'
+process.on('message', () => {
   gc(), gc()
-  const { heapUsed, arrayBuffers } = process.memoryUsage()
-  process.send(heapUsed + arrayBuffers)
+  const spaces = getHeapSpaceStatistics().filter(({ space_name }) => !/code|trusted/.test(space_name))
+  process.send(spaces.reduce((sum, space) => sum + space.space_used_size, process.memoryUsage().arrayBuffers))
 }).channel.unref()`
 // A limit of only the old space leaves the young one too large for it, and each collection would be a full one.
 const execArgv = [`--max-heap-size=${heapMiB}`, '--expose-gc', '--import', `data:text/javascript,${encodeURIComponent(meter)}`]
@@ -86,8 +92,10 @@ const work = async (replicas: ReadonlyArray<Replica>, kind: Kind, { requests, se
   let failed = 0
   await Promise.all(replicas.map(untilServing))
   for (let round = 1; round <= rounds; round++) {
+    const ask = (port: number): Promise<boolean> =>
+      sent <= fillingWrites ? writeOnce(port, random) : askOnce(port, kind === 'store', random)
     const client = async (): Promise<void> => {
-      while (sent < (requests * round) / rounds) if (!(await askOnce(replicas[sent++ % 3]!.port, kind === 'store', random))) failed++
+      while (sent < (requests * round) / rounds) if (!(await ask(replicas[sent++ % 3]!.port))) failed++
     }
     await Promise.all(Array.from({ length: clients }, client))
     await Promise.all(replicas.map(measure))
