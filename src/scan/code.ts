@@ -40,6 +40,8 @@ export interface ReduceOptions<S> {
   readonly complete?: (returned: S) => S
   /** The command for a second run, because the first may have written to it. */
   readonly decodeAgain?: () => unknown
+  /** The state anew from the log and this seed, because a reader may have changed a `Date`. Null: the log lacks it. */
+  readonly unseen?: (seed: S) => S | null
   /** True if the log lacks the outcome. Each server then reduces, and must come to the same end as former releases. */
   readonly isUnlogged?: true
 }

@@ -10,7 +10,7 @@ import type { CodecFit } from './codecFit.js'
 import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
 import type { Followed } from './follow.js'
 import { isOversized } from './oversized.js'
-import { dataOf, noPieces, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
+import { dataOf, noPieces, readState, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
 import { logResult } from './result.js'
 import { gapsInPlace } from './sharing.js'
 import { isInstance } from '../thrown.js'
@@ -54,6 +54,7 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     hasReachedReducer = true
     const { state, result, isAnswer } = code.reduce(previous, decoded, {
       complete: (returned) => keepLaterFields(code, tip, previous, returned),
+      unseen: (seed) => unseenState({ ...code, seed }, tip),
       decodeAgain: () => (decoded = code.decodeCommand(command)),
     })
     const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
@@ -70,6 +71,12 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     const verdict = { ...verdictOf(code, thrown, hasReachedReducer), keys }
     return { entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })), replica: unchanged(tip), verdict, thrown }
   }
+}
+
+const unseenState = <S>(code: Code<S>, { origin, stored, fields }: Replica<S>): S | null => {
+  if (origin === 'Seed') return code.seed
+  const read = stored === undefined ? null : readState(code, stored, fields)
+  return read !== null && either.isRight(read) ? read.right : null
 }
 
 /** The entry for a verdict that the table of idempotency keys has given. */

@@ -3,6 +3,7 @@ import { type AnyRecord, shapeOf } from '../values/diff.js'
 import { partAt, type PlacedTable, type State } from '../values/state.js'
 import { type AnySelection, type AnyTable, internals, isSelection, isTable, reach } from '../values/tableInternals.js'
 import { type Lookup, lookUpRows } from '../table/lookup.js'
+import { forReaders, originalOf } from '../values/forReaders.js'
 
 /* Dependency tracking: a view or a query reads the state through proxies, which record the paths that it uses. */
 
@@ -78,7 +79,7 @@ export class TrackedRun {
 
   /** The state, behind proxies that record what is read. */
   tracked(intercept: SearchInterceptor = ({ args }, perform) => perform(args)): State {
-    return proxyOf(this.state, [], { run: this, intercept })
+    return proxyOf(forReaders(this.state), [], { run: this, intercept })
   }
 
   /**
@@ -229,7 +230,8 @@ const inherited = new Set(Object.getOwnPropertyNames(Object.prototype).map((key)
 const unwrap = (value: unknown, of: 'view' | 'query', lookups: ReadonlySet<unknown>): unknown => {
   const tracked = trackedBy(value)
   tracked?.record()
-  if (tracked !== undefined) return tracked.value
+  if (tracked !== undefined) return originalOf(tracked.value)
+  if (originalOf(value) !== value) return originalOf(value)
   if (value === 0) return 0 // Arithmetic gives -0, which JSON lacks.
   if (lookups.has(value) || (of === 'query' && isSelection(value))) return value
   // A table of `mapRows` is made now, because its function may read the state.

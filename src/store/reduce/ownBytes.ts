@@ -2,7 +2,7 @@ import { isDraft, original } from 'immer'
 import { wholeDraft } from '../values/current.js'
 import { isKnown } from '../values/measure.js'
 import { isBytes } from '../values/plain.js'
-import { copyOfBytes } from '../values/json.js'
+import { areSameBytes, copyOfBytes } from '../values/bytes.js'
 import { isRecord } from '../values/state.js'
 
 /*
@@ -47,7 +47,7 @@ export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown
   /** The copy, if the reducer has changed it. Else the value itself. */
   const latest = (value: unknown): unknown => {
     const copy = isBytes(value) ? (wrappers.get(value) as Uint8Array | undefined) : undefined
-    return copy === undefined || isSame(copy, value as Uint8Array) ? value : copy
+    return copy === undefined || areSameBytes(copy, value as Uint8Array) ? value : copy
   }
 
   let given: unknown
@@ -86,13 +86,7 @@ const backupsOf = (slice: unknown): Backups => {
 
 /** Puts the copies back. True if any bytes had changed. */
 const restoreBackups = (backups: Backups): boolean => {
-  const changed = [...backups].filter(([bytes, copy]) => !isSame(bytes, copy))
+  const changed = [...backups].filter(([bytes, copy]) => !areSameBytes(bytes, copy))
   for (const [bytes, copy] of changed) bytes.set(copy)
   return changed.length > 0
-}
-
-const isSame = (a: Uint8Array, b: Uint8Array): boolean => {
-  let at = 0
-  while (at < a.length && a[at] === b[at]) at++
-  return at === a.length && at === b.length
 }

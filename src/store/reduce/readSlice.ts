@@ -1,7 +1,5 @@
 import { supports } from '../format/formats.js'
-import { copyOfBytes } from '../values/json.js'
-import { measureOf } from '../values/measure.js'
-import { isBytes } from '../values/plain.js'
+import { forReaders } from '../values/forReaders.js'
 import { copyOf, isRecord, partAt } from '../values/state.js'
 import { type Transaction, transactionOf } from './context.js'
 import { type AnySlice, definition } from './definition.js'
@@ -29,7 +27,7 @@ export function readSlice(context: ReducerContext, slice?: Partial<AnySlice>): u
   if (!Object.hasOwn(initial, name)) return refuse(transaction, `The store has no slice ${name}: add it to \`slices\`.`)
   if (!Object.hasOwn(rules.received ?? state, name))
     return refuse(transaction, `The slice ${name} is not in the state yet: read it only from the \`version\` on that brings it.`)
-  return guardMissingFields(protectBytes(state[name]), name, transaction)
+  return guardMissingFields(forReaders(state[name]), name, transaction)
 }
 
 /** The command fails even if its reducer catches this. */
@@ -44,22 +42,9 @@ const guardMissingFields = (slice: unknown, name: string, transaction: Transacti
   const initial = transaction.initial[name]
   if (received === undefined || !isRecord(slice) || !isRecord(initial)) return slice
   const missing = Object.keys(initial).filter((field) => partAt(received, [name, field]) === undefined)
-  return missing.length === 0 ? slice : withGetters(copyOf(slice), missing, (field) => refuse(transaction, `This page lacks ${field}.`))
-}
-
-/** Bytes cannot be frozen, so the reducer gets a copy of those that it reaches. */
-const protectBytes = (value: unknown): unknown => {
-  if (isBytes(value)) return copyOfBytes(value)
-  if (!(isRecord(value) || Array.isArray(value)) || !measureOf(value).hasBytes) return value
-  if (Array.isArray(value)) return Object.freeze(value.map(protectBytes))
-  const keys = Object.keys(value).filter((key) => measureOf(value[key]).hasBytes)
-  return withGetters(copyOf(value), keys, (key) => protectBytes(value[key]))
-}
-
-const withGetters = (record: object, keys: ReadonlyArray<string>, compute: (key: string) => unknown): object => {
-  for (const key of keys) {
-    let value: unknown
-    Object.defineProperty(record, key, { enumerable: true, get: () => (value ??= compute(key)) })
-  }
-  return Object.freeze(record)
+  if (missing.length === 0) return slice
+  const guarded = copyOf(slice)
+  for (const field of missing)
+    Object.defineProperty(guarded, field, { enumerable: true, get: () => refuse(transaction, `This page lacks ${field}.`) })
+  return Object.freeze(guarded)
 }

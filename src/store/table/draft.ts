@@ -1,7 +1,7 @@
 import { freeze, isDraft, isDraftable } from 'immer'
 import { atOnce } from '../../service/timeSlices.js'
 import { supports } from '../format/formats.js'
-import { copyOfBytes } from '../values/json.js'
+import { copyOfBytes } from '../values/bytes.js'
 import { isBytes, minJsonLength } from '../values/plain.js'
 import { stateIsFull } from '../format/size.js'
 import { buildIndexes, bytesOfContents, type Contents, growthBy, replaceLine, withoutRows } from '../rows/contents.js'

@@ -1,5 +1,6 @@
-import { hashOfLine, jsonOfLine } from '../rows/contents.js'
-import { stateToJson } from '../values/json.js'
+import { hashOfLine } from '../rows/contents.js'
+import { forReaders } from '../values/forReaders.js'
+import { isBytes } from '../values/plain.js'
 import { frozenRowOfLine } from './rowText.js'
 
 /*
@@ -21,17 +22,14 @@ export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
   const key = keyOf(line)
   const found = held.get(key)
   const known = found?.line === line ? found.row.deref() : undefined
-  if (known !== undefined && isIntact(known, line)) return known
-  const row = frozenRowOfLine(line)
-  if (!isKept || typeof row !== 'object' || row === null) return row
+  if (known !== undefined) return known
+  const row = line.includes('{"$bytes":') ? forReaders(frozenRowOfLine(line)) : frozenRowOfLine(line)
+  if (!isKept || typeof row !== 'object' || row === null || isBytes(row)) return row
   held.set(key, { line, row: new WeakRef(row) })
   sweep()
   sweep()
   return row
 }
-
-/** Bytes cannot be frozen, and one reader's write must not reach the next. */
-const isIntact = (row: object, line: string): boolean => !line.includes('{"$bytes":') || stateToJson(row) === jsonOfLine(line)
 
 /** A long line goes by its beginning, which has the key of its row. Further versions of that row go by their hashes. */
 const keyOf = (line: string): string | number => {

@@ -1,8 +1,9 @@
+import { copyOfBytes, noteBytes } from './bytes.js'
 import { isBytes } from './plain.js'
 import { base64Of, bytesOfBase64 } from '../../base64.js'
 import { formerKey, renameKeys, withPlainKeys } from '../../escapedKeys.js'
 import { internals, isTable } from './tableInternals.js'
-import { isBuffer, newBuffer } from '../../platform.js'
+import { isBuffer } from '../../platform.js'
 
 /*
  * Values as JSON. A `Uint8Array` is `{ "$bytes": "AQI=" }`, in base64, and a table is the record of its rows. A key of
@@ -15,13 +16,6 @@ import { isBuffer, newBuffer } from '../../platform.js'
 const bytesKey = '$bytes'
 const bufferKey = '$buffer'
 const bareKey = '$bare'
-
-/** The same bytes in memory of their own. A `Buffer` stays one, and any other kind becomes a `Uint8Array`. */
-export const copyOfBytes = (bytes: Uint8Array, asBuffer = isBuffer(bytes)): Uint8Array => {
-  const copy = asBuffer ? newBuffer(bytes.length) : new Uint8Array(bytes.length)
-  copy.set(bytes)
-  return copy
-}
 
 /** The JSON of a plain value. All bytes in it come back as a `Uint8Array`, and all objects with a prototype. */
 export const toJson = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceAll)
@@ -158,6 +152,7 @@ const revive = (parsed: unknown): unknown => {
 
 const decodeMarks = (value: object): object => {
   if (bytesKey in value) {
+    noteBytes()
     const bytes = bytesOfBase64(String(Reflect.get(value, bytesKey)))
     return bufferKey in value ? copyOfBytes(bytes, true) : bytes
   }

@@ -1,4 +1,5 @@
 import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
+import { noteBytes } from './bytes.js'
 import { LargeWeakMap } from './largeWeakMap.js'
 import { isBytes } from './plain.js'
 import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from '../format/size.js'
@@ -112,6 +113,7 @@ const cachedMeasureOf = (value: unknown): Measure | undefined => {
   if (measure !== null && measure !== undefined) return measure
   if (isTable(value)) return { bytes: containerBytes + value[internals].bytes, height: 0, hasTable: true, hasBytes: false }
   if (!isBytes(value)) return undefined
+  noteBytes()
   addKnown(value)
   return { ...leaf(bytesOfBytes(value)), hasBytes: true }
 }

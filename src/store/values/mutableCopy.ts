@@ -1,4 +1,4 @@
-import { copyOfBytes } from './json.js'
+import { copyOfBytes } from './bytes.js'
 import { isBytes } from './plain.js'
 import { copyOf, isRecord } from './state.js'
 

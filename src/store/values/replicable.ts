@@ -16,7 +16,8 @@ import { containerBytes } from '../format/size.js'
 import { addKnown, bytesOfKey, isKnown, measureIfNew, measureOf } from './measure.js'
 import { isTable } from './tableInternals.js'
 import { isRecord } from './state.js'
-import { copyOfBytes } from './json.js'
+import { copyOfBytes } from './bytes.js'
+import { originalOf } from './forReaders.js'
 import { supports } from '../format/formats.js'
 
 /*
@@ -79,8 +80,9 @@ class Walk {
 
   constructor(private readonly options: ReplicableOptions) {}
 
-  visit(before: unknown, given: unknown): unknown {
+  visit(before: unknown, returned: unknown): unknown {
     const { path, options } = this
+    const given = originalOf(returned)
     if (typeof given === 'object' && given !== null && (isKnown(given) || isTable(given))) return this.#visitKnown(before, given)
     // The draft of a row belongs to no slice, so immer leaves it in.
     const next: unknown = isDraft(given) ? currentOf(given as object) : given

@@ -1,7 +1,7 @@
 import { isBuffer } from '../../platform.js'
 import { type FormatRules, supports } from '../format/formats.js'
 import { concatBytes } from '../rows/byteLines.js'
-import { copyOfBytes } from './json.js'
+import { copyOfBytes } from './bytes.js'
 import { findMatches, type Leaf } from './matches.js'
 import { isBytes } from './plain.js'
 

@@ -19,6 +19,7 @@ import { withCloneAdvice } from '../values/cloneAdvice.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import type { CommandCode } from '../reduce/conversions.js'
 import { formatOf, supports } from '../format/formats.js'
+import { forReaders } from '../values/forReaders.js'
 
 /* The entries that replace the whole state: the one that begins it, and those that raise its version. */
 
@@ -129,7 +130,7 @@ export function* runMigrations(
 
 function* runMigration(migration: Migration | undefined, state: State, to: number, maxBytes: number): TimeSliced<State> {
   try {
-    const next: unknown = ignoreRejection(migration?.(hasFormerReads() ? withoutRowsKeys(state) : state)) ?? state
+    const next: unknown = ignoreRejection(migration?.(forReaders(hasFormerReads() ? withoutRowsKeys(state) : state))) ?? state
     // The parts of a promise or of an array are not slices: all of the state would be lost.
     if (!isRecord(next)) throw new TypeError('A migration must return the next state.')
     let room = maxBytes

@@ -1,13 +1,13 @@
 import { isDraftable } from 'immer'
 import { classOf } from '../../../src/options/kind.js'
-import type { Codec } from '../wire/codec.js'
 
 /** True for an object that immer can neither draft nor freeze: a `Date`, bytes, or an instance of a class. */
 export const isMutable = (value: unknown): boolean => typeof value === 'object' && value !== null && !isDraftable(value)
 
-/** The state with copies of its mutable parts. A reducer may write to them and throw, and the state stays as it is. */
-export const copyMutableParts = <S>(state: S, codec: Codec<S>): S =>
-  hasMutablePart(state) ? (takeMutableParts(state, codec.decode(codec.encode(state))) as S) : state
+/**
+ * The state with the mutable parts of a copy. So a reducer may write to them and throw, and the state stays as it is.
+ */
+export const copyMutableParts = <S>(state: S, copy: () => S): S => (hasMutablePart(state) ? (takeMutableParts(state, copy()) as S) : state)
 
 const isCollection = (value: unknown): value is Iterable<unknown> => ['Map', 'Set'].includes(classOf(value))
 

@@ -160,7 +160,8 @@ export function scanMachine<S, C>(
   if (!isJson) enableMapSet()
 
   const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, run = {}) => {
-    const { next, answer, reduced } = runReducer(defined, isJson ? previous : copyMutableParts(previous, codec), command, run)
+    const copy = (): S => run.unseen?.(codec.decode(seedBytes)) ?? codec.decode(codec.encode(previous))
+    const { next, answer, reduced } = runReducer(defined, isJson ? previous : copyMutableParts(previous, copy), command, run)
     const state = freezeState(roundTrip(next, previous), previous)
     if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
     return { state, result: result === undefined ? state : result(state, reduced, previous) }

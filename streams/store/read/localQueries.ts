@@ -18,6 +18,7 @@ import { shallow } from './shallow.js'
 import { type QueryWatch, unwatchedQuery } from '../codeMonitor.js'
 import { messageOf } from '../../../src/thrown.js'
 import { mutableCopy } from '../../../src/store/values/mutableCopy.js'
+import { forReaders } from '../../../src/store/values/forReaders.js'
 
 /** Implements `query$` and `query` of a server, on its own replica. */
 export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => {
@@ -110,7 +111,7 @@ const runSelect = (parsed: ParsedQuery, evaluation: Evaluation, watch: QueryWatc
     watch.count('ok')
     return selected
   })
-  return either.isLeft(value) ? value.left : { _tag, value: value.right }
+  return either.isLeft(value) ? value.left : forReaders<QueryResult<unknown>>({ _tag, value: value.right })
 }
 
 /** Each run makes new objects, so results are compared by their contents. */

@@ -1,9 +1,12 @@
 import { classOf } from '../../../src/options/kind.js'
+import { areSameBytes } from '../../../src/store/values/bytes.js'
+import { isBytes } from '../../../src/store/values/plain.js'
 import { hasSameRows } from '../../../src/store/values/tableInternals.js'
 
 /**
  * True for two values that are the same, and for two objects, arrays, sets or maps whose parts are the same. Dates are
- * compared by their times, and tables and selections by their rows. Two instances of any other class differ.
+ * compared by their times, bytes by their contents, and tables and selections by their rows. Two instances of any
+ * other class differ.
  *
  * @example
  * shallow({ a: 1 }, { a: 1 }) // true
@@ -23,12 +26,14 @@ export const shallow = (a: unknown, b: unknown): boolean => {
 }
 
 const isSame = (a: unknown, b: unknown): boolean =>
-  Object.is(a, b) || (typeof a === 'object' && a !== null && hasSameRows in a && (a[hasSameRows] as (other: unknown) => boolean)(b))
+  Object.is(a, b) ||
+  (isBytes(a) && isBytes(b) && areSameBytes(a, b)) ||
+  (typeof a === 'object' && a !== null && hasSameRows in a && (a[hasSameRows] as (other: unknown) => boolean)(b))
 
 /** The parts of a value that has them in an order. Else null. */
 const itemsOf = (value: object): ReadonlyArray<unknown> | null => {
   const kind = classOf(value)
-  if (kind === 'Array' || kind === 'Set' || kind === 'Uint8Array') return Array.from(value as Iterable<unknown>)
+  if (kind === 'Array' || kind === 'Set') return Array.from(value as Iterable<unknown>)
   if (kind === 'Map') return [...(value as ReadonlyMap<unknown, unknown>)].flat()
   return kind === 'Date' ? [value.valueOf()] : null
 }

@@ -22,6 +22,7 @@ import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { State } from '../../../src/store/values/state.js'
 import { shallow } from './shallow.js'
 import { createStateCompleter } from '../../../src/store/values/initialPaths.js'
+import { forReaders } from '../../../src/store/values/forReaders.js'
 
 /**
  * A value that changes, in the form that React takes. `getState` returns the same object until the value changes.
@@ -113,10 +114,8 @@ export const createStateReader = <R extends VersionedState>({
 }: StateReaderOptions<R>): StateReader<State> => {
   const { initial } = rootReducer
   const complete = createStateCompleter(initial, ownVersion)
-  const state$ = store$.pipe(
-    map((replica) => complete(replica)),
-    distinctUntilChanged(),
-  )
+  const stateOf = (replica: R): State => forReaders(complete(replica))
+  const state$ = store$.pipe(map(stateOf), distinctUntilChanged())
   const predict = createPredictor(rootReducer, wallNowOf(scheduler))
   const getOptimistic = (): State => {
     const replica = store$.value
@@ -124,7 +123,8 @@ export const createStateReader = <R extends VersionedState>({
     const version = builtFor ?? replica.version
     const logFormat = version > 0 ? replica.logFormat : undefined
     const received = replica.version > 0 ? received$.value.state : {}
-    return predict({ state: complete(replica), received, version, user, logFormat }, (skipped) => outbox.unapplied(replica, skipped))
+    const base = { state: complete(replica), received, version, user, logFormat }
+    return forReaders(predict(base, (skipped) => outbox.unapplied(replica, skipped)))
   }
   // `store$` comes last, because it emits at once, and its subscriber may dispatch.
   const optimistic$ = merge(outbox.changed$, store$).pipe(map(getOptimistic), distinctUntilChanged())
@@ -141,8 +141,8 @@ export const createStateReader = <R extends VersionedState>({
       fn('select', part)
       return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats(isEqual) : distinctUntilChanged(isEqual)), stopped$)
     },
-    ...externalStore(state$, () => complete(store$.value), initial),
-    optimistic: externalStore(optimistic$, getOptimistic, initial),
+    ...externalStore(state$, () => stateOf(store$.value), forReaders(initial)),
+    optimistic: externalStore(optimistic$, getOptimistic, forReaders(initial)),
     optimistic$: untilStopped(optimistic$, stopped$),
   }
 }

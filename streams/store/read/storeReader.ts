@@ -9,6 +9,7 @@ import { addFootprint } from '../../../src/store/changes/footprint.js'
 import { freeze, type Patch } from 'immer'
 import { positionText } from '../../raft/server/position.js'
 import type { LoggedCommand } from '../../../src/store/format/command.js'
+import { forReaders } from '../../../src/store/values/forReaders.js'
 
 /**
  * The change that a command made to the state.
@@ -57,7 +58,8 @@ const toPublicChange = (change: ReplicaChange): StoreChange => {
   const known = publicChanges.get(change)
   if (known !== undefined) return known
   const { index, term, command, session, serial, problem } = change
-  const made = freeze({ index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem }, true)
+  const fields = { index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem }
+  const made = forReaders(freeze(fields, true))
   publicChanges.set(change, made)
   footprints.set(made, change.footprint)
   return made

@@ -17,7 +17,7 @@ describe.each<[string, Create]>([
   const withTieBreaker = () => {
     const cluster = scanCluster()
     cluster.deploy((i) => (i < 2 ? sum : tieBreaker), create)
-    const state = (i: number) => now(cluster.servers[i]!.state$)
+    const state = (i: number) => now(cluster.servers[i]!.state$)!
     /** n2 has never heard of the commands, and n1 is gone. So only n3 can win. */
     const leaveItToN3 = (commands: ReadonlyArray<number>) => {
       cluster.servers[1]!.kill()
@@ -87,7 +87,7 @@ it('a cluster of plain state machines becomes a scan, one server after another',
   }
   deploy(plain)
   let applied = 0
-  const add = (i: number) => (applied += send(i, [1]).filter((ending) => ending._tag === 'Applied').length)
+  const add = (i: number) => (applied += send(i, [1]).filter((ending) => ending?._tag === 'Applied').length)
   for (const i of [2, 1, 0]) {
     for (let n = 0; n < 5; n++) add(0)
     start(i, sum)

@@ -9,7 +9,7 @@ import { type Command, type ConnectOptions, connectStore, type Queries, remoteQu
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { serveStore, type ServeStoreOptions } from '../../../streams/ws.js'
 import { ids, storeCluster } from '../cluster.js'
-import { issue, queries, slices, type State, work } from './work.js'
+import { issue, queries, slices as workSlices, type State, work } from './work.js'
 
 let lifetime = new Subscription()
 afterEach(() => {
@@ -45,7 +45,9 @@ export const recorded = <T>(value$: Observable<T>) => {
 export const site = async <Q extends Queries<State, { id: string }> = typeof queries>(
   options: Partial<Omit<ServeStoreOptions<State, string, string | null>, 'queries'>> & { readonly queries?: Q | undefined } = {},
   blockedMs = (): number => 0,
+  moreSlices = {},
 ) => {
+  const slices = { ...workSlices, ...moreSlices }
   const cluster = storeCluster(slices)
   const scheduler = Object.assign(cluster.scheduler, { wallNow: () => cluster.scheduler.now() + blockedMs() })
   const clockErrors = new Map<string, number>()

@@ -4,6 +4,7 @@ import { createSourceSelector, SelectedRows, type StateLayers } from '../../../.
 import { hasValue, loadingResult, type PackedResult, type QueryResult, type WireResult } from '../../../../src/store/query/results.js'
 import { applyPatches } from '../../../../src/store/values/applyPatches.js'
 import { shallow } from '../../read/shallow.js'
+import { forReaders } from '../../../../src/store/values/forReaders.js'
 
 /** `Behind`: a server follows the query, but its result may lack a pending command of the page. */
 export type Freshness = 'Live' | 'Behind' | 'Stored'
@@ -29,7 +30,7 @@ export const createResultSelector = (): ((
   }
   return (result, freshness, layers) => {
     const next = toQueryResult(result, freshness, layers)
-    return shallow(next, last) ? last : (last = Object.freeze(next))
+    return forReaders(shallow(next, last) ? last : (last = Object.freeze(next)))
   }
 }
 
