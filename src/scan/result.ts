@@ -24,7 +24,7 @@ interface Run<S> {
   readonly hasKey: boolean
 }
 
-/** The least that an entry needs, so that the proposer's server gets the leader's result. */
+/** The least that an entry needs, so that the proposer's server gets the leader's result. Throws if nothing does. */
 export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer' | 'edit'> => {
   const { result: select, compare } = code
   const { previous, state, command, reduced, result: value } = run
@@ -40,13 +40,13 @@ export const logResult = <S>(code: Code<S>, run: Run<S>): Pick<Verdict, 'answer'
   const edit = unlessThrown(() => readJson(writeJson(editOf(code, proposed, reduced))) as Edit)
   if (edit !== undefined && suffices(edit)) return { edit }
 
-  const isJson = value === undefined || isShortJson(value, Infinity)
-  code.warnOnce(
-    `The reducer has written to its command, so ${isJson ? 'the log holds the whole result' : 'a follower may compute another result'}. ` +
-      'Write only plain JSON to the command, and let the option `result` read only its values.',
-  )
-  return isJson ? logged(value) : {}
+  if (value !== undefined && !isShortJson(value, Infinity))
+    throw new TypeError(`The reducer has written to its command, so a follower would compute another result. ${editAdvice}`)
+  code.warnOnce(`The reducer has written to its command, so the log holds the whole result. ${editAdvice}`)
+  return logged(value)
 }
+
+const editAdvice = 'Write only plain JSON to the command, and let the option `result` read only its values.'
 
 /** A copy, because the value may have getters, and the server reads its verdict again where nothing may throw. */
 const logged = (value: unknown): Pick<Verdict, 'answer'> => ({ answer: { value: clonePlain(value) } })

@@ -95,7 +95,7 @@ function* applyResult(
   return { command, problem, reply, growth, isEdit: edit !== null, patches }
 }
 
-/** One faulty leader must not stop all its followers. So an edit that does not fit is recorded, and skipped. */
+/** An edit that does not fit is skipped. The replica then serves nothing, but still votes and stores the log. */
 const recordMismatch = (draft: ReplicaDraft, index: number, { type }: LoggedCommand): void => {
   draft.mismatch ??= { index, type }
 }

@@ -7,7 +7,7 @@ import {
   map,
   merge,
   type Observable,
-  skip,
+  skipWhile,
   switchMap,
   takeUntil,
   tap,
@@ -27,6 +27,8 @@ import { outvotedCondition } from './outvoted.js'
 export interface HashChecksOptions<S extends HashChecked> extends CheckingOptions<S> {
   readonly raft: Raft
   readonly advice: Advice
+  /** True if a replica knows without a check that its state is wrong. It then stops as an outvoted one does. */
+  readonly isWrong?: (store: S) => boolean
   /** Replaces the log by a snapshot of the present store. */
   readonly takeSnapshot: () => Observable<unknown>
 }
@@ -49,16 +51,17 @@ const settleMs = 1_000
 
 /** The hash checks of a server, for the key/value store and for `rxraft/store` (docs/conditions.md#hash-checks). */
 export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>): HashChecks => {
-  const { raft, store$, advice, takeSnapshot, scheduler } = options
+  const { raft, store$, advice, isWrong = () => false, takeSnapshot, scheduler } = options
   const check = () => store$.value.hashCheck
   const check$ = store$.pipe(changesOf(check))
   const change$ = combineLatest([check$, raft.configuration$])
   const self = () => ({ id: raft.id, incarnation: present(raft.state$)?.incarnation ?? null })
 
+  const isOutvoted$ = change$.pipe(changesOf(() => isOutvoted(check(), self())))
   const isStopped$ = new BehaviorSubject(false)
-  change$
+  merge(change$, store$.pipe(changesOf(isWrong)))
     .pipe(
-      map(() => isOutvoted(check(), self())),
+      map(() => isOutvoted(check(), self()) || isWrong(store$.value)),
       filter((isStopped) => isStopped !== isStopped$.value),
     )
     .subscribe((isStopped) => isStopped$.next(isStopped))
@@ -81,8 +84,8 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
     }),
   )
   // With the verdict in its snapshot, a replica is stopped from its next start on, before it has heard any leader.
-  const keeping$ = isStopped$.pipe(
-    skip(1),
+  const keeping$ = isOutvoted$.pipe(
+    skipWhile((isSo) => !isSo),
     auditTime(0, scheduler),
     filter(() => store$.value.appliedIndex > (present(raft.state$)?.log.base.index ?? Infinity)),
     switchMap(takeSnapshot),

@@ -28,6 +28,7 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
       outvoted: (servers) => `The state of the store at ${servers} differs from that of the majority. ${advice} Then replace ${servers}.`,
       undecided: (servers) => `The states of the store at ${servers} differ, and no majority agrees. ${advice} Then replace all but one.`,
     },
+    isWrong: ({ mismatch }) => mismatch !== null,
     mayCheck: () => store$.value.version > 0,
     hasChanged: ({ isChecked }) => !isChecked,
     hashing: (replica) => hashCheckedState(options.raft.id, replica),
@@ -36,8 +37,7 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
   return { ...checks, served$: pauseWhileOutvoted(store$, checks) }
 }
 
-const advice =
-  'A program may have written to bytes of the state, or replicas differed before their upgrade (docs/conditions.md, "Hash checks").'
+const advice = 'Memory may be faulty, or replicas differed before their upgrade (docs/conditions.md, "Hash checks").'
 
 /** A replica that has left a change out agrees with no other, so the check raises the alarm. */
 function* hashCheckedState(id: string, { checkedState, mismatch }: ReplicaState): TimeSliced<number | null> {

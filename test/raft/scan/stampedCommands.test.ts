@@ -80,9 +80,12 @@ it('the log holds the whole result if JSON would change the edit, and the leader
   expect(warnings).toEqual([expect.stringContaining('the log holds the whole result')])
 })
 
-it('the leader warns if neither the edit nor the result is JSON', () => {
-  const { warnings } = stamping(withStamp, (n) => new Date(n))
-  expect(warnings).toEqual([expect.stringContaining('a follower may compute another result')])
+it('a command fails if neither the edit nor the result is JSON', () => {
+  const { send, values } = stamping(withStamp, (n) => new Date(n))
+  expect(send(1, [{ text: 'new' }])).toMatchObject([
+    { _tag: 'Threw', error: { message: expect.stringContaining('would compute another result') } },
+  ])
+  expect(values()).toEqual([seed, seed, seed])
 })
 
 /** The JSON of a long result that has the command, when n2 proposes it. Only the leader has `leaderCodec`. */

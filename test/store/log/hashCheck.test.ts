@@ -93,6 +93,19 @@ it('a change that does not fit is reported, raises the alarm, and stops no serve
   expect([heard.values.at(-1)?.outvoted, stopped.values]).toEqual([['n3'], []])
 })
 
+it('a replica serves no read from the change on that does not fit, also after a restart', () => {
+  const { run, stores, tamperers, crash, start } = clusterWith([1, 1, 1], { hashCheckMs: null, onTrouble: () => undefined })
+  run(2_000)
+  tamperers.set('n3', (entry) => entry.replace('"path":[1]', '"path":[5,1]'))
+  stores[0]!.dispatch(stamps.stamped())
+  for (let starts = 0; starts < 2; starts++) {
+    crash('n3')
+    const reads = [start('n3'), stores[1]!].map((store) => record(store.read$((state) => state.stamps)))
+    run(2_000)
+    expect(reads.map(({ values }) => values.length)).toEqual([0, 1])
+  }
+})
+
 it('a healthy store is checked once, with entries that a former release applies without an effect', () => {
   const cluster = clusterWith([1, 1, 1], { hashCheckMs: 1_000, snapshots: { everyEntries: 2 } })
   cluster.run(500)

@@ -40,6 +40,7 @@ import { removals } from './removals.js'
 import { overlappingWork } from './overlappingWork.js'
 import { plannedChanges } from './plannedChanges.js'
 import { deployedScan, replicatedScan, scanCodecs, scanKeys, scanReducers } from './replicatedScan.js'
+import { tieBreaker } from './tieBreaker.js'
 import { retention } from './retention.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, service } from './service.js'
@@ -106,6 +107,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   plannedChanges,
   overlappingWork,
   deployedScan,
+  tieBreaker,
   scanCodecs,
   scanKeys,
   scanReducers,
