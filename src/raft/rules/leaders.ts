@@ -71,7 +71,7 @@ export const appendCommands = (leader: LeaderDraft, commands: ReadonlyArray<Uint
   return { firstIndex, count, refusal: limit === null ? null : { _tag: 'Overloaded', limit } }
 }
 
-/** Not in the paper: only a scan's leader gives commands their outcomes. Any other leader hands over when it is asked. */
+/** Not in the paper: only a scan's leader gives commands their outcomes. Any other one refuses them, and hands over. */
 const transferForOutcomes = (leader: LeaderDraft, commands: ReadonlyArray<Uint8Array>): Transferring | null =>
   asksForOutcomes(commands) ? { _tag: 'Transferring', to: mostUpToDate(leader) ?? leader.id } : null
 

@@ -129,7 +129,9 @@ describe.each([
   it.each(pairs.filter(continues))('the data of a %s server is continued by a %s server', (first, second) => {
     const run = oneStorage(hasSnapshots)
     run(kinds[first])
-    expect([run(kinds[second]), run(kinds[first])]).toMatchObject([4, 6].map((count) => ({ stopped: null, count })))
+    // A plain server follows the log of a scan, and adds no command to it.
+    const counts = first === 'scan' ? [2, 4] : [4, second === 'scan' ? 4 : 6]
+    expect([run(kinds[second]), run(kinds[first])]).toMatchObject(counts.map((count) => ({ stopped: null, count })))
   })
 
   it.each([
