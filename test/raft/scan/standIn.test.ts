@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { map, of } from 'rxjs'
 import { json, scanMachine, type StateMachine } from 'rxraft'
 import { lacksOutcome } from '../../../src/raft/annotated.js'
+import { after } from '../../../src/raft/ids.js'
 import { now } from '../server/cluster.js'
 import { asReplica, type Create, scanCluster, thisRelease } from './cluster.js'
 
@@ -70,7 +71,7 @@ describe.each<[string, Create]>([
     expect([leader()!.id, send(1, [1])]).toMatchObject(['n3', [{ _tag: 'Transferring' }]])
     expect(send(1, [2])).toMatchObject([{ result: 2 }])
     const { log } = state(1)
-    expect(log.from(log.firstIndex).filter((entry) => entry.kind === 'command' && lacksOutcome(entry.command))).toEqual([])
+    expect(log.from(after(log.base.index)).filter((entry) => entry.kind === 'command' && lacksOutcome(entry.command))).toEqual([])
   })
 })
 

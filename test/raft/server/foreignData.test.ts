@@ -130,7 +130,7 @@ describe.each([
     const run = oneStorage(hasSnapshots)
     run(kinds[first])
     // A plain server follows the log of a scan, and adds no command to it.
-    const counts = first === 'scan' ? [2, 4] : [4, second === 'scan' ? 4 : 6]
+    const counts = first === second ? [4, 6] : [first === 'scan' ? 2 : 4, 4]
     expect([run(kinds[second]), run(kinds[first])]).toMatchObject(counts.map((count) => ({ stopped: null, count })))
   })
 
