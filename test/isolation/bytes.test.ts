@@ -75,7 +75,7 @@ describe('a reader that wipes bytes', () => {
       'page.query$ of parts': pageQuery('parts'),
       'page.query$ of bytes': pageQuery('key'),
     }),
-  )('changes nothing for the others: %s', async (name, streamOf) => {
+  )('changes nothing for the others: %s', async (_, streamOf) => {
     const scene = await setUp()
     const stream$ = streamOf(scene)
     const wiped: Uint8Array[] = []
@@ -85,8 +85,7 @@ describe('a reader that wipes bytes', () => {
     await scene.dispatch(vault.filled(), bare.set())
     await scene.dispatch(vault.counted())
     expect(wiped).not.toEqual([])
-    // The subscribers of one call are one reader.
-    if (name !== 'dispatch') expect(textsIn(other.all)).toEqual(['123'])
+    expect(textsIn(other.all)).toEqual(['123'])
     const states = [...ids.map((id) => scene.cluster.store(id).getState()), scene.page.getState()]
     expect(textsIn(states)).toEqual(['123'])
   })

@@ -1,5 +1,5 @@
 import { decodeUtf8, encodeUtf8Into, utf8Length } from '../../platform.js'
-import { annotate, annotationIn, kindIn, noBytes } from '../../raft/annotated.js'
+import { annotate, annotationIn, noBytes } from '../../raft/annotated.js'
 import * as Kind from '../../raft/annotatedKinds.js'
 
 /** The annotation of a command with an idempotency key, on its way to the leader. */

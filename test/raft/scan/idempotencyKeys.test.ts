@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { filter, mergeMap, NEVER, type Observable, of } from 'rxjs'
+import { filter, mergeMap, NEVER, type Observable } from 'rxjs'
 import { z } from 'zod'
 import { IdempotencyError, json, scanMachine, type ScanServer } from 'rxraft'
 import { answer, decline } from 'rxraft/store'

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
-import { map, of } from 'rxjs'
+import { map, mergeMap, of } from 'rxjs'
 import { json, scanMachine, type StateMachine } from 'rxraft'
 import { lacksOutcome } from '../../../src/raft/annotated.js'
 import { after } from '../../../src/raft/ids.js'
-import { now } from '../server/cluster.js'
+import { now, seen } from '../server/cluster.js'
 import { asReplica, type Create, scanCluster, thisRelease } from './cluster.js'
 
 const sum = { stateMachine: scanMachine((total: number, n: number) => total + n, 0), snapshots: { everyEntries: 3 } }
@@ -57,8 +57,7 @@ describe.each<[string, Create]>([
     run(1_000)
     if (restarts) start(2, tieBreaker, create)
     run(1_000)
-    const endings: unknown[] = []
-    servers[2]!.role$.subscribe((role) => role === 'Leader' && servers[2]!.propose(100).subscribe((event) => endings.push(event)))
+    const endings = seen(servers[2]!.role$.pipe(mergeMap((role) => (role === 'Leader' ? servers[2]!.propose(100) : []))))
     servers[0]!.transferLeadership('n3')
     run(1_000)
     expect(endings).toMatchObject([{ _tag: 'Transferring' }])
