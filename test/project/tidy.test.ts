@@ -28,13 +28,13 @@ const room = (folder: string, ...below: ReadonlyArray<string>): void => {
   rooms[folder] = [...new Set(below.flatMap((other) => [other, ...rooms[other]!]))]
 }
 room('src/options')
-room('src/raft')
+room('src/raft', 'src/options')
 room('src/service', 'src/raft')
 room('src/kv', 'src/service')
-room('src/store', 'src/service', 'src/options')
+room('src/store', 'src/service')
 room('src/scan', 'src/store')
 room('src/shards', 'src/kv')
-room('streams/base', 'src/service', 'src/options')
+room('streams/base', 'src/service')
 room('streams/raft', 'streams/base')
 room('streams/lab', 'streams/raft', 'src/shards')
 room('streams/service', 'streams/raft')
