@@ -45,6 +45,11 @@ export class DirectoryLock {
     mergeMap((isHeld) => (isHeld ? EMPTY : refuse(lost(lockPath(this.directory))))),
   )
 
+  /** True after a pause, in which another machine may have taken the lock. */
+  get isOverdue(): boolean {
+    return this.lock?.isOverdue() === true
+  }
+
   private async takeAnew(): Promise<Taken> {
     const taken = await takeLock(lockPath(this.directory))
     if (either.isRight(taken)) this.lock = taken.right

@@ -8,7 +8,8 @@ import { attempt, hasCode } from './errors.js'
 import { directoryMode, fileMode } from './handles.js'
 import { lockSocketName } from './layout.js'
 import { heldBy, justTaken, ofAnotherUser } from './lockErrors.js'
-import { type Holder, ownHolder, parseHolder, runsHere } from './lockHolder.js'
+import { type Holder, isOfOtherContainer, isOfOtherKernel, ownHolder, parseHolder, runsHere } from './lockHolder.js'
+import { hasPulse, type Pulse, startPulse } from './lockPulse.js'
 import { listenIn, probe, removeDeadSockets } from './lockSocket.js'
 
 /*
@@ -21,7 +22,7 @@ import { listenIn, probe, removeDeadSockets } from './lockSocket.js'
  */
 
 /** A lock that this process has taken. */
-export interface Lock {
+export interface Lock extends Pick<Pulse, 'isOverdue'> {
   /** False if the lock or its socket was deleted, or if another process has the lock now. */
   readonly isHeld: () => Promise<boolean>
   readonly release: () => void
@@ -39,16 +40,17 @@ export const takeLock = async (path: string): Promise<either.Either<StorageError
   const own = ownHolder(randomBytes(8).toString('hex'))
   const stopListening = await listenIn(dirname(lock), lockSocketName(own.token))
   const contender = { own, hasSocket: stopListening !== null }
-  let isInstalled = false
+  let pulse: Pulse | undefined
   const release = (): void => {
-    if (isInstalled) removeUnlessLost(lock, own)
+    pulse?.stop()
+    if (pulse !== undefined) removeUnlessLost(lock, own)
     stopListening?.()
   }
   try {
     const refused = await contend(lock, contender)
-    isInstalled = refused === null
+    if (refused === null) pulse = startPulse(holderFile(lock), () => isHeld(lock, contender))
     const refusal = refused ?? (await tidyUp(lock, contender))
-    if (refusal === null) return either.right({ isHeld: () => isHeld(lock, contender), release })
+    if (refusal === null) return either.right({ isHeld: () => isHeld(lock, contender), isOverdue: pulse!.isOverdue, release })
     release()
     return either.left(refusal)
   } catch (error) {
@@ -76,7 +78,7 @@ const contend = async (lock: string, contender: Contender): Promise<StorageError
       if (install(made, lock)) return null
       const found = holderOf(lock)
       // The file of a running holder is always complete. If it makes no sense, a power loss left it.
-      if (found && (await isAlive(lock, found))) return heldBy(lock, found)
+      if (found && (await isAlive(lock, found, made))) return heldBy(lock, found)
       if (found !== undefined) return await takeOver(lock, found, made, contender)
       waitForScanner()
     }
@@ -108,14 +110,18 @@ const takeOver = async (lock: string, dead: Holder | null, made: string, contend
 }
 
 /**
- * The socket decides, even if the holder names another boot: some containers get a boot id of their own. Without a
- * socket, the process id decides, unless the lock is a copy. `tar` leaves sockets out of its copies.
+ * A socket that answers decides, even if the holder names another boot: some containers get a boot id of their own. On
+ * another kernel, only the pulse shows a holder. On this one, a dead socket decides, or else the process id, unless
+ * the lock is a copy. `tar` leaves sockets out of its copies.
  */
-const isAlive = async (lock: string, holder: Holder): Promise<boolean> => {
+const isAlive = async (lock: string, holder: Holder, made: string): Promise<boolean> => {
   const socket = await probe(dirname(lock), lockSocketName(holder.token))
-  if (socket !== 'Missing') return socket === 'Listening'
-  const isCopy = holder.inode !== undefined && holder.inode !== inodeOf(lock)
-  return !isCopy && runsHere(holder)
+  if (socket === 'Listening') return true
+  if (isOfOtherKernel(holder)) return runsHere(holder) || hasPulse(holderFile(lock), holderFile(made))
+  const hasSocket = holder.inode !== undefined
+  if (socket === 'Dead' || (hasSocket && holder.inode !== inodeOf(lock))) return false
+  if (!isOfOtherContainer(holder)) return runsHere(holder)
+  return (hasSocket && socket === 'Forbidden') || hasPulse(holderFile(lock), holderFile(made))
 }
 
 /** A new socket refuses for a moment before it listens. So the former holder may have removed this contender's too. */

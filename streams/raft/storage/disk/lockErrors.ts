@@ -11,7 +11,7 @@ export const heldBy = (lock: string, holder: Holder): StorageError =>
     'Locked',
     runsHere(holder)
       ? `${lock} is held by ${holder.pid === pid ? 'this process' : 'the process'} with id ${holder.pid}. ${stopIt}${staleAdvice(lock, holder)}`
-      : `${lock} is held by a process in another container, which has the id ${holder.pid} there. ${stopIt}`,
+      : `${lock} is held by a process in another container or on another machine, which has the id ${holder.pid} there. ${stopIt}`,
   )
 
 /** Without the start of the holder, its id may belong to any program by now. */

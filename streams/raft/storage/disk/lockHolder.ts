@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { readFileSync, readlinkSync, statSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { kill, pid } from 'node:process'
 import { attempt, hasCode } from './errors.js'
 
@@ -24,6 +25,8 @@ const Holder = t.intersection([
   t.exact(
     t.partial({
       thread: Thread,
+      /** The name of the machine. It tells kernels apart where the system names no boot. */
+      host: t.string,
       /** Each container has a namespace of its own, in which its process ids count. */
       namespace: t.string,
       /** The inode of the lock, which its copies do not have. Only a holder with a socket names it. */
@@ -38,6 +41,7 @@ export const ownHolder = (token: string): Holder => ({
   pid,
   startedAt: startOf(pid) ?? null,
   boot: boot(),
+  host: hostname(),
   token,
   ...ownNamespace(),
   ...ownThread(),
@@ -51,9 +55,15 @@ export const parseHolder = (text: string): Holder | null => {
   return either.isRight(holder) && holder.right.pid > 0 && /^[0-9a-f]{16}$/.test(holder.right.token) ? holder.right : null
 }
 
+/** True for a holder on another machine, or from before a reboot. */
+export const isOfOtherKernel = (holder: Holder): boolean =>
+  holder.boot === null || boot() === null ? differ(holder.host ?? null, hostname()) : holder.boot !== boot()
+
+export const isOfOtherContainer = (holder: Holder): boolean => differ(holder.namespace ?? null, ownNamespace().namespace ?? null)
+
 /** True if this process can see the holder running. It cannot see the processes of another container. */
 export const runsHere = (holder: Holder): boolean => {
-  if (differ(holder.boot, boot()) || differ(holder.namespace ?? null, ownNamespace().namespace ?? null)) return false
+  if (differ(holder.boot, boot()) || isOfOtherContainer(holder)) return false
   const asked = attempt(() => kill(holder.pid, 0)) // Signal 0 only asks whether the process exists.
   if (either.isLeft(asked) && hasCode(asked.left, 'ESRCH')) return false
   const start = startOf(holder.pid)

@@ -46,9 +46,10 @@ export const listenIn = async (directory: string, name: string): Promise<(() => 
   return close
 }
 
-export type SocketState = 'Listening' | 'Dead' | 'Missing'
+/** `Forbidden`: this process may not ask, as under SELinux, or in a service that may open no Unix socket. */
+export type SocketState = 'Listening' | 'Dead' | 'Missing' | 'Forbidden'
 
-/** Only a refusal proves a death. A paused holder with a full backlog gives `EAGAIN`, and SELinux may give `EACCES`. */
+/** Only a refusal proves a death. A paused holder with a full backlog gives `EAGAIN`. */
 export const probe = async (directory: string, name: string): Promise<SocketState> => {
   if (!hasSockets()) return 'Missing'
   const fd = openSync(directory, 'r')
@@ -59,6 +60,7 @@ export const probe = async (directory: string, name: string): Promise<SocketStat
     return 'Listening'
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return 'Missing'
+    if (hasCode(error, 'EAFNOSUPPORT', 'EACCES', 'EPERM')) return 'Forbidden'
     return hasCode(error, 'ECONNREFUSED') ? 'Dead' : 'Listening'
   } finally {
     closeSync(fd)

@@ -33,6 +33,7 @@ import { lastly } from './lastly.js'
 import { identityFile, runsFile } from './layout.js'
 import type { DiskNotice } from './notice.js'
 import { DirectoryLock } from './directoryLock.js'
+import { quietTimer } from './quietTimer.js'
 import { raiseFormat } from './raiseFormat.js'
 import { type Found, recover } from './recover.js'
 import { snapshotAgainMs, waitingForSpace, writeAgainMs } from './freeSpace.js'
@@ -197,6 +198,7 @@ const run = (
     fileSystem: handles.fileSystem,
     recovered: { incarnation: identity.incarnation, currentTerm, votedFor, log, commitIndex, snapshot, lastRuns },
     write: (batch) => {
+      if (lock.isOverdue) row(() => lock.failIfLost$)
       if (isFormer) row(raise)
       isFormer = false
       return writer.append(batch)
@@ -252,13 +254,3 @@ const checkOwner = (
     ? EMPTY
     : wrong(`holds group ${found}, and it was opened for group ${group}. Open the data directory that it lies in.`)
 }
-
-/** Like `timer`, but does not keep the process alive. */
-const quietTimer = (ms: number): Observable<unknown> =>
-  new Observable((subscriber) => {
-    const timeout = setTimeout(() => {
-      subscriber.next(null)
-      subscriber.complete()
-    }, ms).unref()
-    return () => clearTimeout(timeout)
-  })

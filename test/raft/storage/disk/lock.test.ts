@@ -3,17 +3,20 @@ import { either } from 'fp-ts'
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { Server } from 'node:net'
+import { Server, Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
+import { term } from '../../../../src/raft/ids.js'
 import { bootstrap } from '../../../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../../../streams/raft/storage/disk/diskStorage.js'
-import { lockSocketName } from '../../../../streams/raft/storage/disk/layout.js'
+import { lockSocketName, segmentFile } from '../../../../streams/raft/storage/disk/layout.js'
 import { type Lock, takeLock } from '../../../../streams/raft/storage/disk/lock.js'
 import { type Holder, ownHolder } from '../../../../streams/raft/storage/disk/lockHolder.js'
 import { probe } from '../../../../streams/raft/storage/disk/lockSocket.js'
+import { persist } from '../../servers.js'
 import { configuration, dataDirectory, done, errorOf, hasty, opened, temporaryDirectory, withDisk } from '../support.js'
 
 const holderOf = (lock: string): Holder => JSON.parse(readFileSync(join(lock, 'holder'), 'utf8')) as Holder
@@ -253,6 +256,74 @@ describe('the socket of the lock', () => {
     await done(bootstrap(dirname(lock), { id: 'n1', clusterId: 'test', configuration }, hasty))
     await withDisk(dirname(lock), () => Promise.resolve())
     expect(readdirSync(dirname(lock)).filter((name) => name.startsWith('lock'))).toEqual([])
+  })
+})
+
+describe('the pulse of the lock', () => {
+  const elsewhere = { left: { _tag: 'Locked', message: expect.stringContaining('or on another machine') } }
+  /** The lock of this process, as another kernel sees it. It has no socket. */
+  const seenFromElsewhere = async (change: Partial<Holder>) => {
+    const lock = aLock()
+    const listen = jest.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server) {
+      process.nextTick(() => this.emit('listening'))
+      return this
+    })
+    await takes(lock)
+    listen.mockRestore()
+    writeFileSync(join(lock, 'holder'), JSON.stringify({ ...holderOf(lock), pid: gone, ...change }))
+    return lock
+  }
+  /** True if the lock is taken before a watch could end. */
+  const takesAtOnce = (lock: string) => Promise.race([takes(lock), pause(4_000, false, { ref: false })])
+
+  it.each([
+    ['on another machine', { boot: 'another' }],
+    ['on a machine that names no boot', { boot: null, host: 'another' }],
+    ['in another container, where there are no sockets', { namespace: 'pid:[1]' }],
+  ])('keeps the lock of a holder %s', async (_, change) => {
+    expect(await takeLock(await seenFromElsewhere(change))).toMatchObject(elsewhere)
+  })
+
+  it('is watched also by a process whose clock is an hour ahead', async () => {
+    const lock = await seenFromElsewhere({ boot: 'another' })
+    const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000)
+    expect(await takeLock(lock).finally(() => now.mockRestore())).toMatchObject(elsewhere)
+  })
+
+  it('is not watched for a dead holder of this kernel, or if it has ended long ago', async () => {
+    const [near, far] = [aLock(), aLock()]
+    leave(near, { pid: gone })
+    leave(far, { boot: 'another' })
+    expect(await takesAtOnce(near)).toBe(true)
+    await pause(5_100)
+    expect(await takesAtOnce(far)).toBe(true)
+  })
+
+  it('makes a holder that was paused look before it writes', async () => {
+    const directory = await dataDirectory()
+    const { open } = await opened(diskStorage(directory, { fileSystem: hasty }))
+    const { size } = statSync(segmentFile(directory, 1))
+    writeFileSync(join(directory, 'lock', 'holder'), JSON.stringify(ownHolder(first)))
+    const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 6_000)
+    const writing$ = open.write([persist(1, { hardState: { currentTerm: term(5), votedFor: null } })])
+    now.mockRestore()
+    expect(await errorOf(writing$)).toMatchObject({ message: expect.stringContaining('taken over while the server ran') })
+    expect(statSync(segmentFile(directory, 1)).size).toBe(size)
+  })
+
+  it.each([
+    ['no socket', false],
+    ['a socket', true],
+  ])('is not needed by a service that may open no Unix socket, after the kill of a holder with %s', async (_, hadSocket) => {
+    const lock = aLock()
+    leave(lock, { pid: gone })
+    const inode = statSync(lock, { bigint: true }).ino.toString()
+    if (hadSocket) writeFileSync(join(lock, 'holder'), JSON.stringify({ ...holderOf(lock), inode }))
+    const connect = jest.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket) {
+      process.nextTick(() => this.emit('error', Object.assign(new Error('not supported'), { code: 'EAFNOSUPPORT' })))
+      return this
+    })
+    expect(await takesAtOnce(lock).finally(() => connect.mockRestore())).toBe(true)
   })
 })
 
