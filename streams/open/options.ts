@@ -31,7 +31,7 @@ export interface ReplicaOptions extends WaitOptions {
   readonly data: string | undefined
   /**
    * A random string of at least 32 characters, which all replicas share. Anyone who has it can join and read all data.
-   * To rotate it, pass an array or several lines: the replica presents the first secret, and accepts all. Without
+   * To rotate it, pass an array or several lines: the replica offers the secrets in turn, and accepts all. Without
    * `secret` or `tls`, all addresses must be on this machine.
    */
   readonly secret?: Secret | undefined

@@ -4,6 +4,7 @@ import { fn, scheduler, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import { readText } from '../text/file.js'
 import { realClock } from '../time/clock.js'
+import { warn } from '../warn.js'
 import { type Credentials, credentialsProblem } from './credentials.js'
 import { rereading } from './rereading.js'
 
@@ -11,7 +12,7 @@ import { rereading } from './rereading.js'
 export interface CredentialFilesOptions {
   /** The time between two looks at the files. Default 10,000. */
   readonly everyMs?: number
-  /** Called when changed files cannot be used, once for each change. The former credentials stay. Default: nothing. */
+  /** Called when changed files cannot be used, once for each change. The former ones stay. Default: the console. */
   readonly onTrouble?: (message: string) => void
   /** Default `realClock`. */
   readonly scheduler?: SchedulerLike
@@ -31,7 +32,7 @@ export const credentialFiles = <C extends Partial<Credentials>>(files: C, option
   return rereading(() => readCredentials(files), 'CredentialsUnusable', tuned)
 }
 
-const defaults = { everyMs: 10_000, onTrouble: () => undefined, scheduler: realClock }
+const defaults = { everyMs: 10_000, onTrouble: warn, scheduler: realClock }
 
 /** The texts by the names of their files. Left: a sentence that says what is wrong. */
 export const readCredentials = async <C extends Partial<Credentials>>(files: C): Promise<either.Either<string, C>> => {

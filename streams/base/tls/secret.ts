@@ -4,15 +4,11 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { textIn } from '../text/file.js'
 import { plainText } from '../text/plain.js'
 
-/** A text with one secret on each line, the bytes of such a file, or a list of them. The first secret is shown. */
+/** A text with one secret on each line, the bytes of such a file, or a list of them. The first secret is offered first. */
 export type Secret = string | Uint8Array | ReadonlyArray<string | Uint8Array>
 
-/** The secrets that a server uses. */
-export interface Secrets {
-  /** It tries these in turn. */
-  readonly shown: ReadonlyArray<string>
-  readonly accepted: ReadonlyArray<string>
-}
+/** The secrets of a server. It accepts each, and offers them in turn. */
+export type Secrets = ReadonlyArray<string>
 
 /** A recorded handshake lets an attacker try secrets offline. So a secret must be too long to guess. */
 const minSecretLength = 32
@@ -21,12 +17,18 @@ const advice = 'make one with `openssl rand -hex 32`'
 
 /** Reads the secrets of an option, a variable or a file. Throws `InvalidOption`, which never shows the value. */
 export const secretsIn = (name: string, given: unknown): Secrets => {
-  const [first, ...others] = [given].flat().map((one) => secretsOfText(name, textOf(name, one)))
-  if (first === undefined) throw tooShort(name)
-  return { shown: first.shown, accepted: [first, ...others].flatMap(({ accepted }) => accepted) }
+  const secrets = [given].flat().flatMap((one) => secretsOfText(name, textOf(name, one)))
+  if (secrets.length === 0) throw tooShort(name)
+  return [...new Set(secrets)]
 }
 
-export const checkSecret: Check = (name, value) => void secretsIn(name, value)
+/** The TLS of Bun and of Deno has no pre-shared keys. Each handshake would fail, as if the secrets differed. */
+export const checkSecret: Check = (name, value) => {
+  secretsIn(name, value)
+  const runtime = ['Bun', 'Deno'].find((global) => global in globalThis)
+  if (runtime !== undefined)
+    throw new InvalidOption(name, `needs pre-shared keys of TLS, which ${runtime} lacks: give all servers \`tls\` instead`)
+}
 
 /**
  * Each line is a secret, unless it is a comment. Former releases of the library take the whole text for one, so that
@@ -38,7 +40,7 @@ const secretsOfText = (name: string, text: string): Secrets => {
   const lines = all.length === 1 ? all : all.filter((line) => !/^$|^#(\s|$)/.test(line))
   if (lines.join('\n').length < minSecretLength) throw tooShort(name)
   const apart = lines.every((line) => line.length >= minSecretLength && !line.startsWith('-----')) ? lines : []
-  return { shown: [...new Set([...apart.slice(0, 1), ...wholes])], accepted: [...apart, ...wholes] }
+  return [...apart, ...wholes]
 }
 
 const textOf = (name: string, given: unknown): string => {

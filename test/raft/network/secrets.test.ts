@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
-import { secretsIn } from '../../../streams/base/tls/secret.js'
+import { checkSecret, secretsIn } from '../../../streams/base/tls/secret.js'
 import { secretSockets } from '../../../streams/raft/network/tcp/secretSockets.js'
 import type { Sockets } from '../../../streams/raft/network/tcp/sockets.js'
 
@@ -15,15 +15,14 @@ describe('a secret', () => {
     ['a file of Windows', Buffer.from(`\ufeff${old} \r\n\r\n${fresh}\r\n`)],
     ['UTF-16', Buffer.from(`\ufeff${old}\r\n${fresh}`, 'utf16le')],
     ['a file with a comment', `# the secrets of the cluster in production\n${old}\n${fresh}`],
-  ])('as %s shows the first, and accepts both', (_, given) => {
-    const { shown, accepted } = read(given)
-    expect([shown[0], accepted.filter((one) => !one.includes('\n') && one !== '')]).toEqual([old, expect.arrayContaining([old, fresh])])
-    expect(accepted).not.toContain('# the secrets of the cluster in production')
+  ])('as %s has both, in their order', (_, given) => {
+    expect(read(given).filter((one) => !one.includes('\n'))).toEqual([old, fresh])
+    expect(read(given)[0]).toBe(old)
   })
 
   it.each([`${old}\nZW5k`, `-----BEGIN OPENSSH PRIVATE KEY-----\n${old}\n-----END OPENSSH PRIVATE KEY-----`])(
     'with a line that could be guessed counts only as a whole: %j',
-    (text) => expect(new Set(read(`${text}\n`).accepted)).toEqual(new Set([text])),
+    (text) => expect(read(`${text}\n`)).toEqual([text]),
   )
 
   it.each([
@@ -33,9 +32,18 @@ describe('a secret', () => {
     ['# a comment that is long enough to be a secret\nshort', /at least 32/],
     [Buffer.alloc(32, 0xfd), /bytes that are not text/],
   ])('is refused: %j', (given, message) => expect(() => read(given)).toThrow(message))
+
+  it.each(['Bun', 'Deno'])('is refused on %s, with the advice to use tls', (runtime) => {
+    Reflect.set(globalThis, runtime, {})
+    try {
+      expect(() => checkSecret('secret', old)).toThrow(`which ${runtime} lacks: give all servers \`tls\``)
+    } finally {
+      Reflect.deleteProperty(globalThis, runtime)
+    }
+  })
 })
 
-/** True if the caller gets through within two attempts, and then at once. */
+/** True if the caller gets through within three attempts, and then at once. */
 const reaches = async (caller: Sockets, called: Sockets): Promise<boolean> => {
   const server = createServer((socket) => called.accept(socket).subscribe({ error: () => socket.destroy() })).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -45,15 +53,16 @@ const reaches = async (caller: Sockets, called: Sockets): Promise<boolean> => {
     socket.end()
     return isIn
   }
-  const isIn = ((await attempt()) || (await attempt())) && (await attempt())
+  const isIn = ((await attempt()) || (await attempt()) || (await attempt())) && (await attempt())
   server.close()
   return isIn
 }
 
-it('a secret of two lines works with servers that take it as a whole, or have its first line, and with no others', async () => {
+it('a secret of two lines works with servers that take it as a whole, or have one of its lines, and with no others', async () => {
   const text = `${old}\n${fresh}`
-  const only = (secret: string) => secretSockets({ shown: [secret], accepted: [secret] })
+  const only = (secret: string) => secretSockets([secret])
   const ours = secretSockets(read(text))
-  for (const other of [only(text), only(old)]) expect([await reaches(ours, other), await reaches(other, ours)]).toEqual([true, true])
+  for (const other of [only(text), only(old), only(fresh)])
+    expect([await reaches(ours, other), await reaches(other, ours)]).toEqual([true, true])
   expect([await reaches(ours, only('x'.repeat(32))), await reaches(only('x'.repeat(32)), ours)]).toEqual([false, false])
 })

@@ -54,7 +54,7 @@ export interface TcpNetworkOptions {
   readonly tls?: Renewable<Credentials> | null
   /**
    * Encrypts the connections with TLS 1.3 and a shared secret of at least 32 characters, in place of `tls`. To rotate
-   * it without downtime, pass an array or several lines: the server presents the first secret, and accepts all. Default
+   * it without downtime, pass an array or several lines: the server offers the secrets in turn, and accepts all. Default
    * null.
    */
   readonly secret?: Secret | null

@@ -20,8 +20,8 @@ const ciphers = 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256'
  * TLS 1.3 with a pre-shared key (RFC 8446, §2.2). Both ends prove that they have the secret, and each holder may use
  * any name. No end has a certificate, so the handshake cannot succeed without the key.
  */
-export const secretSockets = ({ shown, accepted }: Secrets): Sockets => {
-  const [offers, keys] = [shown.map(keyOf), accepted.map(keyOf)]
+export const secretSockets = (secrets: Secrets): Sockets => {
+  const keys = secrets.map(keyOf)
   /** Which key each address is offered. A handshake has room for one, so the next handshake tries the next. */
   const turns = new Map<string, number>()
   const secureContext = createSecureContext({ minVersion, ciphers, ca: [] })
@@ -32,10 +32,10 @@ export const secretSockets = ({ shown, accepted }: Secrets): Sockets => {
     connect: ({ host, port }) => {
       const address = `${host}:${port}`
       const turn = turns.get(address) ?? 0
-      const socket = connect({ host, port, lookup, secureContext, pskCallback: () => offers[turn]!, checkServerIdentity: () => undefined })
+      const socket = connect({ host, port, lookup, secureContext, pskCallback: () => keys[turn]!, checkServerIdentity: () => undefined })
       const tryNext = (): void => {
         if (turns.size >= maxAddresses) turns.clear()
-        turns.set(address, (turn + 1) % offers.length)
+        turns.set(address, (turn + 1) % keys.length)
       }
       socket.once('connect', () => socket.once('error', tryNext)).once('secureConnect', () => socket.off('error', tryNext))
       return socket.setNoDelay(true)

@@ -1,36 +1,75 @@
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
-import { catchError, defer, EMPTY, mergeMap, type Observable, of, throwError } from 'rxjs'
+import {
+  catchError,
+  defer,
+  distinctUntilChanged,
+  ignoreElements,
+  noop,
+  type Observable,
+  of,
+  switchMap,
+  takeWhile,
+  tap,
+  throwError,
+} from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
+import { messageOf } from '../../../../src/thrown.js'
 import { lookup } from '../../../base/net/lookups.js'
+import { repeatAfter } from '../../../base/rx/repeating.js'
 import { checkCredentials, type Credentials, renewals } from '../../../base/tls/credentials.js'
 import { secretsIn } from '../../../base/tls/secret.js'
 import type { NetworkError } from '../network.js'
 import type { HandshakeRejection } from './refusal.js'
 import type { TcpSettings } from './options.js'
+import { ownHandshake } from './ownHandshake.js'
 import { plainSockets, type Sockets } from './sockets.js'
 import { secretSockets } from './secretSockets.js'
 import { minVersion, TlsAcceptor } from './tlsAcceptor.js'
 
+type SocketsOptions = Pick<TcpSettings, 'id' | 'tls' | 'secret' | 'scheduler'>
+
 /**
- * Emits the sockets of a network once, as soon as its first credentials are there. Later credentials renew them. Fails
- * with a `NetworkError` if credentials cannot be used.
+ * Emits the sockets of a network once, as soon as its first credentials are there. Later credentials renew them, unless
+ * the peers would refuse them. Fails with a `NetworkError` if credentials cannot be used.
  */
-export const socketsOf = ({ id, tls, secret }: Pick<TcpSettings, 'id' | 'tls' | 'secret'>): Observable<Sockets> => {
+export const socketsOf = (options: SocketsOptions, onRefused: (reason: string) => void = noop): Observable<Sockets> => {
+  const { id, tls, secret } = options
   if (secret !== null) return defer(() => of(secretSockets(secretsIn('secret', secret))))
   if (tls === null) return of(plainSockets)
   let sockets: TlsSockets | null = null
   return renewals(tls).pipe(
-    mergeMap((credentials) => {
+    switchMap((credentials) => {
       // Without `ca`, Node would believe every authority of the system.
       checkCredentials('tls', credentials, ['ca', 'cert', 'key'])
-      if (sockets === null) return of((sockets = new TlsSockets(credentials)))
-      sockets.renew(credentials)
-      return EMPTY
+      return sockets === null ? of((sockets = new TlsSockets(credentials))) : renewWhenFit(sockets, credentials, options, onRefused)
     }),
     catchError((error: unknown) => throwError((): unknown => unusable(id, error))),
+  )
+}
+
+/** A certificate may not be valid yet, because the clock of its issuer is ahead. So it is tried again. */
+const tryAgainMs = 10_000
+
+const renewWhenFit = (
+  sockets: TlsSockets,
+  credentials: Credentials,
+  { id, scheduler }: SocketsOptions,
+  onRefused: (reason: string) => void,
+): Observable<never> => {
+  const flawOf = (ends: ReadonlyArray<Socket>): string | null => ends.flatMap((end) => sockets.rejection(end, id)?.reason ?? [])[0] ?? null
+  return defer(() => ownHandshake(credentials, flawOf).catch((error: unknown) => `its handshake fails (${messageOf(error)}).`)).pipe(
+    repeatAfter(tryAgainMs, scheduler),
+    takeWhile((flaw) => flaw !== null, true),
+    distinctUntilChanged(),
+    tap((flaw) =>
+      flaw === null
+        ? sockets.renew(credentials)
+        : onRefused(`${id} keeps its former certificate. Peers would say of the new one that ${flaw}`),
+    ),
+    ignoreElements(),
   )
 }
 

@@ -1,5 +1,8 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { type AddressInfo, connect as connectPlain } from 'node:net'
+import { setTimeout as pause } from 'node:timers/promises'
 import { type ConnectionOptions, connect, createServer, type TLSSocket } from 'node:tls'
 import { BehaviorSubject } from 'rxjs'
 import { certify, newAuthority } from '../../../../cli/certificates/certificate.js'
@@ -133,7 +136,45 @@ describe('a server that is called', () => {
   })
 })
 
+/** The certificate that a server shows now. */
+const shownBy = async ({ address }: Peer): Promise<string> => {
+  const socket = callWith(address, ofN2).on('error', () => undefined)
+  await once(socket, 'secureConnect')
+  const { fingerprint } = socket.getPeerX509Certificate()!
+  socket.destroy()
+  return fingerprint
+}
+const fingerprintOf = ({ cert }: Credentials): string => new X509Certificate(cert).fingerprint
+const untilShown = async (peer: Peer, credentials: Credentials): Promise<void> => {
+  while ((await shownBy(peer)) !== fingerprintOf(credentials)) await pause(10)
+}
+
 describe('a renewed certificate', () => {
+  it.each([
+    ['has expired', () => credentialsOf('n1', authority, expired), 'CERT_HAS_EXPIRED'],
+    ['is of another authority', () => credentialsOf('n1', foreign), 'is not accepted'],
+    ['names another server', () => ofN3, 'does not name n1, but DNS:n3'],
+    ['serves only clients', async () => ({ ...ofN1, ...(await certify(authority, { name: 'n1', proves: [] }, valid)) }), 'certificate'],
+  ])('that %s is reported, and not installed', async (_, make, flaw) => {
+    const renewed$ = new BehaviorSubject(ofN1)
+    const n1 = await n1Alone({ tls: renewed$ })
+    renewed$.next(await make())
+    const { reason } = await n1.event('Rejected')
+    expect(reason).toMatch(new RegExp(`^n1 keeps its former certificate.*${flaw}`))
+    expect(await shownBy(n1)).toBe(fingerprintOf(ofN1))
+    renewed$.next(nextN1)
+    await untilShown(n1, nextN1)
+  })
+
+  it('that is not valid yet is installed when it is', async () => {
+    const renewed$ = new BehaviorSubject(ofN1)
+    const n1 = await n1Alone({ tls: renewed$ })
+    const early = await credentialsOf('n1', authority, { from: new Date(Date.now() + 8_000), until: day(1) })
+    renewed$.next(early)
+    expect(await n1.event('Rejected')).toMatchObject({ reason: expect.stringContaining('CERT_NOT_YET_VALID') })
+    await untilShown(n1, early)
+  })
+
   it('counts for new connections, and none that stands is lost', async () => {
     const renewed$ = new BehaviorSubject(ofN1)
     const peersOfN1: Record<string, Address> = { n2: nowhere }
@@ -155,6 +196,7 @@ describe('a renewed certificate', () => {
     expect(await n2.received(1_000)).toEqual(all)
     expect([...n1.events, ...n2.events].filter(({ _tag }) => _tag !== 'Received')).toEqual([])
 
+    await untilShown(n1, nextN1)
     const late = callWith(n1.address, ofN3)
     expect(await raw(late).json(frameType.close)).toEqual({ code: 'certificate' })
     expect(late.getPeerX509Certificate()?.issuer).toBe('CN=next')
@@ -168,6 +210,7 @@ describe('a renewed certificate', () => {
     raw(first).write(hello())
     const old = await session
     renewed$.next(nextN1)
+    await untilShown(n1, nextN1)
     const again = callWith(n1.address, { ...ofN2, session: old })
     expect(await raw(again).json(frameType.close)).toEqual({ code: 'certificate' })
     expect(again.isSessionReused()).toBe(false)
