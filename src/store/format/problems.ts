@@ -13,6 +13,15 @@ const notInForce = 'The leader has no such reducer in force'
 export const missingReducerProblem = (leader: string, type: string): string =>
   `${notInForce}: ${leader} does not know ${type}. Dispatch it again when every server has the same code.`
 
+const earlyWrite = `${notInForce}: its reducer has not read \`version\``
+
+/** It begins as the problem above does, so that 0.8.0 reports `NotInForce` too. */
+export const earlyWriteProblem = (type: string, part: string, version: number): string =>
+  `${earlyWrite}, and ${type} writes a value into ${part} that the migration to version ${version} would change. Dispatch it again after ` +
+  `the activation. To run it before, read \`version\` in the reducer, and write the former shape (docs/versions.md#run-new-code-on-the-old-state).`
+
+export const isEarlyWrite = (problem: string): boolean => problem.startsWith(earlyWrite)
+
 export const isNotInForce = (problem: string): boolean => problem.startsWith(notInForce)
 
 export const changesTooLarge = 'The changes of its batch would be more than twice maxStateBytes: dispatch it again, or change less at once.'

@@ -83,8 +83,8 @@ export type BatchKey = shape.TypeOf<typeof BatchKey>
 
 export const isSameBatch = (a: BatchKey, b: BatchKey): boolean => a.session === b.session && a.serial === b.serial && a.hash === b.hash
 
-/** A batch on its way to the leader. `isRetry`: a former leader may have got it. */
-const BatchRequest = shape.intersection([LoggedReduce, BatchKey, shape.partial({ isRetry: shape.boolean })])
+/** A batch on its way to the leader. `isRetry`: a former leader may have got it. 0.8.0 ignores `isOfPage`. */
+const BatchRequest = shape.intersection([LoggedReduce, BatchKey, shape.partial({ isRetry: shape.boolean, isOfPage: shape.boolean })])
 export type BatchRequest = shape.TypeOf<typeof BatchRequest>
 
 /**
@@ -192,7 +192,7 @@ export const decodeEntry = (bytes: Uint8Array): StoreEntry | ChangesEntry | null
 }
 
 export const encodeRequest = (batch: BatchRequest): string =>
-  toJson({ ...reduceEntry(batch), ...(batch.isRetry === true && { isRetry: true }) })
+  toJson({ ...reduceEntry(batch), ...(batch.isRetry === true && { isRetry: true }), ...(batch.isOfPage === true && { isOfPage: true }) })
 
 /** Null if the text is not a batch. */
 export const decodeRequest = (text: string): BatchRequest | null => {

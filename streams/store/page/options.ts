@@ -51,7 +51,8 @@ export interface ConnectOptions<
   readonly slices: Slices
   /**
    * The version of the store that this page was built for. The page shows only states of this version, and its commands
-   * name it, so that the store can convert them (docs/versions.md). By default the page accepts any version.
+   * name it, so that the store can convert them (docs/versions.md). Without it the page shows any version, and
+   * its commands are refused once a version above 1 is active.
    */
   readonly version?: number | undefined
   /** Lets the page follow the queries of its servers: see `remoteQueries`. Default: it has only its view. */

@@ -61,7 +61,7 @@ export const answerProposal = (
     return of(answer(refused, false))
   }
   return execute(
-    proposal._tag === 'Entry' ? { ...proposal.entry, isRetry } : reduceEntry({ ...batch, commands: [] }),
+    proposal._tag === 'Entry' ? { ...proposal.entry, isRetry, isOfPage: true } : reduceEntry({ ...batch, commands: [] }),
     ({ result, mayBeApplied }) => {
       // The leader has split the batch. A page trusts a refusal only at its first try.
       if (result._tag === 'Refused') return answer(isRetry ? { _tag: 'Fenced' } : result, false)

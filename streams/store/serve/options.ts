@@ -57,11 +57,6 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
     command: StoreCommand & { readonly type: Type; readonly version?: number },
     user: UserOf<Result>,
   ) => boolean | string
-  /**
-   * The version to assume for pages that name no version. Their commands count as made for this version, and they are
-   * disconnected while another version is active. By default such pages accept any version.
-   */
-  readonly defaultVersion?: number
 }
 
 /**
@@ -162,7 +157,6 @@ export const serveChecks = () => ({
   queries: optional(checkQueries),
   onPage: optional(fn),
   mayDispatch: optional(fn),
-  defaultVersion: optional(whole()),
   hostNames: list(text),
   corsOrigins: list(text),
   maxConnections: whole(),

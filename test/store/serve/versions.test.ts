@@ -1,8 +1,9 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { firstValueFrom, Subscription } from 'rxjs'
+import { concatMap, firstValueFrom, from, Subscription } from 'rxjs'
 import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { type App, type ConnectOptions, connectStore, createStore, offlineStorage, slice } from '../../../streams/store.js'
+import { internalsOfStore } from '../../../streams/store/internals.js'
 import { serveStore, type ServeStoreOptions, type StoreListening } from '../../../streams/ws.js'
 import { former, formerTill, inCents, present, till } from '../../testing/app/till.js'
 import { lockAsBrowsersDo } from '../../base/browser/locks.js'
@@ -94,7 +95,10 @@ describe('a page that names its version', () => {
     expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject({ _tag })
   })
 
-  it.each([1, undefined])('sends the stored commands of a page of version %s as those of version 1', async (version) => {
+  it.each([
+    [1, 'Reduced', 900],
+    [undefined, 'Refused', 400],
+  ])('sends the stored commands of a page of version %s as they were made', async (version, end, cents) => {
     const { store, open } = await deployed(converting)
     const offline = offlineStorage({ name: 'till', user: null })
     const old = await open({ ...former, version, offline })
@@ -107,28 +111,40 @@ describe('a page that names its version', () => {
     const page = await open({ ...present, offline })
     const ends: string[] = []
     await until(page.restored$, ({ event }) => ends.push(event._tag) === 2)
-    expect([ends, page.getState()['till']]).toEqual([['Reduced', 'Reduced'], { cents: 900 }])
+    expect([ends, page.getState()['till']]).toEqual([['Reduced', end], { cents }])
   })
 })
 
+it('a page of the active version is told to wait for a manual activation if the reducer has not read `version`', async () => {
+  const { store, open } = await deployed({ ...converting, slices: former.slices })
+  const page = await open(former)
+  const message = expect.stringContaining('till/paid writes a value into till.euros')
+  expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject({ _tag: 'NotInForce', message })
+  expect([page.optimistic.getState(), store.getState()]).toEqual([{ till: { euros: 3 } }, { till: { euros: 3 } }])
+})
+
 describe('a page that names none', () => {
-  it('follows any version, and its commands are reduced as they are', async () => {
+  it('follows any version, and its commands are refused above version 1, whatever could convert them', async () => {
     const { store, open } = await deployed(converting)
     const page = await open({ slices: former.slices })
+    await page.dispatch(formerTill.paid(1)).result()
     await store.activate()
-    await page.dispatch(formerTill.paid(5)).result()
-    expect([page.status.getState(), page.getState()]).toMatchObject([{ fit: 'Current', version: 2 }, { till: { cents: 305 } }])
+    const message = expect.stringContaining('pass `version` to `connectStore`')
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toEqual({ _tag: 'Refused', message })
+    await until(page.version$, (version) => version === 2)
+    expect(page.getState()).toMatchObject({ till: { cents: 400 } })
   })
 
-  it('has the default version of its server, and is sent away when that ends', async () => {
-    const versions: unknown[] = []
-    const { store, open } = await deployed({}, { defaultVersion: 1, mayDispatch: ({ version }) => versions.push(version) > 0 })
+  it('is refused by the leader if its server has taken the command before the activation', async () => {
+    const { store, open } = await deployed(converting)
     const page = await open({ slices: former.slices })
-    await page.dispatch(formerTill.paid(5)).result()
-    const ended = until(page.connection$, ({ _tag }) => _tag === 'Waiting')
-    await store.activate()
-    expect(await ended).toMatchObject({ reason: expect.stringContaining('load the page again') })
-    expect([versions, page.getState()]).toEqual([[1], { till: { euros: 8 } }])
+    await page.dispatch(formerTill.paid(1)).result()
+    const internals = internalsOfStore(store)
+    const { execute } = internals
+    const late: typeof execute = (...given) => from(store.activate()).pipe(concatMap(() => execute(...given)))
+    Object.assign(internals, { execute: late })
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject(isOutdated)
+    expect(store.getState()['till']).toEqual({ cents: 400 })
   })
 })
 

@@ -75,7 +75,7 @@ describe('an activation', () => {
     expect(await after(3_000, Promise.all(reads))).toEqual([300, 300, 300])
   })
 
-  it('reduces each command once meanwhile, and migrates three times at each server, and once for the warnings of the leader', () => {
+  it('reduces each command once meanwhile, and migrates three times at each server', () => {
     const { deploy, store, run, counters } = running({ activation: 'manual' })
     let migrations = 0
     deploy(withMigration((state) => (migrations++, state)))
@@ -83,7 +83,7 @@ describe('an activation', () => {
     const ends = Array.from({ length: 200 }, (_, i) => (run(5), record(store(ids[i % 3]!).dispatch(counter.added(1))).values))
     run(1_000)
     expect(ends.flat().filter(({ _tag }) => _tag === 'Reduced')).toHaveLength(200)
-    expect([store('n1').getVersion(), migrations, counters()]).toEqual([2, 10, [203, 203, 203]])
+    expect([store('n1').getVersion(), migrations, counters()]).toEqual([2, 9, [203, 203, 203]])
   })
 })
 

@@ -1,7 +1,16 @@
+import { z } from 'zod'
+import { slice } from '../../../streams/store.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import type { Migration } from '../../../src/store/versions/migration.js'
 import type { StoreOptions } from '../../../streams/store/options.js'
-import { counter, ids, storeCluster } from '../cluster.js'
+import { ids, storeCluster } from '../cluster.js'
+
+/** It suits both versions, and says so by reading `version`. */
+const counter = slice({
+  name: 'counter',
+  initial: 0,
+  reducers: (reducer) => ({ added: reducer(z.number(), (sum, n, { version: _ }) => sum + n) }),
+})
 
 export const slices = { counter }
 type Code = Partial<StoreOptions<typeof slices>>

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { slice } from '../../../streams/store.js'
+import type { SimulatedUser } from '../../../streams/testing/app/application.js'
 import { simulateStore } from '../../../streams/testing.js'
 import { tillOf } from './till.js'
 
@@ -64,6 +65,19 @@ describe('a new reducer that writes the new meaning into the former state', () =
   })
 
   it('passes if the application names it', () => run(60, ['times/worked']).then(({ commands }) => expect(commands).toBeGreaterThan(0)))
+
+  it('fails the run if it has not read `version`, although it is as it was and the application names it', async () => {
+    const till = slice({ name: 'till', initial: 0, reducers: (reducer) => ({ paid: reducer((sum) => sum + 1) }) })
+    const app = () => ({
+      slices: { till },
+      version: 2,
+      migrations: { 2: (state: Record<string, unknown>) => ({ till: 100 * Number(state['till']) }) },
+      previous: { slices: { till }, changedReducers: ['till/paid'] },
+    })
+    const users = { ann: ({ dispatch }: SimulatedUser<{ till: number }>) => dispatch(till.paid()).result() }
+    const run = simulateStore(1, () => ({ ...app(), users }), { faults: [], durationMs: 1_100, maxShrinkRuns: 0 })
+    await expect(run).rejects.toThrow(/\(previous reducers\).*would end as NotInForce.*read `version` in the reducer/)
+  })
 
   it('passes with its branch, although it is random and differs in a part that stays', async () => {
     expect((await run(1)).state.times.spent % 60).toBe(0)

@@ -18,11 +18,8 @@ interface Found extends RestoredCommands<PendingCommand> {
   readonly isDamaged: boolean
 }
 
-/**
- * The commands in the records of a tab. One that was sent goes again even if this code does not know it.
- * `formerVersion` is for those that name none.
- */
-export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: RootReducer, formerVersion?: number): Found => {
+/** The commands in the records of a tab. One that was sent goes again even if this code does not know it. */
+export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: RootReducer): Found => {
   const batches = new Map<string, Batch<PendingCommand> & { readonly commands: PendingCommand[] }>()
   const waiting: PendingCommand[] = []
   const refused: [StoreCommand, string][] = []
@@ -33,12 +30,11 @@ export const restoreCommands = (records: ReadonlyArray<unknown>, rootReducer: Ro
     isDamaged ||= given === null
     if (stored === null || given === null) continue
     const { batch } = stored
-    const { version = formerVersion } = given
-    const sent = normalizeCommand({ ...given, version })
+    const sent = normalizeCommand(given)
     const logged = validatePageCommand(rootReducer, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
     const since = rootReducer.reducerOf(given.type)?.since ?? 1
-    const pending = { command, version, sent, bytes: utf8Length(toJson(sent)), since, dispatched: new Dispatched() }
+    const pending = { command, version: given.version, sent, bytes: utf8Length(toJson(sent)), since, dispatched: new Dispatched() }
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })

@@ -26,8 +26,6 @@ const maxLockRetries = 250
 
 /** The state in the database. Each row of a table is a record, so a change writes only its rows. */
 export class StateRecords {
-  /** The version of a stored state that other code has left, and that was not restored. */
-  formerVersion: number | undefined
   /** The state that this tab has stored last. */
   private stored: State | null = null
 
@@ -42,10 +40,7 @@ export class StateRecords {
       const [record] = await firstValueFrom(records.get(['state']))
       const stored = valueIn(StoredState, record)
       if (record !== undefined && stored === null) damaged()
-      if (stored?.shape !== this.options.shape || !matchesVersion(stored.version, this.options.builtFor)) {
-        this.formerVersion = stored?.version
-        return null
-      }
+      if (stored?.shape !== this.options.shape || !matchesVersion(stored.version, this.options.builtFor)) return null
       const { history, appliedIndex, version, reduced, recent = { after: appliedIndex, batches: [] }, tables = [] } = stored
       let state: State = freeze(Object.fromEntries(Object.entries(stored.state).filter(([name]) => Object.hasOwn(page.state, name))), true)
       for (const path of tables as ReadonlyArray<PlacedTable['path']>) {

@@ -210,7 +210,7 @@ export class TabJournal implements PageJournal {
       .catch(this.survive('The stored state cannot be read, so the page waits for a server'))
     if (restored !== null && this.closing === undefined) page$.next(restored)
     await this.restoreResults(records)
-    await this.adopt(records, true, this.state.formerVersion)
+    await this.adopt(records, true)
   }
 
   /** A database may open and still answer no write, so one is tried. */
@@ -276,7 +276,7 @@ export class TabJournal implements PageJournal {
   }
 
   /** Takes the commands of closed tabs, while there is room for more. */
-  private async adopt(records: Records, goFirst: boolean, version?: number): Promise<void> {
+  private async adopt(records: Records, goFirst: boolean): Promise<void> {
     const outbox = this.page.outbox()
     const maxSize = this.page.maxPending + (goFirst ? outbox.size : 0)
     try {
@@ -284,7 +284,7 @@ export class TabJournal implements PageJournal {
         if (tab === null || tab === this.tab || outbox.size >= maxSize || this.closing !== undefined) continue
         const taken$ = locked(this.lockOf(tab)).pipe(
           inTime(this.page.scheduler),
-          concatMap((lock) => (lock === 'held' ? this.takeFrom(records, tab, version) : of(null))),
+          concatMap((lock) => (lock === 'held' ? this.takeFrom(records, tab) : of(null))),
         )
         const taken = await firstValueFrom(taken$)
         if (taken !== null) outbox.restore(taken, goFirst)
@@ -294,11 +294,10 @@ export class TabJournal implements PageJournal {
     }
   }
 
-  private async takeFrom(records: Records, tab: string, version?: number): Promise<RestoredCommands<PendingCommand>> {
+  private async takeFrom(records: Records, tab: string): Promise<RestoredCommands<PendingCommand>> {
     const { refused, isDamaged, ...restored } = restoreCommands(
       await firstValueFrom(records.within(commandsOf(tab))),
       this.page.rootReducer,
-      version,
     )
     await this.commands.takeFrom(records, tab, restored)
     if (isDamaged) this.report('A stored command is lost', 'It is damaged, or a later release has written it.')

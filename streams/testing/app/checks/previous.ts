@@ -1,9 +1,11 @@
 import { atOnce } from '../../../../src/service/timeSlices.js'
 import type { LoggedCommand } from '../../../../src/store/format/command.js'
 import { newestLogFormat } from '../../../../src/store/format/formats.js'
+import { isEarlyWrite } from '../../../../src/store/format/problems.js'
+import { refuseEarlyWrites } from '../../../../src/store/versions/earlyWrites.js'
 import { buildOwnIndexes, makeVersionSpec, runMigrations } from '../../../../src/store/versions/migration.js'
 import { parsePath, pathsOf } from '../../../../src/store/values/initialPaths.js'
-import { newestRules, RootReducer, sliceOf } from '../../../../src/store/reduce/rootReducer.js'
+import { newestRules, type ReduceResult, RootReducer, sliceOf } from '../../../../src/store/reduce/rootReducer.js'
 import { isRecord, partAt, type State } from '../../../../src/store/values/state.js'
 import type { AnyApp } from '../application.js'
 import { Process, type Run } from '../runtime/process.js'
@@ -15,7 +17,8 @@ const textAt = (state: State, path: string): string => canonical([partAt(state, 
 
 /**
  * Until the activation, a leader of either release may reduce the former state. A new reducer that has forgotten this
- * writes the new meaning, and the migration converts that a second time. So both releases reduce each command here.
+ * writes the new meaning, and the migration converts that a second time. So both releases reduce each command here,
+ * and a command that a new leader would refuse fails the run, whichever release has led.
  */
 export class PreviousReducerCheck {
   private readonly former: RootReducer
@@ -30,13 +33,19 @@ export class PreviousReducerCheck {
 
   /** A change of the previous version, and the state before it. */
   check(before: State, { command, version, index }: Change): void {
-    if (command === null || this.app.previous!.changedReducers?.includes(command.type) === true) return
+    if (command === null) return
     const isInForce = (rootReducer: RootReducer): boolean => (rootReducer.reducerOf(command.type)?.since ?? Infinity) <= version
-    if (!isInForce(this.former) || !isInForce(this.own)) return
-    const [expected, written] = [this.former, this.own].map((rootReducer) => this.reduce(rootReducer, before, command, version, index)) as [
-      State,
-      State,
-    ]
+    if (!isInForce(this.own)) return
+    const { migrations = {}, version: newest = 1 } = this.app
+    const asLeader = { initial: this.own.initial, reduce: refuseEarlyWrites({ rootReducer: this.own, migrations, version: newest }) }
+    const { state: written, problem } = this.reduce(asLeader, before, command, version, index)
+    if (problem !== null && isEarlyWrite(problem))
+      return this.run.story.fail(
+        'previous reducers',
+        `Under version ${version}, ${commandText(command)} would end as NotInForce. ${problem}`,
+      )
+    if (!isInForce(this.former) || this.app.previous!.changedReducers?.includes(command.type) === true) return
+    const expected = this.reduce(this.former, before, command, version, index).state
     const name = sliceOf(command.type)
     const differing = this.partsOf(name, expected, written).filter((path) => textAt(expected, path) !== textAt(written, path))
     if (differing.length === 0) return
@@ -52,17 +61,17 @@ export class PreviousReducerCheck {
   }
 
   /** Both reducers get the same clock and the same random numbers. */
-  private reduce(rootReducer: RootReducer, before: State, command: LoggedCommand, version: number, index: number): State {
+  private reduce(
+    rootReducer: Pick<RootReducer, 'initial' | 'reduce'>,
+    before: State,
+    command: LoggedCommand,
+    version: number,
+    index: number,
+  ): ReduceResult {
     const process = new Process('a reducer', this.run, { start: index })
-    let after = before
+    let after: ReduceResult = { state: before, problem: null }
     process.enter(() => {
-      after = rootReducer.reduce(
-        atOnce(buildOwnIndexes(rootReducer, before)),
-        command,
-        version,
-        newestRules,
-        process.scheduler.wallNow(),
-      ).state
+      after = rootReducer.reduce(atOnce(buildOwnIndexes(rootReducer, before)), command, version, newestRules, process.scheduler.wallNow())
     })
     process.end()
     return after

@@ -23,6 +23,7 @@ import { heavyChanges } from './heavyChanges.js'
 import { hungMachines } from './hungMachines.js'
 import { idempotencyKeys } from './idempotencyKeys.js'
 import { initialFields } from './initialFields.js'
+import { safeDefaults } from './safeDefaults.js'
 import { commitNotices } from './commitNotices.js'
 import { secondService } from './secondService.js'
 import { incarnations } from './incarnations.js'
@@ -114,6 +115,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   differingReplica,
   killedLeaders,
   initialFields,
+  safeDefaults,
   secondService,
   heavyChanges,
   handOvers,

@@ -1,0 +1,58 @@
+import { supports } from '../format/formats.js'
+import { earlyWriteProblem } from '../format/problems.js'
+import type { RootReducer } from '../reduce/rootReducer.js'
+import { ignoreRejection } from '../values/ignoreRejection.js'
+import { partAt, type State } from '../values/state.js'
+import { versionsAfter } from './formerCode.js'
+import type { AppCode, Migration } from './migration.js'
+import { findChanged, sampleOf, sampleOfUnwritten } from './sample.js'
+import { writtenIn } from './written.js'
+
+/*
+ * Until the activation, a leader with the new code reduces the former state, and the migration converts all that it has
+ * written. A reducer that has not read `version` may write cents, which the migration would take for euros.
+ */
+
+/** `rootReducer.reduce`, which refuses such a write if the migration would change it. */
+export const refuseEarlyWrites = ({ rootReducer, migrations, version: own }: AppCode): RootReducer['reduce'] => {
+  const { reduce, initial } = rootReducer
+  return (state, command, version, rules, now, adaptContext) => {
+    // In a former format each replica reduces, so a command that applied then must apply now.
+    const isEarly = version < own && supports(rules ?? {}, 'changes')
+    const steps = isEarly ? versionsAfter(version, own).flatMap((to) => migrations[to] ?? []) : null
+    if (steps === null || steps.length === 0) return reduce(state, command, version, rules, now, adaptContext)
+    const read = { hasVersion: false }
+    const get = (): number => {
+      read.hasVersion = true
+      return version
+    }
+    const reduced = reduce(state, command, version, rules, now, (context) => Object.defineProperty(context, 'version', { get }))
+    const path = read.hasVersion ? null : findMigratedWrite(steps, state, reduced.state)
+    if (path === null) return reduced
+    // Other keys may be ids, which a page must not learn.
+    const [name = '', field = ''] = path.map(String)
+    const part = partAt(initial, [name, field]) === undefined ? name : `${name}.${field}`
+    return { state, problem: earlyWriteProblem(command.type, part, own) }
+  }
+}
+
+/** The path to a written value that the migrations would change. Null if there is none. */
+const findMigratedWrite = (steps: ReadonlyArray<Migration>, before: State, after: State): ReadonlyArray<string | number> | null => {
+  const written = writtenIn(before, after)
+  if (written === null) return null
+  const migrate = (state: unknown): State =>
+    steps.reduce((next, step) => (ignoreRejection(step(next)) as State | undefined) ?? next, state as State)
+  // A migration that throws may need more than the sample has, so its second run gets all other parts whole.
+  for (const ofOther of [sampleOfUnwritten, (part: unknown) => part])
+    try {
+      return findChanged(written, migrate(sampleOf(written, ofOther)))
+    } catch {
+      continue
+    }
+  try {
+    migrate(before)
+    return findChanged(written, undefined)
+  } catch {
+    return null // It fails without the command too, so it cannot be activated. That must not stop all commands.
+  }
+}
