@@ -62,6 +62,7 @@ it.each<[keyof typeof at, object, string]>([
   ['createKvServer', { beside: {} }, "with the server's `ask`"],
   ['createStore', { stopIfOutvoted: false }, 'always stops serving'],
   ['openStore', { stopIfOutvoted: true }, 'always stops serving'],
+  ['serveStore', { defaultVersion: 1 }, 'pass `version` to `connectStore`'],
   // These are inside an option.
   ['createRaft', { snapshots: { everyEntry: 1 } }, 'snapshots.everyEntry: is not an option: did you mean everyEntries?'],
   ['createRaft', { electionTimeoutMs: { min: 300, max: 600, mean: 400 } }, 'electionTimeoutMs.mean: is not'],

@@ -6,6 +6,7 @@ import { partAt, type State } from '../values/state.js'
 import { versionsAfter } from './formerCode.js'
 import type { AppCode, Migration } from './migration.js'
 import { findChanged, sampleOf, sampleOfUnwritten } from './sample.js'
+import { checkFields, checkNoneForgotten } from './trial.js'
 import { writtenIn } from './written.js'
 
 /*
@@ -19,15 +20,15 @@ export const refuseEarlyWrites = ({ rootReducer, migrations, version: own }: App
   return (state, command, version, rules, now, adaptContext) => {
     // In a former format each replica reduces, so a command that applied then must apply now.
     const isEarly = version < own && supports(rules ?? {}, 'changes')
-    const steps = isEarly ? versionsAfter(version, own).flatMap((to) => migrations[to] ?? []) : null
-    if (steps === null || steps.length === 0) return reduce(state, command, version, rules, now, adaptContext)
+    const steps = isEarly ? versionsAfter(version, own).flatMap((to) => migrations[to] ?? []) : []
+    if (steps.length === 0) return reduce(state, command, version, rules, now, adaptContext)
     const read = { hasVersion: false }
     const get = (): number => {
       read.hasVersion = true
       return version
     }
     const reduced = reduce(state, command, version, rules, now, (context) => Object.defineProperty(context, 'version', { get }))
-    const path = read.hasVersion ? null : findMigratedWrite(steps, state, reduced.state)
+    const path = read.hasVersion ? null : findMigratedWrite(migrationOf(steps, initial), state, reduced.state)
     if (path === null) return reduced
     // Other keys may be ids, which a page must not learn.
     const [name = '', field = ''] = path.map(String)
@@ -36,16 +37,24 @@ export const refuseEarlyWrites = ({ rootReducer, migrations, version: own }: App
   }
 }
 
-/** The path to a written value that the migrations would change. Null if there is none. */
-const findMigratedWrite = (steps: ReadonlyArray<Migration>, before: State, after: State): ReadonlyArray<string | number> | null => {
+/** Throws if the migrations do, or if their trial would fail because they lose a part of this state. */
+const migrationOf =
+  (steps: ReadonlyArray<Migration>, initial: State): Migration =>
+  (former) => {
+    const state = steps.reduce((next, step) => (ignoreRejection(step(next)) as State | undefined) ?? next, former)
+    checkNoneForgotten(former, { state, returned: Object.keys(state) }, { initial })
+    checkFields(former, state, { initial })
+    return state
+  }
+
+/** The path to a written value that the migration would change. Null if there is none. */
+const findMigratedWrite = (migrate: Migration, before: State, after: State): ReadonlyArray<string | number> | null => {
   const written = writtenIn(before, after)
   if (written === null) return null
-  const migrate = (state: unknown): State =>
-    steps.reduce((next, step) => (ignoreRejection(step(next)) as State | undefined) ?? next, state as State)
   // A migration that throws may need more than the sample has, so its second run gets all other parts whole.
   for (const ofOther of [sampleOfUnwritten, (part: unknown) => part])
     try {
-      return findChanged(written, migrate(sampleOf(written, ofOther)))
+      return findChanged(written, migrate(sampleOf(written, ofOther) as State))
     } catch {
       continue
     }

@@ -53,7 +53,7 @@ export const sampleOfUnwritten = (value: unknown): unknown => {
   return samples.get(value)
 }
 
-/** The path to a written value that the migration of its sample has changed, moved or dropped. Null if there is none. */
+/** The path to a written value that the migration of its sample has changed, moved or dropped, or else null. */
 export const findChanged = ({ value, parts }: Written, migrated: unknown): ReadonlyArray<string | number> | null => {
   if (isSameLeaf(value, migrated)) return null
   if (parts === null) return []

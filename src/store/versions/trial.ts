@@ -80,7 +80,7 @@ const checkNoneSkipped = ({ migrations }: Trial['code'], { version }: MigrationS
 }
 
 /** A slice that a migration leaves out would begin anew. */
-const checkNoneForgotten = (former: State, { returned }: MigrationResult, { initial }: VersionSpec): void => {
+export const checkNoneForgotten = (former: State, { returned }: MigrationResult, { initial }: Pick<VersionSpec, 'initial'>): void => {
   const forgotten = Object.keys(former).find((name) => Object.hasOwn(initial, name) && !returned.includes(name))
   if (forgotten !== undefined) throw new CannotApply(`It leaves out the slice ${forgotten}, whose state would be lost: return it too.`)
 }
@@ -108,7 +108,7 @@ const mayAddTable = (before: MigrationSource, state: State, [name = '', field = 
 }
 
 /** A field that a migration leaves out does not come back, although the reducers count on it. */
-const checkFields = (former: State, state: State, { initial }: VersionSpec): void => {
+export const checkFields = (former: State, state: State, { initial }: Pick<VersionSpec, 'initial'>): void => {
   for (const [name, own] of Object.entries(initial)) {
     const had = former[name]
     const has = state[name]

@@ -171,9 +171,11 @@ export const serveChecks = () => ({
   scheduler,
 })
 
+const advice = { defaultVersion: 'leave it out, and pass `version` to `connectStore` in each page' }
+
 /** The options with defaults. Throws `InvalidOption`. */
 export const tunedServeStore = (options: AnyServeStoreOptions) => {
-  const tuned = checked(options, { ...defaults, scheduler: defaultClock }, serveChecks())
+  const tuned = checked(options, { ...defaults, scheduler: defaultClock }, serveChecks(), { advice })
   if ((tuned.port === undefined) === (tuned.server === undefined))
     throw new InvalidOption('port', 'must be given, or else `server`, and never both')
   if (tuned.queries !== undefined && tuned.view === undefined)

@@ -116,7 +116,7 @@ describe('a page that names its version', () => {
 })
 
 it('a page of the active version is told to wait for a manual activation if the reducer has not read `version`', async () => {
-  const { store, open } = await deployed({ ...converting, slices: former.slices })
+  const { store, open } = await deployed({ slices: former.slices, migrations: { 2: () => ({ till: { euros: 0 } }) } })
   const page = await open(former)
   const message = expect.stringContaining('till/paid writes a value into till.euros')
   expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject({ _tag: 'NotInForce', message })

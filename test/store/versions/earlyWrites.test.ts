@@ -114,6 +114,10 @@ it('a write that makes the migration throw is refused, but a migration that alwa
   expect([0, -1].map((limit) => leaderOf(5, throwingAbove(limit))((draft) => draft.sum++))).toEqual(['shop.sum', null])
 })
 
+it('a migration that forgets a field stops no command, because its trial fails', () => {
+  expect(leaderOf(5, ({ sum: _, ...others }) => others)((draft) => draft.sum++)).toBeNull()
+})
+
 it('nothing is refused after the activation, or in the log of a former format', () => {
   const paid: Recipe = (draft) => (draft.sum += 500)
   expect([leaderOf(5)(paid, 2), leaderOf(5, toCents, 3)(paid)]).toEqual([null, null])
