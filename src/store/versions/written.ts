@@ -38,7 +38,11 @@ export const memberOf = (whole: unknown, key: string | number): unknown => {
 
 const pairsOf = (before: unknown, after: unknown): ReadonlyArray<Pair> | null => {
   if (Array.isArray(after)) return pairsOfItems(Array.isArray(before) ? before : [], after)
-  if (isRecord(after)) return Object.keys(after).map((key) => [key, memberOf(before, key), after[key]])
+  if (isRecord(after)) {
+    const former = isRecord(before) ? before : {}
+    const keys = Object.keys(after).filter((key) => former[key] !== after[key])
+    return keys.map((key) => [key, memberOf(before, key), after[key]])
+  }
   if (!isTable(after)) return null
   const changes = after[internals].changesSince(isTable(before) ? before : after[internals].withRows([]), Infinity)!
   return changes.map((change) => [change.key, change.before, change.after])
@@ -46,11 +50,14 @@ const pairsOf = (before: unknown, after: unknown): ReadonlyArray<Pair> | null =>
 
 /** The new items. If as many have gone, each is taken for an edit of one of those. */
 const pairsOfItems = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>): ReadonlyArray<Pair> => {
+  let [start, rest] = [0, 0]
+  const shared = Math.min(before.length, after.length)
+  while (start < shared && before[start] === after[start]) start++
+  while (start + rest < shared && before.at(-1 - rest) === after.at(-1 - rest)) rest++
+  const middleOf = (items: ReadonlyArray<unknown>): Items => items.slice(start, items.length - rest).map((item, i) => [start + i, item])
+  const others = withoutCommon([middleOf(before), middleOf(after)], (item) => item)
   // The items of a row are parsed anew, so their texts are compared too.
-  const [gone, come] = withoutCommon(
-    withoutCommon([[...before.entries()], [...after.entries()]], (item) => item),
-    stateToJson,
-  )
+  const [gone, come] = withoutCommon(others, stateToJson)
   return come.map(([at, item], i) => [at, gone.length === come.length ? gone[i]![1] : undefined, item])
 }
 
