@@ -36,7 +36,7 @@ let runs = 0
 const queries = queriesOf(() => void runs++)
 const listening = { host: '127.0.0.1', port: Number(pagesPort), maxConnections: 10_000 }
 const floor = serving === 'floor' ? new WebSocketServer(listening) : null
-if (serving === 'state') serveStore(store, listening).subscribe()
+if (serving === 'state') serveStore(store, { ...listening, authenticate: () => true }).subscribe()
 if (serving === 'queries')
   serveStore(store, { ...listening, authenticate: (token) => token, view: () => ({}), mayDispatch: () => false, queries }).subscribe()
 const delay = monitorEventLoopDelay()

@@ -38,7 +38,7 @@ describe('the references of the store', () => {
   const section = (page: string, heading: string): string => read(`docs/${page}.md`).split(`# ${heading}\n`)[1]!.split('\n#')[0]!
 
   it('have every option and limit of stores and pages with its default, and all limits in one table', () => {
-    const { port: _, heartbeatMs, reauthenticateMs, ...serveLimits } = numbersIn(tunedServeStore({ port: 0 }))
+    const { port: _, heartbeatMs, reauthenticateMs, ...serveLimits } = numbersIn(tunedServeStore({ port: 0, authenticate: () => true }))
     const { maxPending, connectTimeoutMs } = tunedConnect({ url: 'ws://127.0.0.1', slices: {}, webSocket: WebSocket })
     expect(defaultsIn(section('pages-reference', 'Options of `serveStore`'))).toEqual({ heartbeatMs, reauthenticateMs })
     expect(defaultsIn(section('pages-reference', 'Options of `connectStore`'))).toEqual({ connectTimeoutMs })

@@ -36,6 +36,7 @@ const open = async () => {
   const store = await openStore({ id: 'n1', peers: 'local', data, archive, log: null, slices: { shop } })
   lifetime = new Subscription(() => store.kill())
   const served$ = serveStore(store, {
+    authenticate: () => true,
     port: 0,
     view: () => ({}),
     queries,

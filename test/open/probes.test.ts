@@ -35,7 +35,9 @@ it('serveStore goes on when its server cannot accept a connection', async () => 
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const [onTrouble, onError] = [jest.fn(), jest.fn()]
-  const serving = serveStore(storeCluster({ counter }).start('n1'), { server, onTrouble }).subscribe({ error: onError })
+  const serving = serveStore(storeCluster({ counter }).start('n1'), { server, onTrouble, authenticate: () => true }).subscribe({
+    error: onError,
+  })
   server.emit('error', error)
   serving.unsubscribe()
   server.close()

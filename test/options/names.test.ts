@@ -26,7 +26,7 @@ const at = {
   createKvServer: (options: object) => createKvServer({ ...parts(), ...options }),
   openRaft: (options: object) => openRaft({ ...place, ...options }),
   openStore: (options: object) => openStore({ ...place, slices, ...options }),
-  serveStore: (options: object) => tunedServeStore({ port: 0, ...options }),
+  serveStore: (options: object) => tunedServeStore({ port: 0, authenticate: () => true, ...options }),
   connectStore: (options: object) => tunedConnect({ url: 'ws://localhost', slices, webSocket: Object as never, ...options }),
   simulateStore: (options: object) => simulateStore(1, () => ({ slices, ...options })),
   reducer: (options: object) => reducer(t.void, () => undefined, options),

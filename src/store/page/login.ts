@@ -16,8 +16,6 @@ export interface Login {
   readonly welcomed?: Token | undefined
   /** The token that `renewToken` has found, if it is another one. If it names no user, that is a logout. */
   readonly renewed?: Token | undefined
-  /** A token that had ended when the page found it. Like a missing one, it has never given the page a user. */
-  readonly stale?: Token
   /** The tokens of pending commands that no server has checked yet. */
   readonly unchecked: ReadonlyArray<Token>
   /** The users of those that a server has checked. */
@@ -37,9 +35,6 @@ const maxTries = 5
 /** Commands from before the token went missing wait for about half a minute. */
 const maxTriesWithCommands = 8
 
-/** A token that a server refuses later than this may have been valid while the page was in use. */
-const staleWithinMs = 10_000
-
 /** The page has a new command. */
 export const noteCommand = (login: Login): Login => {
   const { token, welcomed, renewed, unchecked } = login
@@ -57,15 +52,11 @@ export const noteToken = (login: Login, token: Token, pending: number): Login =>
   return login.phase === 'First' && !login.token ? noteCommand(next) : next
 }
 
-/** A server has found no user for a token, `ageMs` after the page found it. */
-export const noteRefusal = (login: Login, token: Token, ageMs: number): Login =>
-  ageMs < staleWithinMs ? { ...login, stale: token } : login
-
-/** A server has checked a former token. The commands of a stale one go to the first user, except after a login. */
+/** A server has checked a former token. If that names no user, the author of its commands stays unknown. */
 export const noteAuthor = (login: Login, token: Token, user: string | null): Login => ({
   ...login,
   unchecked: login.unchecked.filter((other) => other !== token),
-  authors: user === null && token === login.stale && login.phase === 'First' ? login.authors : [...login.authors, user],
+  authors: [...login.authors, user],
 })
 
 interface WelcomedPage {

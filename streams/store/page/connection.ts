@@ -29,7 +29,7 @@ import {
   type WholeSnapshot,
 } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
-import { countTries, firstLogin, noteAuthor, noteCommand, noteRefusal, noteToken, type Token } from '../../../src/store/page/login.js'
+import { countTries, firstLogin, noteAuthor, noteCommand, noteToken, type Token } from '../../../src/store/page/login.js'
 import { wakeUps } from '../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
@@ -91,9 +91,6 @@ export class ServerConnection {
   readonly #woken$ = new Subject<void>()
   readonly #renewed$ = new BehaviorSubject(null)
   readonly #now: () => number
-  readonly #openedAt: number
-  /** When the present token first came. Former ones count from `openedAt`. */
-  #foundAt = 0
   #login = firstLogin
   #state = initialClientState
   #urlIndex: number
@@ -101,7 +98,6 @@ export class ServerConnection {
   constructor(private readonly options: ServerConnectionOptions) {
     const { urls, random, reconnectMs, scheduler } = options
     this.#now = wallNowOf(scheduler)
-    this.#openedAt = this.#now()
     // Pages begin with any server, so that no server has them all.
     this.#urlIndex = Math.floor(random() * urls.length)
     this.connection$ = new BehaviorSubject<Connection>({ _tag: 'Connecting', url: urls[this.#urlIndex]! })
@@ -181,7 +177,6 @@ export class ServerConnection {
     )
     const message$ = this.#token().pipe(
       switchMap((token) => {
-        if (token !== this.#login.token) this.#foundAt = this.#now()
         this.#login = noteToken(this.#login, token, countPending())
         // A page with offline storage has one user for all its life.
         const former = inherits ? [] : this.#login.unchecked.filter((other) => other !== token)
@@ -213,16 +208,9 @@ export class ServerConnection {
       take(1),
       map(({ user }) => user),
       catchError((error: unknown) => (error instanceof ConnectionLost && error.isRefused ? of(null) : throwAsConnectionLost(error))),
-      tap((user) => {
-        if (user === null) this.#onRefusal(this.#openedAt, token)
-        this.#login = noteAuthor(this.#login, token, user)
-      }),
+      tap((user) => (this.#login = noteAuthor(this.#login, token, user))),
       ignoreElements(),
     )
-  }
-
-  #onRefusal(since: number, token: Token = null): void {
-    this.#login = noteRefusal(this.#login, token, this.#now() - since)
   }
 
   #step(event: ClientEvent): void {
@@ -322,10 +310,7 @@ export class ServerConnection {
     this.#urlIndex = (this.#urlIndex + 1) % urls.length
     // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
     if (!(error instanceof ConnectionLost) || error instanceof WrongState) page$.next({ ...page$.value, place: null })
-    else if (error.isRefused) {
-      this.#backoff.exhaust()
-      this.#onRefusal(this.#foundAt, this.#login.token)
-    }
+    else if (error.isRefused) this.#backoff.exhaust()
     this.connection$.next({ _tag: 'Waiting', reason: messageOf(error) })
     return EMPTY
   }

@@ -35,9 +35,8 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
     // Others share the runs for these arguments, so what the caller does to its own must not reach them.
     const parsed = parseQuery(key, 'query', query, mutableCopy(args))
     const principal = { key: String(++count), user: options.user ?? null, revision: 0 }
-    // `{ user: request.user }` must not give a visitor more than a user. Only the server's own calls skip `allow`.
-    const needsAllow = 'user' in options
-    const skipsPast = needsAllow || store$.value.version === 0
+    // An old state may have rights that were taken away since.
+    const skipsPast = query.allow !== undefined || store$.value.version === 0
     const watch = store.codeMonitor?.watchQuery(query) ?? unwatchedQuery
     const hooks = hooksOf(watch)
     const evaluate = (compute: Evaluation['compute'], now: number, askedAt: number): QueryResult<unknown> => {
@@ -46,8 +45,9 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
       if (either.isLeft(parsed)) return parsed.left
       if (version === 0 || (skipsPast && !hasCaughtUp$.value)) return loadingResult
       const evaluation = { compute, principal, version, now, askedAt, ...hooks }
-      const refusal = needsAllow ? authorizeQuery(parsed.right, evaluation) : null
-      return refusal ?? runSelect(parsed.right, evaluation, watch, hasCaughtUp$.value ? 'Live' : 'Stored')
+      const refusal = authorizeQuery(parsed.right, evaluation)
+      if (refusal !== null) return 'user' in options ? refusal : { ...refusal, message: `${refusal.message} (${noUser})` }
+      return runSelect(parsed.right, evaluation, watch, hasCaughtUp$.value ? 'Live' : 'Stored')
     }
     return <S>(computations: ComputationCache<S>, subscriber: S, askedAt: number): QueryResult<unknown> => {
       const now = wallNow()
@@ -78,6 +78,8 @@ export const createLocalQueries = (store: QueriedStore): StoreQueries<State> => 
 
   return { query$, query } as StoreQueries<State>
 }
+
+const noUser = '`allow` has got null, because the call has no option `user`'
 
 /** Emits once, and keeps the computations up to date while it is subscribed to. */
 const followComputations = (store: QueriedStore): Observable<ComputationCache<() => void>> =>

@@ -12,10 +12,7 @@ import type { CodeMonitor } from '../codeMonitor.js'
 
 /** The user on whose behalf a server runs a query. */
 export interface QueryAs<User> {
-  /**
-   * The user that `allow` and `select` receive. Null and undefined mean that no user is logged in, and `allow` then
-   * gets null. Only a call without this key skips `allow`.
-   */
+  /** The user that `allow` and `select` receive. Default null: no user is logged in. */
   readonly user?: User | undefined
 }
 
@@ -25,7 +22,7 @@ type Args<Input, Options> = undefined extends Input ? [args?: Input, options?: O
 export interface StoreQueries<S> {
   /**
    * Follows a live query on the committed state. It emits the current result at once, and then at each change. Until
-   * the server has caught up after its start, no result is `Live`, and a call with `user` gets no value. The stream
+   * the server has caught up after its start, no result is `Live`, and a query with `allow` has no value. The stream
    * never fails, and completes when the server stops. Throws `InvalidOption`.
    */
   query$<Input, Value, User>(

@@ -2,7 +2,7 @@ import type { Server as HttpServer } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import type { SchedulerLike, TeardownLogic } from 'rxjs'
 import type { StoreCommand } from '../../../src/store/format/command.js'
-import { fn, having, list, optional, scheduler, text, whole } from '../../../src/options/checks.js'
+import { type Check, fn, having, list, optional, scheduler, text, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkQueries, type Queries } from '../../../src/store/query/query.js'
@@ -19,13 +19,15 @@ export type { Authenticated, PartOf, User, UserOf } from './user.js'
  * @example
  * import { createServer } from 'node:http'
  *
- * const options: ServeStoreOptions = { port: 8081 }
- * const beside: ServeStoreOptions = { server: createServer().listen(8080), path: '/store' }
+ * const options: ServeStoreOptions = { port: 8081, authenticate: () => true }
+ * const beside: ServeStoreOptions = { server: createServer().listen(8080), path: '/store', authenticate: () => true }
  * serveStore(store, options).subscribe()
  */
 export interface ServeStoreOptions<S = unknown, Type extends string = string, Result extends Authenticated = boolean> extends Partial<
   ServeStoreTuning<Result>
 > {
+  /** `() => true` admits every page. */
+  readonly authenticate: ServeStoreTuning<Result>['authenticate']
   /** Port 0 takes any free port. */
   readonly port?: number
   /**
@@ -70,7 +72,7 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
  *   maxQueries: 100, maxQueryRows: 10_000, maxQueryBytes: 8 << 20,
  *   reauthenticateMs: 60_000, onTrouble: (warning) => console.error(warning),
  * }
- * serveStore(store, { port: 8080, ...tuning }).subscribe()
+ * serveStore(store, { port: 8080, authenticate: () => false, ...tuning }).subscribe()
  */
 export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   /** Default 127.0.0.1. */
@@ -79,8 +81,7 @@ export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   readonly path: string
   /**
    * Checks the `token` of a page, and returns its user, or false to refuse the page. If it throws or takes ten seconds,
-   * the page is refused, and `onTrouble` says why. By default every page is admitted without a user, with a warning if
-   * the server listens beyond loopback.
+   * the page is refused, and `onTrouble` says why.
    */
   readonly authenticate: (token: string | null) => Result | Promise<Result>
   /**
@@ -128,7 +129,6 @@ const defaults = {
   host: '127.0.0.1',
   hostNames: [],
   corsOrigins: [],
-  authenticate: (() => true) as (token: string | null) => unknown,
   reauthenticateMs: 60_000,
   maxConnections: 1_000,
   maxMessageBytes: 1 << 16,
@@ -146,12 +146,18 @@ export type AnyServeStoreOptions = ServeStoreOptions<State, string, Authenticate
 
 export type TunedServeStore = ReturnType<typeof tunedServeStore>
 
+const checkAuthenticate: Check = (name, value) => {
+  if (value === undefined)
+    throw new InvalidOption(name, 'must be given: check the token of a page there, or write `() => true` to let everyone read and dispatch')
+  fn(name, value)
+}
+
 export const serveChecks = () => ({
   port: optional(whole(0, 65_535)),
   server: optional(having('on', 'address')),
   host: text,
   path: optional(text),
-  authenticate: fn,
+  authenticate: checkAuthenticate,
   reauthenticateMs: whole(),
   view: optional(fn),
   queries: optional(checkQueries),
@@ -181,11 +187,5 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
   if (tuned.queries !== undefined && tuned.view === undefined)
     throw new InvalidOption('view', 'must be given with `queries`, or else each page gets the whole state: `() => ({})` gives it nothing')
   const onTrouble = neverThrowing('onTrouble', tuned.onTrouble)
-  const admitsAll = options.authenticate === undefined
-  return {
-    ...tuned,
-    onTrouble,
-    checksAllAgain: options.reauthenticateMs !== undefined,
-    admitsAll,
-  }
+  return { ...tuned, onTrouble, checksAllAgain: options.reauthenticateMs !== undefined }
 }

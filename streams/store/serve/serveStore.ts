@@ -5,7 +5,6 @@ import type { WebSocket } from 'ws'
 import { bugReporter } from '../../base/http/bugs.js'
 import { rejectionOf } from '../../base/http/hosts.js'
 import { listenError } from '../../base/http/listenError.js'
-import { isLoopback } from '../../base/net/interfaces.js'
 import { inTurn } from '../../base/rx/inTurn.js'
 import type { Store } from '../createStore.js'
 import { closeCodes, outvoted, outvotedText } from '../../../src/store/page/messages.js'
@@ -33,7 +32,7 @@ import { checkedNowOf } from '../lead/clockCheck.js'
  *
  * @example
  * const urlOf = ({ host, port }: StoreListening) => `ws://${host}:${port}`
- * serveStore(store, { port: 0 }).subscribe((listening) => console.log(urlOf(listening)))
+ * serveStore(store, { port: 0, authenticate: () => true }).subscribe((listening) => console.log(urlOf(listening)))
  */
 export interface StoreListening {
   readonly host: string
@@ -105,11 +104,7 @@ const listen = (
     if (server.listening) report('A connection could not be accepted, and the server goes on', error.message)
     else subscriber.error(listenError(error, { host, port: port ?? 0 }))
   })
-  const emitAddress = (): void => {
-    const { address, port: bound } = server.address() as AddressInfo
-    if (options.admitsAll && isExposed(address)) options.onTrouble(exposed(address))
-    subscriber.next({ host, port: bound })
-  }
+  const emitAddress = (): void => subscriber.next({ host, port: (server.address() as AddressInfo).port })
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
   lifetime.add(store.isClosing$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendElsewhere)))
   lifetime.add(feeds.run$?.subscribe({ error: reportBug }))
@@ -129,12 +124,6 @@ const listen = (
   }
   return lifetime
 }
-
-/** A server on a Unix socket has no address. */
-const isExposed = (address: string | undefined): boolean => address !== undefined && !isLoopback(address)
-
-const exposed = (address: string): string =>
-  `\`serveStore\` listens on ${address} without \`authenticate\`, so everyone who reaches it may read and dispatch. Check a token there. If that is meant, give \`authenticate: () => true\`.`
 
 /** A throw that the feeds cannot blame on one user ends all pages. They return, and get the whole state. */
 const update = ({ feeds, reportBug }: PagesContext, replica: ReplicaState, bug$: Subject<Failed>): void => {

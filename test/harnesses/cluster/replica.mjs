@@ -86,7 +86,7 @@ const routes = {
 
 const server = serveRoutes(routes, PORT)
 
-const pages = serveStore(store, { server }).subscribe()
+const pages = serveStore(store, { server, authenticate: () => true }).subscribe()
 
 process.once('SIGTERM', () => {
   pages.unsubscribe()

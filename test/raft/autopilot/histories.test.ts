@@ -58,7 +58,9 @@ describe.each(['recovery', 'restore'] as const)('after a %s', (how) => {
     kept(await openStore({ ...at(folder), slices: { counter }, snapshots: { everyEntries } }))
   type Opened = Awaited<ReturnType<typeof open>>
   const serve = (store: Opened, port = 0) =>
-    new Promise<number>((resolve) => lifetime.add(serveStore(store, { port }).subscribe(({ port: bound }) => resolve(bound))))
+    new Promise<number>((resolve) =>
+      lifetime.add(serveStore(store, { port, authenticate: () => true }).subscribe(({ port: bound }) => resolve(bound))),
+    )
   const visit = async (port: number) => {
     const page = connectStore({
       url: `ws://127.0.0.1:${port}`,

@@ -61,7 +61,10 @@ it('a page leaves a server of the store that stops', async () => {
     return store
   })
   const listening = stores.map(
-    (store) => new Promise<StoreListening>((resolve) => subscription.add(serveStore(store, { port: 0 }).subscribe(resolve))),
+    (store) =>
+      new Promise<StoreListening>((resolve) =>
+        subscription.add(serveStore(store, { port: 0, authenticate: () => true }).subscribe(resolve)),
+      ),
   )
   const [first, second] = (await Promise.all(listening)).map(({ port }) => `ws://127.0.0.1:${port}`)
   const slices = slicesOf()

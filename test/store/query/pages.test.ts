@@ -324,8 +324,10 @@ describe('a refusal', () => {
     const url = 'ws://127.0.0.1'
     expect(() => open('ann').query$('issue', new Date() as never)).toThrow('must be JSON')
     expect(() => connectStore({ url, slices, queries: queries as never })).toThrow('remoteQueries')
-    expect(() => serveStore(store, { port: 0, queries } as never)).toThrow('view: must be given with `queries`')
-    expect(() => serveStore(store, { port: 0, view: () => ({}), queries: { a: () => 1 } as never })).toThrow('queries.a')
+    expect(() => serveStore(store, { port: 0, authenticate: () => true, queries } as never)).toThrow('view: must be given with `queries`')
+    expect(() => serveStore(store, { port: 0, authenticate: () => true, view: () => ({}), queries: { a: () => 1 } as never })).toThrow(
+      'queries.a',
+    )
     expect(() => query({ selcet: () => 1 } as never)).toThrow('did you mean select')
   })
 })
@@ -390,10 +392,10 @@ it('`onPage` hears who comes and goes', async () => {
 describe('a server', () => {
   it('follows a query, also as a user', async () => {
     const { store, dispatch } = await site()
-    const [own, his] = [recorded(store.query$(queries.board, acme)), recorded(store.query$(queries.board, acme, { user: { id: 'ben' } }))]
+    const [own, his] = ['ann', 'ben'].map((id) => recorded(store.query$(queries.board, acme, { user: { id } })))
     await dispatch(work.edited(['d', { title: 'not shown' }]))
     await dispatch(work.deleted('a'), work.left(['acme', 'ben']))
-    expect([own.all.map(shown), his.all.map(shown)]).toEqual([
+    expect([own!.all.map(shown), his!.all.map(shown)]).toEqual([
       ['Live abc… |', 'Live bcd… |'],
       ['Live abc… |', 'Denied'],
     ])
@@ -407,7 +409,10 @@ describe('a server', () => {
     const answers = Promise.allSettled([store.query(secret, undefined, visitor), store.query(secret, undefined, {})])
     await run(500)
     expect(recorded(store.query$(secret, undefined, visitor)).now()).toMatchObject({ reason: 'Denied' })
-    expect(await answers).toMatchObject([{ reason: { reason: { reason: 'Denied' } } }, { value: 42 }])
+    expect(await answers).toMatchObject([
+      { reason: { reason: { reason: 'Denied' } } },
+      { reason: { message: expect.stringContaining('the call has no option `user`') } },
+    ])
   })
 
   it('is loading until it has a state, and answers a promise with every acknowledged command', async () => {

@@ -125,7 +125,13 @@ export const app = async (options: typeof access = {}, cluster = ['n1'], { key, 
       store.start()
       lifetime.add(() => store.kill())
       if (key !== undefined) await firstValueFrom(internalsOfStore(store).execute({ _tag: 'PagesKey', key }))
-      const served$ = serveStore(store, { port: 0, onTrouble: (warning) => warnings.push(warning), ...access, ...options })
+      const served$ = serveStore(store, {
+        port: 0,
+        authenticate: () => true,
+        onTrouble: (warning) => warnings.push(warning),
+        ...access,
+        ...options,
+      })
       return `ws://127.0.0.1:${(await new Promise<StoreListening>((resolve) => lifetime.add(served$.subscribe(resolve)))).port}`
     }),
   )

@@ -53,7 +53,7 @@ export const servedCluster = (cluster: ReadonlyArray<string>, options: Partial<S
     lifetime.add(serving)
     lifetime.add(() => store.kill())
     const listening = await new Promise<StoreListening>((resolve, reject) => {
-      serving.add(serveStore(store, { port, ...options }).subscribe({ next: resolve, error: reject }))
+      serving.add(serveStore(store, { port, authenticate: () => true, ...options }).subscribe({ next: resolve, error: reject }))
     })
     const kill = (): void => {
       store.kill()

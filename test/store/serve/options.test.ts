@@ -18,6 +18,7 @@ describe('an option that cannot work is refused before anything starts', () => {
     [{ port: undefined, server: {} }, 'server: must be an object with on and address, not an object'],
     [{ host: 7 }, 'host: must be a string, not 7'],
     [{ path: 7 }, 'path: must be a string, not 7'],
+    [{ authenticate: undefined }, 'authenticate: must be given: check the token of a page there, or write `() => true`'],
     [{ authenticate: 'secret' }, 'authenticate: must be a function, not "secret"'],
     [{ hostNames: 'a' }, 'hostNames: must be an array, not "a"'],
     [{ corsOrigins: [7] }, 'corsOrigins: must be a string, not 7'],
@@ -28,18 +29,18 @@ describe('an option that cannot work is refused before anything starts', () => {
     [{ heartbeatMs: 0 }, 'heartbeatMs: must be a whole number above 0, not 0'],
     [{ scheduler: null }, 'scheduler: must be an object with now and schedule, not null'],
   ])('of serveStore: %#', (wrong, message) => {
-    expect(() => serveStore(store, { port: 0, ...(wrong as object) })).toThrow(message)
+    expect(() => serveStore(store, { port: 0, authenticate: () => true, ...(wrong as object) })).toThrow(message)
   })
 
   it('of serveStore: a store of another kind', () => {
-    expect(() => serveStore({} as never, { port: 0 })).toThrow('store: must be made by `createStore`')
+    expect(() => serveStore({} as never, { port: 0, authenticate: () => true })).toThrow('store: must be made by `createStore`')
   })
 
   it('of serveStore: a port that is taken is reported as an error', async () => {
     const taken = createServer().listen(0, '127.0.0.1')
     await once(taken, 'listening')
     const { port } = taken.address() as AddressInfo
-    await expect(firstValueFrom(serveStore(store, { port }))).rejects.toMatchObject({ _tag: 'AddressInUse' })
+    await expect(firstValueFrom(serveStore(store, { port, authenticate: () => true }))).rejects.toMatchObject({ _tag: 'AddressInUse' })
     taken.close()
   })
 

@@ -19,10 +19,10 @@ afterEach(() => {
   lifetime = new Subscription()
 })
 
-const serve = (options: Parameters<typeof serveStore>[1]) => {
+const serve = (options: Partial<Parameters<typeof serveStore>[1]>) => {
   const store = storeCluster({ counter }).make('n1')
   const listening$ = new ReplaySubject<StoreListening>(1)
-  lifetime.add(serveStore(store, options).subscribe(listening$))
+  lifetime.add(serveStore(store, { authenticate: () => true, ...options }).subscribe(listening$))
   return { store, listening$ }
 }
 
@@ -73,17 +73,4 @@ it('serves the store of `openStore`, with a user whose view begins as -0', async
   await using page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { counter }, webSocket: WebSocket })
   await page.dispatch(counter.added(2)).result()
   expect([store.getState().counter, page.getState().counter]).toEqual([2, -2])
-})
-
-it.each([
-  ['0.0.0.0', {}, 1],
-  ['::', {}, 1],
-  ['127.0.0.1', {}, 0],
-  ['0.0.0.0', { authenticate: () => true }, 0],
-])('on %s with %j it warns %i times that all may connect', (address, options, count) => {
-  const server = Object.assign(createServer(), { address: () => ({ address, family: '', port: 80 }) })
-  const warnings: string[] = []
-  serve({ ...options, server, onTrouble: (warning) => warnings.push(warning) })
-  server.emit('listening')
-  expect(warnings).toEqual(Array(count).fill(expect.stringContaining('without `authenticate`')))
 })

@@ -22,7 +22,7 @@ const converting = { commandMigrations: { 2: inCents } }
 const isOutdated = { _tag: 'Refused', isOutdated: true }
 
 /** A server with the code of version 2, at which version 1 is active, with three euros. */
-const deployed = async (code: Partial<App> = {}, serving: ServeStoreOptions = {}) => {
+const deployed = async (code: Partial<App> = {}, serving: Partial<ServeStoreOptions> = {}) => {
   lifetime = new Subscription()
   emptyDatabases()
   const storage = memoryStorage(['n1'])
@@ -38,7 +38,7 @@ const deployed = async (code: Partial<App> = {}, serving: ServeStoreOptions = {}
   await firstValueFrom(first.close())
   const store = started({ ...present, ...code, activation: 'manual' })
   const { port } = await new Promise<StoreListening>((resolve) =>
-    lifetime.add(serveStore(store, { port: 0, ...serving }).subscribe(resolve)),
+    lifetime.add(serveStore(store, { port: 0, authenticate: () => true, ...serving }).subscribe(resolve)),
   )
   const open = async (options: Omit<ConnectOptions<App['slices']>, 'url'>) => {
     const tap = wireTap()

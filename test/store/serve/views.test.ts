@@ -116,6 +116,7 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
     const cost = { views: 0, woken: [] as string[], bytes: 0, warnings: [] as string[] }
     const replica = emptyReplica({ initial: initial as never })
     const options = tunedServeStore({
+      authenticate: () => true,
       port: 0,
       scheduler: new VirtualScheduler(),
       view: (state, user) => (cost.views++, view(state as never, user!.id) as never),

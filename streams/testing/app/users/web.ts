@@ -25,7 +25,13 @@ export class Web {
     const serve = (running: Running): void => {
       const { host, store, process } = running
       const server = createServer()
-      serveStore(store, { ...watchedServe(cluster), server, hostNames: [siteName], scheduler: process.scheduler }).subscribe()
+      serveStore(store, {
+        authenticate: () => true,
+        ...watchedServe(cluster),
+        server,
+        hostNames: [siteName],
+        scheduler: process.scheduler,
+      }).subscribe()
       internalsOfStore(store)
         .replica$.pipe(distinctUntilKeyChanged('pagesKey'))
         .subscribe(({ pagesKey }) => pagesKey && this.pagesKeys.set(historyOf(pagesKey), pagesKey))

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
-import { term } from '../../../../src/raft/ids.js'
+import { logIndex, term } from '../../../../src/raft/ids.js'
 import { bootstrap } from '../../../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../../../streams/raft/storage/disk/diskStorage.js'
 import { lockSocketName, segmentFile } from '../../../../streams/raft/storage/disk/layout.js'
@@ -305,7 +305,7 @@ describe('the pulse of the lock', () => {
     const { size } = statSync(segmentFile(directory, 1))
     writeFileSync(join(directory, 'lock', 'holder'), JSON.stringify(ownHolder(first)))
     const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 6_000)
-    const writing$ = open.write([persist(1, { hardState: { currentTerm: term(5), votedFor: null } })])
+    const writing$ = open.write([persist(1, { firstIndex: logIndex(1), hardState: { currentTerm: term(5), votedFor: null } })])
     now.mockRestore()
     expect(await errorOf(writing$)).toMatchObject({ message: expect.stringContaining('taken over while the server ran') })
     expect(statSync(segmentFile(directory, 1)).size).toBe(size)

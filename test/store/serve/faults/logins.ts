@@ -84,13 +84,13 @@ export const loginStories: Readonly<Record<string, Story>> = {
   'an early command is refused if a retry finds another user': changeToken('ann', 'ben', 'retry', []),
   'an early command survives a token that a retry refreshes': changeToken('ann.1', 'ann.2', 'retry', ['ann']),
   'an early command survives a token that a renewal refreshes': changeToken('ann.1', 'ann.2', 'renewal', ['ann']),
-  'an early command survives a first token that has ended': changeToken('wrong', 'ann', 'retry', ['ann']),
+  'an early command is refused if its first token has ended': changeToken('wrong', 'ben', 'retry', []),
   'an early command is refused if a login replaces a token that has ended': changeToken('wrong', 'ben', 'renewal', []),
-  'an early command waits for the first user if the page has opened with a stale token': replaceEndedToken('wrong', 'online', ['ben']),
+  'an early command is refused if the page has opened with an expired token': replaceEndedToken('wrong', 'online', []),
   'an early command is refused if its token has ended while the page was offline': replaceEndedToken('wrong', 'offline', []),
   'an early command is refused if its token has become that of a visitor offline': replaceEndedToken('expired', 'offline', []),
 
-  'early commands wait for the first user while each try finds another stale token': async (site) => {
+  'an early command is refused if each try has found another expired token': async (site) => {
     await logIn(site)
     const tokens = [1, 2, 3, 4, 5].map((n) => `wrong.${n}`)
     const page = site.open(['n1'], { token: () => tokens.shift() ?? 'ann' })
@@ -98,7 +98,7 @@ export const loginStories: Readonly<Record<string, Story>> = {
     equal(page.status.getState().user, null)
     page.add('a')
     await site.run(60_000)
-    equal(page.endings, { a: 'Reduced' })
+    equal(page.endings, { a: 'Refused' })
   },
 
   'an empty token counts as missing': replaceEndedToken('', 'offline', ['ben']),

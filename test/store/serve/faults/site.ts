@@ -51,7 +51,7 @@ export class Site {
     const { cluster, lifetime } = this
     for (const [id, server] of this.servers) {
       const store = cluster.start(id)
-      serveStore(store, { server, hostNames: [id], scheduler: cluster.scheduler, ...optionsOf(id) }).subscribe()
+      serveStore(store, { server, hostNames: [id], scheduler: cluster.scheduler, authenticate: () => true, ...optionsOf(id) }).subscribe()
       lifetime.add(() => store.kill())
     }
     cluster.run(2_000)
