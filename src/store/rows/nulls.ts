@@ -33,7 +33,7 @@ export function* runsWithValues(entries: Lines, [start, end]: Run, required: Req
   let rest: Run = [start, end]
   while (rest[0] < rest[1]) {
     const entry = required.length === 0 ? undefined : findNull(entries, rest, isReversed)
-    if (entry === undefined) return yield rest
+    if (entry === undefined) break
     const missing = missingIn(entry, required)
     const prefix = headsOf(entry)
       .slice(0, missing ?? required.at(-1))
@@ -47,6 +47,7 @@ export function* runsWithValues(entries: Lines, [start, end]: Run, required: Req
     if (taken[0] < taken[1]) yield taken
     rest = isReversed ? [start, from] : [to, end]
   }
+  if (rest[0] < rest[1]) yield rest
 }
 
 const nullMark = `\t${headOfNull}`

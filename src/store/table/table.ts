@@ -13,7 +13,7 @@ import {
 import { linesIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { list } from '../../options/checks.js'
-import { checkString, hasFormerReads } from './formerReads.js'
+import { checkString } from './formerReads.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { stateToJson } from '../values/json.js'
 import { changesBetween } from './changes.js'

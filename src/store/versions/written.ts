@@ -50,7 +50,8 @@ const pairsOf = (before: unknown, after: unknown): ReadonlyArray<Pair> | null =>
 
 /** The new items. If as many have gone, each is taken for an edit of one of those. */
 const pairsOfItems = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>): ReadonlyArray<Pair> => {
-  let [start, rest] = [0, 0]
+  let start = 0
+  let rest = 0
   const shared = Math.min(before.length, after.length)
   while (start < shared && before[start] === after[start]) start++
   while (start + rest < shared && before.at(-1 - rest) === after.at(-1 - rest)) rest++

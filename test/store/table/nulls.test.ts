@@ -97,7 +97,7 @@ describe('a row with a null and too many entries', () => {
     const notes = slice({
       name: 'notes',
       initial: table<Row>().index('tagged', fields),
-      reducers: (reducer) => ({ put: reducer(z.custom<Row>(), (draft, row) => void draft.set('a', row)) }),
+      reducers: (reducer) => ({ put: reducer(z.custom<Row>(), (draft, row) => draft.set('a', row)) }),
     })
     const { reduce, initial, tables } = new RootReducer({ notes })
     const state = atOnce(withCountedIndexes(indexesOf(tables), initial))
@@ -108,7 +108,7 @@ describe('a row with a null and too many entries', () => {
 })
 
 it('a selection stays equal when a skipped row between its rows changes', () => {
-  const many = Object.fromEntries([...'abcdef'].map((team) => [team, { team, until: 1 }]))
+  const many = Object.fromEntries(['a', 'b', 'c', 'd', 'e', 'f'].map((team) => [team, { team, until: 1 }]))
   const select = (skipped: object) =>
     tableFrom<{ team: string; until?: number }>({ ...many, ...skipped })
       .index('expiry', ['team', 'until'])

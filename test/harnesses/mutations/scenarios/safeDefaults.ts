@@ -47,11 +47,11 @@ export const safeDefaults: Scenario = {
     void store('n1').activate()
     run(5_000)
     const { execute } = internalsOfStore(store('n1'))
-    execute({ _tag: 'Register' }).subscribe(({ result }) => {
-      if (result._tag !== 'Registered') return
-      const ofPage = { ...reduceEntry({ session: result.session, serial: 1, commands: [shop.paid(5)] }), isOfPage: true }
-      execute(ofPage).subscribe()
-    })
+    const registered = record(execute({ _tag: 'Register' })).values
+    run(1_000)
+    const { session } = registered[0]!.result as { session: number }
+    const ofPage = { ...reduceEntry({ session, serial: 1, commands: [shop.paid(5)] }), isOfPage: true }
+    execute(ofPage).subscribe()
     run(1_000)
     if (state().sum !== 0) say('shape of the version', `payments in the wrong shape have added ${state().sum} cents`)
 
