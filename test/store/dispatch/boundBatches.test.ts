@@ -1,10 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
-import { NEVER } from 'rxjs'
+import { NEVER, startWith } from 'rxjs'
+import { Conditions } from '../../../streams/raft/server/conditions.js'
+import { slice, type StateOf, table } from '../../../streams/store.js'
 import type { Store } from '../../../streams/store/createStore.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { now, seen } from '../../raft/server/cluster.js'
 import { tagOf } from '../../raft/server/plannedChanges.js'
-import { counter, running } from '../cluster.js'
+import { counter, ids, running, storeCluster } from '../cluster.js'
+
+const holds = slice({ name: 'holds', initial: table<{ until: number | null }>().index('until'), reducers: {} })
 
 const works = {
   whileLeading: (store: Store<unknown>) => store.whileLeading(NEVER),
@@ -13,7 +17,7 @@ const works = {
 
 /** A cluster whose leader has a session, and runs this work. */
 const working = (work: (store: Store<unknown>) => { subscribe(): unknown }, options: Parameters<typeof running>[1] = {}) => {
-  const cluster = running({ counter }, options as never)
+  const cluster = running({ counter, holds }, options as never)
   const [first, others] = [cluster.leader(), cluster.followers()]
   work(first).subscribe()
   first.dispatch(counter.added(0))
@@ -49,6 +53,26 @@ describe.each(['whileLeading', 'singleton'] as const)('a command at a leader tha
     const ends = add(1)
     replace()
     expect([ends, sums()]).toEqual([['Reduced', '|'], [1]])
+  })
+
+  it('does not fail if the leader is unwell and hands over by itself, nor does a later one', () => {
+    const { make, leader, run } = storeCluster({ counter })
+    const conditions = new Map(ids.map((id) => [id, new Conditions()]))
+    for (const id of ids) make(id, {}, { shared: { conditions: conditions.get(id)! } }).start()
+    run(2_000)
+    const first = leader()
+    works[kind](first).subscribe()
+    run(500)
+    const add = () => seen(first.dispatch(counter.added(1)), tagOf)
+    const before = add()
+    conditions.get(first.id)!.follow(NEVER.pipe(startWith({ _tag: 'DiskFull', message: 'The disk is full.' } as const)))
+    const later = Array.from({ length: 300 }, () => (run(1), add()))
+    run(3_000)
+    expect([now(first.raft.role$), new Set([before, ...later].flat()), first.getState().counter]).toEqual([
+      'Follower',
+      new Set(['Reduced', '|']),
+      301,
+    ])
   })
 
   it('passes on once the work has ended with the lead', () => {
@@ -113,8 +137,14 @@ describe('a batch of an ended term', () => {
 })
 
 describe('no command is bound to a term', () => {
-  it('by a schedule', () => {
-    const { first, network, add, sums, replace } = working((store) => store.schedule('tick', { everyMs: 100 }, () => NEVER))
+  const jobs = {
+    schedule: (store: Store<unknown>) => store.schedule('tick', { everyMs: 100 }, () => NEVER),
+    due: (store: Store<unknown>) =>
+      (store as Store<StateOf<{ holds: typeof holds }>>).due('expire', { rows: (state) => state.holds, at: 'until', work: () => NEVER }),
+  }
+
+  it.each(['schedule', 'due'] as const)('by %s', (kind) => {
+    const { first, network, add, sums, replace } = working(jobs[kind])
     network.isolate(first.id)
     const ends = add(1)
     replace()

@@ -86,6 +86,8 @@ export const servedCluster = (cluster: ReadonlyArray<string>, options: Partial<S
 
   return {
     lifetime,
+    network,
+    leader,
     start,
     startAll: () => Promise.all(cluster.map((id) => start(id))),
     connect,
