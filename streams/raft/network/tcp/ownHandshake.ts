@@ -17,8 +17,8 @@ export const ownHandshake = async <T>(credentials: Credentials, judge: (ends: Re
   server.on('tlsClientError', (error) => server.emit('error', error)).emit('connection', far)
   const caller = connect({ ...options, socket: near, checkServerIdentity: () => undefined })
   try {
-    const [[called]] = await Promise.all([once(server, 'secureConnection'), once(caller, 'secureConnect')])
-    return judge([caller, called as TLSSocket])
+    const [accepted] = await Promise.all([once(server, 'secureConnection'), once(caller, 'secureConnect')])
+    return judge([caller, accepted[0] as TLSSocket])
   } finally {
     for (const end of [server, caller]) end.on('error', () => undefined)
     caller.destroy()

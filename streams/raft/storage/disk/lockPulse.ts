@@ -3,6 +3,7 @@ import { closeSync, fstatSync, openSync } from 'node:fs'
 import { utimes } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
 import { concatMap, repeat } from 'rxjs'
+import { realClock, wallNowOf } from '../../../base/time/clock.js'
 import { attempt, hasCode } from './errors.js'
 import { quietTimer } from './quietTimer.js'
 
@@ -16,6 +17,8 @@ const watchMs = 5 * beatMs
 /** A write that begins before this time has two seconds to end before a watch can. */
 const overdueMs = 3 * beatMs
 
+const wallNow = /* @__PURE__ */ wallNowOf(realClock)
+
 export interface Pulse {
   /** True if another machine may soon take the holder for dead, or has done so. */
   readonly isOverdue: () => boolean
@@ -23,12 +26,12 @@ export interface Pulse {
 }
 
 export const startPulse = (file: string, isHeld: () => Promise<boolean>): Pulse => {
-  let beatAt = Date.now()
+  let beatAt = wallNow()
   const beat = async (): Promise<void> => {
-    const now = new Date()
+    const now = wallNow()
     if (!(await isHeld())) return
-    await utimes(file, now, now)
-    beatAt = now.getTime()
+    await utimes(file, now / 1_000, now / 1_000)
+    beatAt = now
   }
   const beating = quietTimer(beatMs)
     .pipe(
@@ -36,7 +39,7 @@ export const startPulse = (file: string, isHeld: () => Promise<boolean>): Pulse 
       repeat(),
     )
     .subscribe()
-  return { isOverdue: () => Math.abs(Date.now() - beatAt) > overdueMs, stop: () => beating.unsubscribe() }
+  return { isOverdue: () => Math.abs(wallNow() - beatAt) > overdueMs, stop: () => beating.unsubscribe() }
 }
 
 /**
@@ -46,7 +49,7 @@ export const startPulse = (file: string, isHeld: () => Promise<boolean>): Pulse 
 export const hasPulse = async (file: string, justWritten: string): Promise<boolean> => {
   const first = changedAt(file)
   if (first === null) return false
-  const silentMs = Math.max(0, Math.min(Date.now(), changedAt(justWritten) ?? 0) - first)
+  const silentMs = Math.max(0, Math.min(wallNow(), changedAt(justWritten) ?? 0) - first)
   for (let leftMs = watchMs - silentMs; leftMs > 0; leftMs -= beatMs / 4) {
     await pause(beatMs / 4)
     const now = changedAt(file)
