@@ -38,7 +38,7 @@ export const limitOfMigration = ({ stateBytes, maxStateBytes }: LogRules): numbe
 
 /** One run of the migrations, with the checks of its result. Throws `CannotApply`. */
 export function* runTrial({ code, before, target, maxBytes }: Trial): TimeSliced<TrialResult> {
-  checkNoneSkipped(code, before, target)
+  checkNoneMissing(code, before, target)
   const migrated = yield* runMigrations(code, before, target, maxBytes)
   const { state } = migrated
   checkNoneForgotten(before.state, migrated, target)
@@ -69,13 +69,13 @@ export function* runSecondTrial(trial: Trial, firstHash: number): TimeSliced<Sta
   return withInitialAt(state, initial, newPathsOf(initial, trial.before.paths ?? noPaths))
 }
 
-/** A release may have lost a migration that no member needed any more. An older store does need it. */
-const checkNoneSkipped = ({ migrations }: Trial['code'], { version }: MigrationSource, target: VersionSpec): void => {
-  for (let to = version + 1; to < target.version; to++)
+/** A release may have lost a migration that no member needed any more. An older store or backup does need it. */
+const checkNoneMissing = ({ migrations }: Trial['code'], { version }: MigrationSource, target: VersionSpec): void => {
+  for (let to = version + 1; to <= target.version; to++)
     if (migrations[to] === undefined)
       throw new CannotApply(
-        `The store is at version ${version}, and this code lacks migrations[${to}]: put it back, or deploy version ${to} first. ` +
-          `If that version has changed no data, write \`${to}: (state) => state\`.`,
+        `The store is at version ${version}, and this code lacks migrations[${to}]: add it, or deploy a release that has it first. ` +
+          `If that version changes no data, write \`${to}: (state) => state\`.`,
       )
 }
 

@@ -62,15 +62,6 @@ export const reportActivation = (context: VersionContext): Observable<ReplicaEve
     from(idleMigrations(context)).pipe(
       map((name) => event('warn', `${name} has no effect, because \`version\` is ${context.version}: raise that option.`)),
     ),
-    unmigrated(context).pipe(
-      filter(() => context.abstains?.() !== true),
-      map((to) =>
-        event(
-          'warn',
-          `Version ${to} has no migration, so it takes the state as it is. If that is meant, write \`${to}: (state) => state\` in \`migrations\`.`,
-        ),
-      ),
-    ),
     leftOut(context).pipe(map((message) => event('warn', message))),
     noLongerNeeded(context).pipe(map((message) => event('info', message))),
     afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
@@ -80,12 +71,6 @@ export const reportActivation = (context: VersionContext): Observable<ReplicaEve
 /** The options refuse a migration beyond the version, but for version 1: one program may run as both versions. */
 const idleMigrations = ({ version, migrations, commandMigrations = {} }: VersionContext): ReadonlyArray<string> =>
   Object.entries({ migrations, commandMigrations }).flatMap(([name, all]) => (version + 1 in all ? `${name}[${version + 1}]` : []))
-
-/** Emits this code's version if the store will go there without a migration, which may have been deleted too early. */
-const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionContext): Observable<number> =>
-  version === 1 || version in migrations
-    ? EMPTY
-    : caughtUp$.pipe(mergeMap(() => (store$.value.version > 0 && store$.value.version < version ? [version] : [])))
 
 /** Warns of the first fields that are new in this code's version, if its migration has not made them. */
 const leftOut = ({ store$, rootReducer, version }: VersionContext): Observable<string> =>

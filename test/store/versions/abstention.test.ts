@@ -32,13 +32,12 @@ describe('a second service', () => {
   })
 
   it('is not advised to write an empty migration', () => {
-    const { restart, run, warnings } = withSecondService()
+    const { restart, run, warnings, counters } = withSecondService()
     restart('n4', { version: 2 })
-    run(3_000)
-    expect(warnings).toEqual([])
-    restart('n3', { version: 2 })
-    run(3_000)
-    expect(warnings).toEqual([expect.stringContaining('has no migration')])
+    for (const id of ['n1', 'n2', 'n3']) restart(id, withMigration(toCents))
+    run(8_000)
+    expect(counters()).toEqual([300, 300, 300, 300])
+    expect(warnings).toEqual([expect.stringContaining("n4 waits for the leader's snapshot")])
   })
 
   it('needs no snapshot with the migration of the voters', () => {

@@ -66,6 +66,13 @@ describe('the trial of a migration', () => {
     expect(problemWith({ cents: 0 })).toBeNull()
   })
 
+  it('fails if the migration is missing, and leaves the former version in force', () => {
+    const { deploy, store } = running()
+    deploy({ version: 2 })
+    expect(store('n1').activation()).toMatchObject({ _tag: 'Failed', problem: expect.stringContaining('write `2: (state) => state`') })
+    expect(store('n1').getVersion()).toBe(1)
+  })
+
   it('fails for a migration that reads the clock, and leaves the former version in force', () => {
     const { deploy, store, scheduler, counters } = running()
     deploy(withMigration(() => ({ counter: scheduler.now() })))
@@ -102,7 +109,6 @@ describe('a version and its migration', () => {
   it.each([
     ['a migration without its version', { ...mended, version: 1 }, 'migrations[2] has no effect, because `version` is 1'],
     ['a conversion without its version', { commandMigrations: { 2: () => null } }, 'commandMigrations[2] has no effect'],
-    ['a version without a migration', { version: 2 }, 'Version 2 has no migration'],
   ])('are reported if one is missing: %s', (_, code, warning) => {
     const { deploy, said } = running()
     deploy(code, ['n1'])
