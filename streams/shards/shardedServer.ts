@@ -213,11 +213,11 @@ const actionsOf = (
     divide: (prefix, how?: WaitOptions) => act(dividing(prefix), how),
     callOff: (prefix, how) => act(callingOff(prefix), how),
     join: (machine, how?: WaitOptions) =>
-      act(joining(typeof machine === 'string' ? machine : known(machine, ['id', 'peerAddress', 'clientAddress'])), how),
+      act(joining(typeof machine === 'string' ? machine : known({ ...machine }, ['id', 'peerAddress', 'clientAddress'])), how),
     drain: (machine, how?: ForceOptions) => forcing((force) => retiring(machine, { leaves: false, force }), how),
     leave: (machine, how?: ForceOptions) => forcing((force) => retiring(machine, { leaves: true, force }), how),
-    move: (replica, how?: WaitOptions) => act(movingReplica(known(replica, ['group', 'from', 'to'])), how),
-    recover: (replica, how) => forcing((force) => recovering(known(replica, ['group', 'from']), force), how),
+    move: (replica, how?: WaitOptions) => act(movingReplica(known({ ...replica }, ['group', 'from', 'to'])), how),
+    recover: (replica, how) => forcing((force) => recovering(known({ ...replica }, ['group', 'from']), force), how),
     readmit: (machine, incarnation, how) => act(readmitting(machine, incarnation), how),
   }
 }
