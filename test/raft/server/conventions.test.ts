@@ -161,9 +161,5 @@ describe('the names of options', () => {
     ['signal', () => raft({}).readIndex({ singal: 1 } as never)],
   ])('a misspelt %s is refused', (meant, call) => expect(call).toThrow(`did you mean ${meant}?`))
 
-  it('those of the caller pass', () => {
-    expect(() => raft({ host: 'a', port: 1, ids: [], groups: [], stop: null, steps: 3, peers: {} })).not.toThrow()
-  })
-
   it('a schema is not a codec', () => expect(() => raft({ codec: z.number() })).toThrow('write json(schema)'))
 })

@@ -104,7 +104,7 @@ it('questions and answers are bytes, and a change of members names one', () => {
   const { server } = leader({ answer: () => of('text') })
   expect(() => server.ask('n1', 'text' as never)).toThrow('question: must be a Uint8Array')
   expect(seen(server.ask('n1', Uint8Array.of(1))!)).toEqual(['|'])
-  expect(() => server.changeMembership({ added: ['n2'] } as never)).toThrow('must have one of add')
+  expect(() => server.changeMembership({ added: ['n2'] } as never)).toThrow('did you mean add?')
 })
 
 describe('applyFrom', () => {
