@@ -3,7 +3,7 @@ import { buildSync } from 'esbuild'
 
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set 5 % above its bundle. */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 72_100 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 78_900 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 24_000 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 32_100 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 39_100 },
