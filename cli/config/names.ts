@@ -44,6 +44,8 @@ export const described = {
   servers: { value: 'N', help: 'servers in this process, up to 9 (default: 3, or as many as the data directory has)' },
   lost: { value: 'LIST', help: 'servers that were lost before the first election: n3 (docs/lost-data.md)' },
   insecure: { value: null, help: 'allow connections of other machines without TLS' },
+  storeUsers: { value: null, help: 'protect the ports for clients with the users of the store (docs/security.md)' },
+  openClients: { value: null, help: 'let everyone who reaches the ports for clients read and write' },
   endpoints: { value: 'LIST', help: 'servers to contact, HOST:PORT,… (default: those of --peers, or of `rxraft start`)' },
   replicas: { value: 'LIST', help: 'replicas of `openStore` or `openRaft` to contact, as in their `peers` (docs/store-cli.md)' },
   portBase: { value: 'PORT', help: 'HTTP on PORT + 1 to 3, peers on + 101 to 103, etcd on + 201 to 203 (default: 7400)' },

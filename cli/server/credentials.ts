@@ -24,6 +24,22 @@ export const tlsFilesOf = (settings: Settings, host: string, hasSecret = false):
       () => usage('Configuration', 'Servers use a secret or --peer-cert: give one of the two.'),
     ),
     either.chain((files) => (settings.insecure === true || isLoopback(host) ? either.right(files) : checkExposed(files, host, hasSecret))),
+    either.filterOrElseW(
+      () => isLoopback(host) || isDecided(settings),
+      () => openToAll(host),
+    ),
+  )
+
+/** True if clients need a proof, or if the operator has said that they need none. */
+const isDecided = ({ clientCa, users, storeUsers, openClients, insecure }: Settings): boolean =>
+  (clientCa ?? users) !== undefined || [storeUsers, openClients, insecure].includes(true)
+
+/** It names variables, because the last release ignores an unknown one. So each step works before an upgrade too. */
+const openToAll = (host: string): Outcome =>
+  usage(
+    'Insecure',
+    `Other machines can connect to ${host}, and clients need no proof, so anybody could read and write. Give --client-ca FILE or ` +
+      '--users FILE. If you use `rxraft auth enable`, set RXRAFT_STORE_USERS=true. To keep the port open, set RXRAFT_OPEN_CLIENTS=true.',
   )
 
 /** Other machines can reach the ports. */

@@ -57,7 +57,8 @@ import { userFile } from './users.js'
 import { withoutShards } from './withoutShards.js'
 
 /** The flags that a server takes as they are. */
-type Flag = 'cluster' | 'listen' | 'hostNames' | 'users' | 'corsOrigins' | 'dashboard' | 'shards' | 'state' | 'recorderBytes'
+type Flag = 'cluster' | 'listen' | 'hostNames' | 'corsOrigins' | 'dashboard' | 'shards' | 'state' | 'recorderBytes' | AccessFlag
+type AccessFlag = 'users' | 'storeUsers' | 'openClients' | 'insecure'
 type Flags = { readonly [Name in Flag]?: Settings[Name] | undefined }
 
 export interface Setup extends Flags, Membership, Partial<TlsFiles> {
@@ -177,7 +178,8 @@ const clientPorts = (
   const tls = clientTls === null ? null : credentialFiles(clientTls, { onTrouble })
   const health = (): ReplicaHealth | null => autopilot && openHealthOf(server.id, healthOf(autopilot, server.raft))
   const whyNotReady = (): string | null => health()?.reason ?? null
-  const forClients = { whyNotReady, users, host, hostNames, onTrouble, tls, peers: urlsOf(setup) }
+  const { storeUsers = false, insecure = false, openClients = insecure && !storeUsers } = setup
+  const forClients = { whyNotReady, users, storeUsers, openClients, host, hostNames, onTrouble, tls, peers: urlsOf(setup) }
   const forHttp = { server, groups, steps: recordingOf(setup).directory, port: self.httpPort, corsOrigins, dashboard }
   const failureTolerance = (): number | null => health()?.failureTolerance ?? null
   const http$ = readIdentity(setup.directory).pipe(
@@ -214,11 +216,12 @@ const recordingOf = ({ directory, recorderBytes, tuning }: Setup): Recording => 
 const growBytesFor = ({ quotaBytes }: ServerTuning): number => Math.min(1 << 20, Math.ceil((quotaBytes ?? Infinity) / 32))
 
 const networkOptions = (
-  { self, peers, listen = self.host, peerTls = null, secret, tuning: { electionTimeoutMs } }: Setup,
+  { self, peers, listen = self.host, peerTls = null, secret, insecure = false, tuning: { electionTimeoutMs } }: Setup,
   onTrouble: (warning: string) => void,
 ): RuntimeOptions['tcp'] => ({
   id: self.id,
   secret: secret ?? null,
+  insecure,
   listen: { host: listen, port: self.peerPort },
   peers: Object.fromEntries(peers.map((peer) => [peer.id, { host: peer.host, port: peer.peerPort }])),
   tls: peerTls === null ? null : credentialFiles(peerTls, { onTrouble }),

@@ -83,6 +83,8 @@ export const servers: ReadonlyArray<CommandSpec> = [
       'etcdShards',
       'shards',
       'lostAfterMs',
+      'storeUsers',
+      'openClients',
       'insecure',
       ...server,
     ],

@@ -83,6 +83,16 @@ describe('TLS for clients', () => {
     expect(await run(serving, { cwd })).toMatchObject({ code: 2, stderr: expect.stringContaining(message) })
     expect(await run([...serving, '--insecure'], { cwd })).toMatchObject({ code: 1, stderr: expect.stringContaining('holds no server') })
   })
+
+  it('a server that other machines can reach needs a proof from its clients, or a word that it needs none', async () => {
+    const one = `n1=127.0.0.1:${base + 101}/${base + 1}`
+    const exposed = ['serve', '--id', 'n1', '--peers', one, '--data', 'n1', '--listen', '0.0.0.0']
+    const serving = [...exposed, '--peer-ca', 'ca', '--peer-cert', 'c', '--peer-key', 'k', '--cert', 'c', '--key', 'k']
+    expect(await run(serving, { cwd })).toMatchObject({ code: 2, stderr: expect.stringContaining('clients need no proof') })
+    for (const step of [['--client-ca', 'ca'], ['--users', 'users.json'], ['--store-users'], ['--open-clients']])
+      expect(await run([...serving, ...step], { cwd })).toMatchObject({ code: 1, stderr: expect.stringContaining('holds no server') })
+    expect(await run([...exposed, '--open-clients'], { cwd })).toMatchObject({ code: 2, stderr: expect.stringContaining('no TLS') })
+  })
 })
 
 describe('rxraft cert', () => {

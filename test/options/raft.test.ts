@@ -78,6 +78,7 @@ const tables = [
       peers: {},
       tls: { ca: authority.cert, ...authority },
       secret: null,
+      insecure: false,
       constants: {},
       maxFrameBytes: 1,
       maxQueueMessages: 1,

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { throwError } from 'rxjs'
 import { keyOfName } from '../../kv/text.js'
+import { noUsersYet } from '../../kv/auth/clientPort.js'
 import { tokenFor } from '../../kv/auth/tokens.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { EtcdContext } from './context.js'
@@ -14,6 +15,9 @@ export const withoutCertificate: Methods = {
   get: () => () =>
     throwError(() => other('Unauthenticated', 'this server asks for a certificate that an authority of its clientCa has signed')),
 }
+
+/** The methods of a client from whom no user can be asked yet: all refuse. */
+export const withoutUsers: Methods = { get: () => () => throwError(() => other('Unavailable', noUsersYet)) }
 
 /** It is made anew for each command, and another server may have to check it. */
 const ttlMs = 60_000

@@ -1,8 +1,9 @@
 import type { SchedulerLike } from 'rxjs'
-import { fn, having, list, orNull, record, scheduler, text, whole } from '../../../src/options/checks.js'
+import { flag, fn, having, list, orNull, record, scheduler, text, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import type { HttpCredentials } from '../../base/http/credentials.js'
 import { checkUsers, type KvUser } from '../../kv/auth/access.js'
+import type { ClientPortTuning } from '../../kv/auth/clientPort.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { checkCredentials, type Renewable } from '../../base/tls/credentials.js'
@@ -39,7 +40,7 @@ export interface KvEtcdOptions extends Partial<KvEtcdTuning> {
  * }
  * kvEtcd({ server: kvServer, port: 7601, ...tuning }).subscribe()
  */
-export interface KvEtcdTuning {
+export interface KvEtcdTuning extends Partial<ClientPortTuning> {
   /** Default 127.0.0.1. */
   readonly host: string
   /**
@@ -54,7 +55,7 @@ export interface KvEtcdTuning {
   readonly peers: Readonly<Record<string, string>>
   /**
    * The users, as those of `kvHttp`: give both the same. A client shows a token, or logs in with the name of its user
-   * and the token as its password. Default null: everyone may do everything.
+   * and the token as its password. Default null.
    */
   readonly users: Renewable<ReadonlyArray<KvUser>> | null
   /** Other host names under which clients reach this server over HTTP/1.1, as those of `kvHttp`. Default none. */
@@ -118,6 +119,8 @@ const defaults = {
   tls: null,
   peers: {},
   users: null,
+  storeUsers: false,
+  openClients: false,
   hostNames: [],
   clientUrls: {},
   leaderWaitMs: 4_000,
@@ -146,6 +149,8 @@ export const etcdChecks = () => ({
   tls: orNull((name, value) => checkCredentials(name, value, ['cert', 'key'])),
   peers: record,
   users: orNull(checkUsers),
+  storeUsers: flag,
+  openClients: flag,
   hostNames: list(text),
   clientUrls: record,
   leaderWaitMs: whole(),

@@ -83,7 +83,7 @@ export const groupsHandler = (
     // Group 0 may have come back to this machine with another server.
     if (group === null || logsInAtMap(req, groups)) return (server === undefined ? main : at(server)).handleForMachine(req, res)
     // It refuses. A request that is passed on would have the certificate of this server.
-    if (!context.isCertified(req.socket)) return main.handle(req, res)
+    if (context.refusalOf(req.socket) !== null) return main.handle(req, res)
     if (ofRouter.test(req.url ?? '/') && !watchesOneGroup(req)) return routed(group)(req, res)
     if (server === undefined && planned(group) === undefined && !isOfOwnClient(url)) return routeUnknown(group, req, res)
     req.url = url

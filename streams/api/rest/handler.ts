@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { map, mergeMap, type Observable, of } from 'rxjs'
-import { type HttpAnswer, problem } from '../../base/http/answer.js'
+import type { HttpAnswer } from '../../base/http/answer.js'
 import { allowOrigin, preflightAnswer } from '../../base/http/cors.js'
 import { refusedBySender } from '../../base/http/hosts.js'
 import { reply } from '../../base/http/send.js'
@@ -9,7 +9,7 @@ import type { LiveDashboard } from './dashboard.js'
 import type { HttpContext, TimedMethod } from './httpContext.js'
 import { refusedIfOutvoted } from './outvoted.js'
 import { isProbe } from './ready.js'
-import { noLeader, uncertifiedHeader } from './refused.js'
+import { noLeader } from './refused.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
 import { routeOf } from './routes.js'
@@ -21,7 +21,7 @@ export const handler =
   (context: HttpContext, dashboard: LiveDashboard | null) =>
   (req: IncomingMessage, res: ServerResponse): void => {
     const { options, addresses } = context
-    const refusal = context.isCertified(req.socket) || isProbe(req) ? refusedBySender(req, options, addresses) : uncertified
+    const refusal = (isProbe(req) ? null : context.refusalOf(req.socket)) ?? refusedBySender(req, options, addresses)
     if (refusal !== null) return reply(context, res, refusal)
     allowOrigin(options.corsOrigins, req, res)
     const found = preflightAnswer(req) ?? routeOf(req.method ?? 'GET', req.url ?? '/')
@@ -55,13 +55,6 @@ const answer = (asked: Asked, refusedUser: HttpAnswer | null): void => {
   if (route.isStream !== true) timeAnswer(context, req, res)
   route.answer(asked)
 }
-
-const uncertified = problem(
-  403,
-  'NoCertificate',
-  'This server asks for a certificate that an authority of its clients has signed: show a valid one.',
-  { [uncertifiedHeader]: 'true' },
-)
 
 const timeAnswer = ({ options: { scheduler }, counted }: HttpContext, { method }: IncomingMessage, res: ServerResponse): void => {
   const times = counted.answerTimes[method as TimedMethod] as Histogram | undefined

@@ -6,6 +6,7 @@ import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { checkUsers, type KvUser } from '../../kv/auth/access.js'
+import type { ClientPortTuning } from '../../kv/auth/clientPort.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import { warn } from '../../base/warn.js'
@@ -44,7 +45,7 @@ export interface KvHttpOptions extends Partial<KvHttpTuning> {
  * }
  * kvHttp({ server: kvServer, port: 7401, ...tuning }).subscribe()
  */
-export interface KvHttpTuning {
+export interface KvHttpTuning extends Partial<ClientPortTuning> {
   /**
    * The machine of a sharded store (`createShardedServer`). Then this port answers for all groups: `/groups/7/v1/kv/a`
    * asks group 7, and `/v1/kv/a` the group that has the key. Default null.
@@ -70,7 +71,7 @@ export interface KvHttpTuning {
   readonly hostNames: ReadonlyArray<string>
   /**
    * The users. Each request shows the token of its user in `authorization: Bearer TOKEN`. Give all servers the
-   * same users. A stream renews them without a restart. Default null: everyone may do everything.
+   * same users. A stream renews them without a restart. Default null.
    */
   readonly users: Renewable<ReadonlyArray<KvUser>> | null
   /**
@@ -167,6 +168,8 @@ const defaults: Required<KvHttpTuning> = {
   peers: {},
   hostNames: [],
   users: null,
+  storeUsers: false,
+  openClients: false,
   tokenTtlMs: 86_400_000,
   corsOrigins: [],
   dashboard: true,
@@ -213,6 +216,8 @@ export const tunedHttp = (options: KvHttpOptions): TunedHttp => {
     peers: record,
     hostNames: list(text),
     users: orNull(checkUsers),
+    storeUsers: flag,
+    openClients: flag,
     tokenTtlMs: whole(),
     corsOrigins: list(text),
     dashboard: flag,

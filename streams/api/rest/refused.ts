@@ -6,6 +6,7 @@ import { indeterminate, type NotLeader } from '../../kv/gateway/outcome.js'
 import { refusalStatus, userStatus } from '../../kv/json/refusals.js'
 import { replyMessage } from '../../kv/reply.js'
 import { textOfKey } from '../../kv/text.js'
+import { noUsersYet } from '../../kv/auth/clientPort.js'
 
 /* Answers for what the store refused, and for what had no answer. */
 
@@ -62,3 +63,12 @@ export const noSuchPath = problem(404, 'NoSuchPath', 'There is no such path: doc
 
 export const noSuchGroup = (group: number): HttpAnswer =>
   problem(404, 'NoSuchPath', `There is no group ${group}: \`rxraft shards\` lists those there are.`)
+
+export const uncertified = problem(
+  403,
+  'NoCertificate',
+  'This server asks for a certificate that an authority of its clients has signed: show a valid one.',
+  { [uncertifiedHeader]: 'true' },
+)
+
+export const unproven = problem(503, 'NoUsers', noUsersYet)

@@ -12,6 +12,7 @@ export interface Ends<S extends Server> {
   readonly server: S
   /** Makes connections to the other servers. */
   readonly connector: Connector
+  readonly asksForCertificates: boolean
   /** True if this client may speak: it has shown a certificate, if it needs one. */
   readonly isCertified: (client: Socket) => boolean
 }
@@ -44,7 +45,7 @@ export const endsOf = <S extends Server>(
   { plain, secure }: ServerMaker<S>,
 ): Observable<Ends<S>> => {
   const connector = new Connector({ keepAlive: true, maxSockets: maxSocketsToPeer, maxFreeSockets: 64, timeout: keepAliveMs / 2 })
-  if (tls === null) return of({ server: plain(), connector, isCertified: () => true })
+  if (tls === null) return of({ server: plain(), connector, asksForCertificates: false, isCertified: () => true })
   let renew: ((credentials: HttpCredentials) => void) | null = null
   return renewals(tls).pipe(
     mergeMap((credentials) => {
@@ -68,7 +69,7 @@ export const endsOf = <S extends Server>(
         server.setSecureContext(secured(next))
       }
       const isCertified = (client: Socket): boolean => !needsCertificate || (client instanceof TLSSocket && client.authorized)
-      return of({ server, connector, isCertified })
+      return of({ server, connector, asksForCertificates: needsCertificate, isCertified })
     }),
   )
 }

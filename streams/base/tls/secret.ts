@@ -4,7 +4,7 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { textIn } from '../text/file.js'
 import { plainText } from '../text/plain.js'
 
-/** A text with one secret on each line, the bytes of such a file, or a list of them. The first secret is offered first. */
+/** A text with one secret on each line, the bytes of such a file, or a list of them. */
 export type Secret = string | Uint8Array | ReadonlyArray<string | Uint8Array>
 
 /** The secrets of a server. It accepts each, and offers them in turn. */

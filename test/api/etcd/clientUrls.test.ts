@@ -16,7 +16,7 @@ it.each<readonly [string, object, typeof http | undefined, ReadonlyArray<string 
   ['behind TLS', { tls: {} }, http, ['https://10.0.0.1:7601', 'https://10.0.0.2:7602', 'https://[::1]:7603', null]],
   ['unknown, but for its own, if any port will do', { port: 0 }, http, ['http://10.0.0.1:7601', null, null, null]],
   ['unknown, but for its own, if it has no port for HTTP', {}, {}, ['http://127.0.0.1:7601', null, null, null]],
-  ['unknown, if it listens everywhere', { host: '0.0.0.0' }, {}, [null, null, null, null]],
+  ['unknown, if it listens everywhere', { host: '0.0.0.0', openClients: true }, {}, [null, null, null, null]],
 ])('the addresses for clients of etcd are %s', (_, options, known, expected) => {
   expect(urls(options, known)).toEqual(expected)
 })

@@ -27,6 +27,13 @@ it('the page names every bound of the network over ports with its default', () =
 })
 
 it('the page names every bound of the network over WebSockets with its default', () => {
-  const settings = webSocketSettings({ id: 'n1', clusterId: 'test', incarnation: incarnationOf('a'), server: createServer(), peers: {} })
+  const settings = webSocketSettings({
+    id: 'n1',
+    clusterId: 'test',
+    incarnation: incarnationOf('a'),
+    server: createServer(),
+    peers: {},
+    token: 'a',
+  })
   expect(boundsIn(webSockets)).toEqual(numbersIn(settings))
 })

@@ -185,7 +185,7 @@ describe('each fault can be chosen alone, and has an effect', () => {
       serve: { offline: true },
       ...(name === 'betweenParts' && large),
       ...(name.endsWith('Sink') && { archive: { everyMs: 500 } }),
-      ...(name === 'deploy' && { version: 2, migrations: { 2: (state) => state }, previous: { slices } }),
+      ...(name === 'deploy' && { version: 2, migrations: { 2: <S>(state: S) => state }, previous: { slices } }),
     }
     const { faults } = await run(app, { faults: [name], replicas: name === 'majorityRing' ? 5 : 3, durationMs: 1_500, pauseMs: 400 })
     expect(Object.keys(faults)).toEqual([name])

@@ -100,7 +100,7 @@ export const overWebSockets: NetworkConformance = {
     }
     const options = { clusterId: 'test', peers, backoffMs: { min: 1, max: 20 } }
     return {
-      join: (id, incarnation) => webSocketNetwork({ id, incarnation, server: servers.get(id)!, ...options }),
+      join: (id, incarnation) => webSocketNetwork({ id, incarnation, server: servers.get(id)!, token: 'of-the-cluster', ...options }),
       end: () => {
         for (const server of servers.values()) server.close()
         return EMPTY

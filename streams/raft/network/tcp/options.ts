@@ -4,12 +4,13 @@ import type { Observable, SchedulerLike } from 'rxjs'
 import { checkCredentials, type Credentials, type Renewable } from '../../../base/tls/credentials.js'
 import { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import { realClock } from '../../../base/time/clock.js'
-import { fn, optional, orNull, record, scheduler, span, text, whole } from '../../../../src/options/checks.js'
+import { flag, fn, optional, orNull, record, scheduler, span, text, whole } from '../../../../src/options/checks.js'
 import { checked } from '../../../../src/options/given.js'
 import type { Address } from '../../../../src/raft/state/address.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
 import { checkPeerName } from '../port/options.js'
+import { isLoopback } from '../../../base/net/interfaces.js'
 import { checkSecret, type Secret } from '../../../base/tls/secret.js'
 import type { NetworkTiming } from '../timeLimit.js'
 import type { HandshakeRejection } from './refusal.js'
@@ -49,15 +50,19 @@ export interface TcpNetworkOptions {
   /**
    * Mutual TLS 1.3 with the other servers. Each server shows a certificate that an authority in `ca` has signed, and
    * that has the id of the server as a DNS name (`DNS:n1`). Give it to all servers or to none. A stream renews the
-   * certificate without a restart. Default null: no TLS, and any caller is believed.
+   * certificate without a restart. Default null.
    */
   readonly tls?: Renewable<Credentials> | null
   /**
    * Encrypts the connections with TLS 1.3 and a shared secret of at least 32 characters, in place of `tls`. To rotate
-   * it without downtime, pass an array or several lines: the server offers the secrets in turn, and accepts all. Default
-   * null.
+   * it without downtime, pass an array or several lines. The server offers each in turn. Default null.
    */
   readonly secret?: Secret | null
+  /**
+   * True allows `listen` beyond loopback without `secret` or `tls`. Everyone who reaches the port can then act as a
+   * server. Default false.
+   */
+  readonly insecure?: boolean
   /** Settings that both ends compare in the handshake, as they do with `maxFrameBytes`. Default none. */
   readonly constants?: Constants
   /**
@@ -139,6 +144,7 @@ export const knownIncarnation = ({ id, incarnation }: Pick<TcpOptions, 'id' | 'i
 const defaults = {
   tls: null,
   secret: null,
+  insecure: false,
   constants: {},
   maxFrameBytes: 16 << 20,
   maxQueueMessages: 4_096,
@@ -185,6 +191,12 @@ export const tcpSettings = (options: TcpNetworkOptions): TcpOptions => {
   }
   if (settings.tls !== null && settings.secret !== null) throw new InvalidOption('secret', 'cannot be used with tls: give one of the two')
   checkAddress('listen', 'must be', settings.listen)
+  if ((settings.secret ?? settings.tls) === null && !settings.insecure && !isLoopback(settings.listen.host))
+    throw new InvalidOption(
+      'secret',
+      `is not set, so everyone who reaches ${settings.listen.host} could act as a server. Give all servers the same secret ` +
+        '(`openssl rand -hex 32`), or `tls`. In a network that only they can reach, you can give `insecure: true`',
+    )
   return { ...settings, ...identity }
 }
 
@@ -196,6 +208,7 @@ const checks = {
   peers: record,
   tls: orNull((name, value) => checkCredentials(name, value, ['ca', 'cert', 'key'])),
   secret: orNull(checkSecret),
+  insecure: flag,
   constants: record,
   maxFrameBytes: whole(),
   maxQueueMessages: whole(),

@@ -76,7 +76,7 @@ export const advice = (code: RefusalCode | null, id: NodeId, peer: NodeId): stri
     case 'certificate':
       return `${peer} does not accept the certificate of ${id}: give ${id} a valid one of the cluster's authority, with ${id} as DNS name.`
     case 'token':
-      return `${peer} does not accept the token of ${id}: give ${id} one that the function authenticate of ${peer} accepts.`
+      return `${peer} does not accept the token of ${id}: give ${id} the token of ${peer}, or one that its function authenticate accepts.`
     case 'version':
       return `${peer} runs a release of rxraft that cannot share a cluster with that of ${id}: follow docs/upgrade.md.`
     case 'cluster':

@@ -85,5 +85,5 @@ const tooMany = (id: NodeId): HandshakeRejection => ({
 
 const badToken = (caller: NodeId): HandshakeRejection => ({
   code: 'token',
-  reason: `the token of ${caller} is refused: give ${caller} one that authenticate accepts.`,
+  reason: `the token of ${caller} is refused: give ${caller} the token of this server, or one that its authenticate accepts.`,
 })

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import type { Server as HttpServer } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import { isObservable, type Observable } from 'rxjs'
@@ -43,11 +44,14 @@ export interface WebSocketNetworkOptions
   readonly peers: WebSocketUrls | Observable<WebSocketUrls>
   /** The certificates of the authorities that this server trusts, in PEM. Default null: Node's built-in authorities. */
   readonly ca?: string | null
-  /** The token that this server sends when it connects: visible ASCII characters, without spaces. Default null. */
+  /**
+   * The token that this server sends when it connects, and by default also expects: visible ASCII characters, without
+   * spaces. It is needed unless you give `authenticate`.
+   */
   readonly token?: string | null
   /**
    * Judges the token of the server `from`. It is asked once for each connection. If it throws, or takes longer than
-   * `connectTimeoutMs`, the server is refused. Default: every server of the cluster is let in.
+   * `connectTimeoutMs`, the server is refused. `() => true` lets everyone in. Default: a comparison with `token`.
    */
   readonly authenticate?: (token: string | null, from: string) => boolean | Promise<boolean>
   /**
@@ -65,7 +69,6 @@ const defaults = {
   path: null,
   ca: null,
   token: null,
-  authenticate: () => true,
   maxFrameBytes: 16 << 20,
   maxConnections: 64,
   connectTimeoutMs: 2_000,
@@ -88,7 +91,7 @@ export const webSocketSettings = (options: WebSocketNetworkOptions) => {
       path: orNull(text),
       ca: orNull(text),
       token: orNull(visible),
-      authenticate: fn,
+      authenticate: optional(fn),
       maxFrameBytes: whole(),
       maxConnections: whole(),
       connectTimeoutMs: whole(),
@@ -97,7 +100,18 @@ export const webSocketSettings = (options: WebSocketNetworkOptions) => {
     },
   )
   if (!isObservable(peers)) checkUrls(peers)
-  return { ...tuned, ...identityOf(options), peers }
+  return { ...tuned, ...identityOf(options), peers, authenticate: tuned.authenticate ?? isToken(tuned.token) }
+}
+
+/** It compares hashes, so that its time reveals nothing about the token. */
+const isToken = (token: string | null): ((shown: string | null, from: string) => boolean) => {
+  if (token === null)
+    throw new InvalidOption(
+      'token',
+      'must be given, the same at all servers (`openssl rand -hex 32`). To let everyone in, give `authenticate: () => true`',
+    )
+  const hashOf = (given: string): string => createHash('sha256').update(given).digest('hex')
+  return (shown) => shown !== null && hashOf(shown) === hashOf(token)
 }
 
 const visible = (name: string, value: unknown): void => {

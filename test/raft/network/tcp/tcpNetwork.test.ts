@@ -241,7 +241,7 @@ describe('the port', () => {
   })
 
   it('of another machine is an error too', async () => {
-    await expect(start('n1', {}, { listen: { host: '192.0.2.1', port: 7_501 } })).rejects.toMatchObject({
+    await expect(start('n1', {}, { listen: { host: '192.0.2.1', port: 7_501 }, insecure: true })).rejects.toMatchObject({
       _tag: 'NetworkFailed',
       message: expect.stringMatching(/^n1 cannot listen on 192\.0\.2\.1:7501 \(.*EADDRNOTAVAIL.*\): give it an address of this machine/),
     })
@@ -323,11 +323,17 @@ describe('options', () => {
     ['maxConnections', { maxConnections: '64' as never }],
     ['backoffMs', { backoffMs: { min: 1, max: Number.NaN } }],
     ['listen', { listen: undefined as never }],
+    ['secret', { listen: { host: '0.0.0.0', port: 1 } }],
+    ['secret', { listen: { host: 'n1.example', port: 1 } }],
     ['peers', { peers: { n2: { host: '', port: 1 } } }],
     ['peers', { peers: null as never }],
     ['clusterId', { clusterId: undefined as never }],
   ])('%s is checked', (option, wrong) => {
     expect(() => tcpNetwork({ ...options, ...wrong })).toThrow(expect.objectContaining({ name: 'InvalidOption', option }))
+  })
+
+  it.each([{ insecure: true }, { secret: 'x'.repeat(32) }])('%j allows an address beyond loopback', (own) => {
+    expect(() => tcpNetwork({ ...options, listen: { host: '0.0.0.0', port: 1 }, ...own })).not.toThrow()
   })
 
   it('without an incarnation ask for a storage that has one', async () => {

@@ -35,7 +35,14 @@ const start = async (id: string, options: Chosen = {}) => {
   const { port } = server.address() as AddressInfo
   const message$ = new Subject<Message>()
   const event$ = new ReplaySubject<NetworkEvent>(100)
-  const network = webSocketNetwork({ peers: {}, backoffMs: { min: 1, max: 20 }, ...identity(id), ...options, server })
+  const network = webSocketNetwork({
+    peers: {},
+    token: 'of-the-cluster',
+    backoffMs: { min: 1, max: 20 },
+    ...identity(id),
+    ...options,
+    server,
+  })
   lifetime.add(from(network(message$, unknownUser)).subscribe(event$))
   lifetime.add(() => server.close())
   const next = <Tag extends NetworkEvent['_tag']>(tag: Tag) =>
@@ -45,7 +52,14 @@ const start = async (id: string, options: Chosen = {}) => {
 
 /** The headers by which n1 calls n2. */
 const headersOf = (options: Chosen = {}) => {
-  const settings = webSocketSettings({ server: createServer(), peers: {}, ...identity('n1'), ...options })
+  const settings = webSocketSettings({
+    server: createServer(),
+    peers: {},
+    authenticate: () => true,
+    token: 'of-the-cluster',
+    ...identity('n1'),
+    ...options,
+  })
   return greetingHeaders(nodeId('n2'), { ...settings, incarnation: knownIncarnation(settings, unknownUser), constants: {} })
 }
 
@@ -63,6 +77,18 @@ const exchange = async (n1: Awaited<ReturnType<typeof start>>, n2: Awaited<Retur
   return n2.next('Received')
 }
 
+it('a network needs a token, unless it has `authenticate`', () => {
+  const options = { ...identity('n1'), server: createServer(), peers: {} }
+  expect(() => webSocketNetwork(options)).toThrow('token: must be given')
+  expect(() => webSocketNetwork({ ...options, authenticate: () => true })).not.toThrow()
+})
+
+it.each([['of-staging'], [null]])('a server with the token %s is refused by default', async (token) => {
+  const n2 = await start('n2')
+  await start('n1', { token, authenticate: () => true, peers: { n2: n2.url } })
+  expect(await n2.next('Rejected')).toMatchObject({ reason: expect.stringContaining('the token of n1 is refused') })
+})
+
 it('a token that no header can carry is refused', () => {
   expect(() => headersOf({ token: 'two words' })).toThrow('token: must be visible ASCII characters without spaces')
 })
@@ -79,7 +105,7 @@ describe('a stranger gets no WebSocket, and learns a code only', () => {
     ['greets with something else', { 'x-rxraft-greeting': 'e30' }, 'frame'],
     ['is of another cluster', headersOf({ clusterId: 'shop', token }), 'cluster'],
     ['has another bound for frames', headersOf({ maxFrameBytes: 5, token }), 'constants'],
-    ['has no token', headersOf(), 'token'],
+    ['has no token', headersOf({ token: null }), 'token'],
     ['has the token of another server', headersOf({ token: 'secret-of-n3' }), 'token'],
     ['has a token at which the judge throws', headersOf({ token: 'bad' }), 'token'],
   ])('that %s', async (_what, headers, code) => {
@@ -100,7 +126,7 @@ describe('a stranger gets no WebSocket, and learns a code only', () => {
       _tag: 'Rejected',
       from: 'n2',
       kind: 'handshake',
-      reason: 'n2 hung up: n2 does not accept the token of n1: give n1 one that the function authenticate of n2 accepts.',
+      reason: 'n2 hung up: n2 does not accept the token of n1: give n1 the token of n2, or one that its function authenticate accepts.',
     })
   })
 })
@@ -264,7 +290,7 @@ describe('bounds', () => {
   it('a port that is taken ends the network with a sentence', async () => {
     const { port } = await start('n1')
     const server = createServer()
-    const network = webSocketNetwork({ ...identity('n2'), peers: {}, server })
+    const network = webSocketNetwork({ ...identity('n2'), peers: {}, token: 'a', server })
     const failed = firstValueFrom(from(network(NEVER)))
     server.listen(port, host)
     await expect(failed).rejects.toMatchObject({ _tag: 'AddressInUse', message: expect.stringContaining(`Port ${port} of ${host}`) })
