@@ -1,13 +1,10 @@
-import { afterEach, describe, expect, it, jest } from '@jest/globals'
+import { describe, expect, it } from '@jest/globals'
 import { EMPTY, NEVER, type Observable, timer } from 'rxjs'
 import type { ScheduleOptions, Tick } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { scheduleFamilies } from '../../../streams/store/jobs/metrics.js'
 import { record } from '../../kv/server/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
-
-afterEach(() => void jest.restoreAllMocks())
-const consoleWarnings = () => jest.spyOn(console, 'warn').mockImplementation(() => undefined).mock.calls
 
 const minuteMs = 60_000
 const timing = { heartbeatMs: 5_000, electionTimeoutMs: { min: 10_000, max: 15_000 } }
