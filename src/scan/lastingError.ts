@@ -6,8 +6,8 @@ import { unlessThrown } from '../thrown.js'
 const maxVisits = 10_000
 
 /**
- * What a reducer has thrown, in a form that stays readable after immer has revoked the draft. Its fields may hold parts
- * of the draft, and its message may be a getter that reads them, as in zod 3. Call it while the draft lives.
+ * Keeps a reducer's error readable after immer has revoked the draft. The error's fields may hold parts of the draft,
+ * and its message may be a getter that reads them, as in zod 3. Call it while the draft lives.
  */
 export const lastingError = (thrown: unknown): unknown =>
   unlessThrown(() => {

@@ -73,7 +73,7 @@ export class TcpPort implements PeerPort {
 
 const bytesOf = (status: Status): Uint8Array => Buffer.from(JSON.stringify(status))
 
-/** The status, if it is that of a replica which the other end may speak for. Otherwise the reason why it is refused. */
+/** Reads the status of a replica. Gives an error instead if the other end may not speak for that replica. */
 const statusIn = (bytes: Uint8Array, mayBe: (peer: NodeId) => boolean): Status | Error => {
   const json = jsonIn(bytes)
   if (!Directory.is(json) || !mayBe(json.id)) return new Error('its answer is not understood, or its certificate has another name')

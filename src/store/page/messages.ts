@@ -44,7 +44,7 @@ export const PageMessage = shape.union([
       slices: shape.array(shape.string),
       /** The newest format whose states it can read. */
       logFormat: shape.number,
-      /** False if the page takes no batches of closed pages. Then a view names only those of its own session. */
+      /** False if the page takes over no batches of closed pages. A view then names only this session's batches. */
       inherits: shape.boolean,
     }),
     shape.partial({
