@@ -2,7 +2,9 @@ import { afterEach, describe, expect, it } from '@jest/globals'
 import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { Subscription } from 'rxjs'
+import { unproven } from '../../streams/api/rest/refused.js'
 import type { ClientPortTuning } from '../../streams/kv/auth/clientPort.js'
+import { deliveryIn } from '../../streams/kv/client/http/deliveryIn.js'
 import { listen as listenForEtcd } from './etcd/listen.js'
 import { httpCluster, listen as listenForHttp } from './rest/httpCluster.js'
 
@@ -49,6 +51,7 @@ describe.each([
   it('with `storeUsers` serves other machines only its probes, until users are enabled', async () => {
     const { port, change } = await open({ storeUsers: true })
     expect(await read(port, far)).toMatchObject({ status: 503, body: expect.stringContaining('serves only its own machine') })
+    expect((await ask(port, far, '/metrics')).status).toBe(503)
     const probes = await Promise.all(['/livez', '/readyz'].map((path) => ask(port, far, path)))
     expect([...probes, await read(port, near)].map(({ status }) => status)).toEqual([200, 200, 200])
 
@@ -58,4 +61,9 @@ describe.each([
     const { status } = await read(port, far)
     expect([status >= 400, status < 500]).toEqual([true, true])
   })
+})
+
+it('a client takes the refusal for a write that was never sent, and shows its sentence', () => {
+  const delivery = deliveryIn('n1', { status: unproven.status, leader: null, body: Buffer.from(unproven.body as string) })
+  expect(delivery).toMatchObject({ _tag: 'NeverSent', message: expect.stringContaining('serves only its own machine') })
 })

@@ -2,7 +2,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { processText } from '../../recorder/processMetrics.js'
 import { liveHeaders } from '../../base/http/live.js'
 import { splitUrl } from '../../base/http/path.js'
-import { withoutCertificate } from './certificateUser.js'
+import { noUsersYet } from '../../kv/auth/clientPort.js'
+import { withoutCertificate, withoutUsers } from './certificateUser.js'
 import type { EtcdContext } from './context.js'
 import { type CallBounds, type Codec, type Methods, statusOfError } from './grpc.js'
 import { healthAt } from './health.js'
@@ -25,6 +26,7 @@ export const answerHttp = (context: EtcdContext, methods: Methods, bounds: CallB
   if (health$ === null && path !== '/version' && path !== '/metrics') return sendText(res, 404, '404 page not found')
   if (req.method !== 'GET') return sendText(res.setHeader('allow', 'GET'), 405, 'Method Not Allowed')
   if (health$ === null && methods === withoutCertificate) return sendText(res, 403, 'This server asks for a client certificate.')
+  if (health$ === null && methods === withoutUsers) return sendText(res, 503, noUsersYet)
   if (path === '/version') return sendJson(res, 200, { etcdserver: apiVersion, etcdcluster: apiVersion, storage: apiVersion })
   // `etcdctl check datascale` reads how much memory the process has. The port for HTTP has all metrics.
   if (health$ === null) return send(res, 200, plainText, processText())

@@ -47,8 +47,15 @@ export const deliveryIn = (endpoint: string, { status, leader, body }: BatchAnsw
     case 403:
     case 404:
     case 431:
-      return { _tag: 'NeverSent', message: `${endpoint} does not take the request (${status}): ${text.slice(0, 500)}` }
+      return notTaken(endpoint, status, text)
     default:
-      return { _tag: 'Lost', message: `${endpoint} answered with status ${status}.` }
+      return text.includes('"NoUsers"')
+        ? notTaken(endpoint, status, text)
+        : { _tag: 'Lost', message: `${endpoint} answered with status ${status}.` }
   }
 }
+
+const notTaken = (endpoint: string, status: number, text: string): Delivery => ({
+  _tag: 'NeverSent',
+  message: `${endpoint} does not take the request (${status}): ${text.slice(0, 500)}`,
+})
