@@ -1,11 +1,12 @@
 import { supports } from '../format/formats.js'
 import { earlyWriteProblem } from '../format/problems.js'
 import type { RootReducer } from '../reduce/rootReducer.js'
+import { forReaders } from '../values/forReaders.js'
 import { ignoreRejection } from '../values/ignoreRejection.js'
 import { partAt, type State } from '../values/state.js'
 import { versionsAfter } from './formerCode.js'
 import type { AppCode, Migration } from './migration.js'
-import { findChanged, sampleOf, sampleOfUnwritten } from './sample.js'
+import { extents, findChanged, sampleOf } from './sample.js'
 import { checkFields, checkNoneForgotten } from './trial.js'
 import { writtenIn } from './written.js'
 
@@ -51,16 +52,15 @@ const migrationOf =
 const findMigratedWrite = (migrate: Migration, before: State, after: State): ReadonlyArray<string | number> | null => {
   const written = writtenIn(before, after)
   if (written === null) return null
-  // A migration that throws may need more than the sample has, so its second run gets all other parts whole.
-  for (const ofOther of [sampleOfUnwritten, (part: unknown) => part])
+  for (const extent of extents)
     try {
-      return findChanged(written, migrate(sampleOf(written, ofOther) as State))
+      return findChanged(written, migrate(sampleOf(written, extent) as State), extent)
     } catch {
       continue
     }
   try {
-    migrate(before)
-    return findChanged(written, undefined)
+    migrate(forReaders(before))
+    return findChanged(written, undefined, extents[0]!)
   } catch {
     return null // It fails without the command too, so it cannot be activated. That must not stop all commands.
   }

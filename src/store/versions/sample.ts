@@ -1,3 +1,4 @@
+import { forReaders } from '../values/forReaders.js'
 import { isRecord, type State } from '../values/state.js'
 import { internals, isTable } from '../values/tableInternals.js'
 import { isSameLeaf, memberOf, type Written } from './written.js'
@@ -5,38 +6,47 @@ import { isSameLeaf, memberOf, type Written } from './written.js'
 /*
  * A sample is a state in which tables, long arrays and long records have only their written members. So its migration
  * costs about as much as the command. A migration may look up another member, and gets that from the whole state.
+ * Its bytes are copies, because a migration may write into them.
  */
 
-/** A shorter array or record stays whole, because it may be a tuple, or have fields that depend on each other. */
-const maxMembers = 32
+/** How much of the state a sample has. */
+export interface Extent {
+  /** A collection with more members is long. A short one stays whole, because its members may depend on each other. */
+  readonly maxMembers: number
+  /** The sample of a part without a write. */
+  readonly ofOther: (part: unknown) => unknown
+}
 
-/** The sample of a written value. `ofOther` gives that of each part without a write. */
-export const sampleOf = ({ value, parts }: Written, ofOther: (part: unknown) => unknown): unknown => {
-  if (parts === null) return value
-  const at = (key: string | number, member: unknown): unknown => (parts.has(key) ? sampleOf(parts.get(key)!, ofOther) : ofOther(member))
+/** The sample of a written value. */
+export const sampleOf = ({ value, parts }: Written, extent: Extent): unknown => {
+  const { maxMembers, ofOther } = extent
+  if (parts === null) return forReaders(value)
+  const at = (key: string | number, member: unknown): unknown => (parts.has(key) ? sampleOf(parts.get(key)!, extent) : ofOther(member))
   if (isTable(value)) {
     const rows = [...parts].map(([key, row]) => [String(key), row.value] as const)
-    return withLookups(value[internals].withRows(rows), value, (key) => tableLookups.includes(key))
+    // `mapRows` reads the internals, and always gets only the written rows.
+    const isLookup = (key: PropertyKey): boolean => tableLookups.includes(key) || (value.size <= maxMembers && key !== internals)
+    return withLookups(value[internals].withRows(rows), value, isLookup)
   }
   if (Array.isArray(value)) {
     if (value.length <= maxMembers) return Object.freeze(value.map((item, i) => at(i, item)))
-    const items = [...parts.values()].map((item) => sampleOf(item, ofOther))
-    return withLookups(Object.freeze(items), value, (key) => arrayLookups.includes(key))
+    const items = [...parts.values()].map((item) => sampleOf(item, extent))
+    return withLookups(Object.freeze(items), value, (key) => arrayLookups.includes(key) || !(key in items))
   }
-  if (!isRecord(value)) return value
+  if (!isRecord(value)) return forReaders(value)
   const keys = Object.keys(value)
   const isLong = keys.length > maxMembers
   const fields: State = Object.freeze(Object.fromEntries((isLong ? [...parts.keys()] : keys).map((key) => [key, at(key, value[key])])))
   return isLong ? withLookups(fields, value, (key) => !(key in fields)) : fields
 }
 
-const tableLookups: ReadonlyArray<PropertyKey> = ['get', 'has', 'by']
+const tableLookups: ReadonlyArray<PropertyKey> = ['get', 'has', 'by', 'size']
 const arrayLookups: ReadonlyArray<PropertyKey> = ['find', 'findLast', 'some', 'includes']
 
 const withLookups = (sample: object, whole: object, isLookup: (key: PropertyKey) => boolean): object =>
   new Proxy(sample, {
     get: (_, key): unknown => {
-      const source = isLookup(key) ? whole : sample
+      const source = isLookup(key) ? forReaders(whole) : sample
       const member: unknown = Reflect.get(source, key)
       return typeof member === 'function' && key !== 'constructor' ? member.bind(source) : member
     },
@@ -46,34 +56,34 @@ const withLookups = (sample: object, whole: object, isLookup: (key: PropertyKey)
 /** The next command finds most parts as they were. */
 const samples = new WeakMap<object, unknown>()
 
-/** The sample of a part without a write. */
-export const sampleOfUnwritten = (value: unknown): unknown => {
+const sampleOfUnwritten = (value: unknown): unknown => {
   if (typeof value !== 'object' || value === null) return value
-  if (!samples.has(value)) samples.set(value, sampleOf({ value, parts: new Map() }, sampleOfUnwritten))
+  if (!samples.has(value)) samples.set(value, sampleOf({ value, parts: new Map() }, brief))
   return samples.get(value)
 }
 
+const brief: Extent = { maxMembers: 32, ofOther: sampleOfUnwritten }
+
+/** A migration that throws may need more than a brief sample, or may clone it, so its second run gets all. */
+export const extents: ReadonlyArray<Extent> = [brief, { maxMembers: Infinity, ofOther: forReaders }]
+
 /** The path to a written value that the migration of its sample has changed, moved or dropped, or else null. */
-export const findChanged = ({ value, parts }: Written, migrated: unknown): ReadonlyArray<string | number> | null => {
+export const findChanged = ({ value, parts }: Written, migrated: unknown, extent: Extent): ReadonlyArray<string | number> | null => {
   if (isSameLeaf(value, migrated)) return null
   if (parts === null) return []
+  const placesOf = (key: string | number, rank: number): ReadonlyArray<unknown> => {
+    if (!Array.isArray(value)) return [memberOf(migrated, key)]
+    return value.length > extent.maxMembers ? placesOfItem(parts.size, rank, migrated) : placesOfItem(value.length, Number(key), migrated)
+  }
   for (const [rank, [key, part]] of [...parts].entries()) {
-    const places = Array.isArray(value) ? placesOfItem(value, parts.size, Number(key), rank, migrated) : [memberOf(migrated, key)]
-    const paths = places.map((place) => findChanged(part, place))
+    const paths = placesOf(key, rank).map((place) => findChanged(part, place, extent))
     if (!paths.includes(null)) return [key, ...(paths[0] ?? [])]
   }
   return null
 }
 
 /** An item keeps its position in the sample, unless the migration adds or drops items. */
-const placesOfItem = (
-  items: ReadonlyArray<unknown>,
-  written: number,
-  at: number,
-  rank: number,
-  migrated: unknown,
-): ReadonlyArray<unknown> => {
+const placesOfItem = (length: number, position: number, migrated: unknown): ReadonlyArray<unknown> => {
   if (!Array.isArray(migrated)) return []
-  const [length, position] = items.length <= maxMembers ? [items.length, at] : [written, rank]
   return migrated.length === length ? [migrated[position]] : (migrated as ReadonlyArray<unknown>)
 }

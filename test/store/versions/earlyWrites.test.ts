@@ -91,11 +91,38 @@ describe.each([5, 200])('before the activation, with collections of %i members,'
     ['a table', (shop) => shop.rows.get('k2')?.price],
     ['a record', (shop) => shop.byName['k2']?.price],
     ['an array', (shop) => shop.list.find(({ name }) => name === 'k2')?.price],
+    ['an array, by position', (shop) => shop.list[2]?.price],
+    ['the size of a table', (shop) => shop.rows.size || 1],
     ['a map of all rows', (shop) => new Map(shop.rows).get('k2')!.price],
   ])('the migration finds what it looks up in %s', (_, rateOf) => {
     const joining = leaderOf(size, (shop) => ({ ...shop, sum: shop.sum * (rateOf(shop) ?? 1) }))
     expect([joining((draft) => (draft.sum = 5)), joining((draft) => draft.visits++)]).toEqual(['shop.sum', null])
   })
+
+  it('a migration may clone what it changes', () => {
+    const cloning = leaderOf(size, (shop) => ({ ...shop, list: structuredClone(shop.list).map(inCents) }))
+    expect([cloning((draft) => (draft.list[3]!.price = 500)), cloning((draft) => (draft.list[3]!.name = 'tea'))]).toEqual([
+      'shop.list',
+      null,
+    ])
+  })
+})
+
+it('the migration finds all rows of a short table', () => {
+  const joining = leaderOf(5, (shop) => ({ ...shop, sum: new Set(shop.rows.keys()).has('k2') ? 100 * shop.sum : shop.sum }))
+  expect(joining((draft) => (draft.sum = 5))).toBe('shop.sum')
+})
+
+it.each([false, true])('a migration that writes into bytes changes no state (it throws: %s)', (isThrowing) => {
+  const wiping = leaderOf(5, (shop) => {
+    shop.logo.fill(0)
+    if (isThrowing) throw new Error('wiped')
+    return shop
+  })
+  let logo
+  wiping((draft) => draft.visits++)
+  wiping((draft) => (draft.visits = logo = draft.logo[0]! + 1))
+  expect([logo, wiping((draft) => (draft.logo = Uint8Array.of(2)))]).toEqual([2, isThrowing ? null : 'shop.logo'])
 })
 
 it('the cost follows the change, and not the state', () => {
