@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { Observable } from 'rxjs'
 import { z } from 'zod'
 import { json, scanMachine } from '../../streams/index.js'
-import { answer, query, readSlice, slice, type StateOf, type Store, table } from '../../streams/store.js'
+import { answer, query, readSlice, shallow, slice, type StateOf, type Store, table } from '../../streams/store.js'
 import { scanCluster } from '../raft/scan/cluster.js'
 import { now } from '../raft/server/cluster.js'
 import { ids, running } from '../store/cluster.js'
@@ -13,11 +13,12 @@ const secrets = () => ({ key: key(), list: [key(), { key: key() }] })
 
 const vault = slice({
   name: 'vault',
-  initial: { secrets: null as ReturnType<typeof secrets> | null, rows: table<{ key: Uint8Array }>(), count: 0 },
+  initial: { secrets: null as ReturnType<typeof secrets> | null, rows: table<{ key: Uint8Array } | Uint8Array>(), count: 0 },
   reducers: (reducer) => ({
     filled: reducer((draft) => {
       draft.secrets = secrets()
       draft.rows.set('a', { key: key() })
+      draft.rows.set('b', key())
       return answer(secrets())
     }),
     counted: reducer((draft) => void draft.count++),
@@ -43,6 +44,7 @@ const reading = (select: (state: State) => unknown) => query(z.unknown(), { allo
 const queries = {
   parts: reading(({ vault }) => ({ all: vault.secrets, key: vault.secrets?.key, row: vault.rows.get('a') })),
   key: reading(({ vault }) => vault.secrets?.key),
+  rows: reading(({ vault }) => vault.rows.range({})),
   wiping: reading(({ vault }) => wipe(vault.secrets) && wipe(vault.rows.get('a')) && vault.secrets),
 }
 
@@ -69,10 +71,12 @@ describe('a reader that wipes bytes', () => {
       dispatch: ({ store }) => store.dispatch(vault.filled()),
       'query$ of parts': ({ store }) => store.query$(queries.parts, null),
       'query$ of bytes': ({ store }) => store.query$(queries.key, null),
+      'query$ of rows': ({ store }) => store.query$(queries.rows, null),
       'query$ that wipes': ({ store }) => store.query$(queries.wiping, null),
       'page.state$': ({ page }) => page.state$,
       'page.optimistic$': ({ page }) => page.optimistic$,
       'page.query$ of parts': pageQuery('parts'),
+      'page.query$ of rows': pageQuery('rows'),
       'page.query$ of bytes': pageQuery('key'),
     }),
   )('changes nothing for the others: %s', async (_, streamOf) => {
@@ -89,6 +93,18 @@ describe('a reader that wipes bytes', () => {
     const states = [...ids.map((id) => scene.cluster.store(id).getState()), scene.page.getState()]
     expect(textsIn(states)).toEqual(['123'])
   })
+
+  it('gets the same row from a selection of a page in each way, and changes nothing in it', async () => {
+    const scene = await setUp()
+    await scene.dispatch(vault.filled())
+    const results = recorded(pageQuery('rows')(scene))
+    await scene.run()
+    const { value: rows } = results.all.at(-1) as { value: Map<string, unknown> }
+    rows.forEach(wipe)
+    wipe([rows.get('a'), rows.get('b'), [...rows.values()], [...rows.entries()]])
+    expect(textsIn(rows)).toEqual(['123'])
+    expect([...rows.values()][0]).toBe(rows.get('a'))
+  })
 })
 
 it('a state with bytes keeps its identity, and a selection of bytes emits only for a change', () => {
@@ -100,6 +116,13 @@ it('a state with bytes keeps its identity, and a selection of bytes emits only f
   expect(leader().getState()).toBe(leader().getState())
   expect(leader().getState().vault.secrets).toBe(before)
   expect(selections.all).toEqual([{ key: key() }])
+})
+
+it('`shallow` finds a state with bytes equal to its spread', () => {
+  const { leader, endOf } = running(slices)
+  endOf(vault.filled())
+  const { secrets: read } = leader().getState().vault
+  expect([shallow(read, { ...read }), shallow(read, { ...read, key: Uint8Array.of(1, 2, 4) })]).toEqual([true, false])
 })
 
 it('a reducer that wipes the bytes of another slice changes nothing', () => {

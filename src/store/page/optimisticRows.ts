@@ -2,6 +2,7 @@ import { freeze } from 'immer'
 import { hasSameItems } from '../../hasSameItems.js'
 import type { Search } from '../query/tracking.js'
 import type { RootReducer } from '../reduce/rootReducer.js'
+import { forReaders } from '../values/forReaders.js'
 import { isRecord, partAt, type PlacedTable, type State, withField, withPartAt } from '../values/state.js'
 import { type AnyTable, internals, isTable } from '../values/tableInternals.js'
 import type { PageOptions, Selection } from '../values/tableTypes.js'
@@ -76,13 +77,36 @@ const partOf = ({ value }: PackedResult, { at }: RowSource): unknown =>
 
 const pairsOf = ({ keys, rows }: PackedRows): ReadonlyArray<readonly [string, unknown]> => keys.map((key, i) => [key, rows[i]])
 
-/** A selection in a result. It needs none of the code of tables. */
+/** TypeScript 5.4 lacks the name `MapIterator`. */
+type Iterated<Method extends 'entries' | 'values'> = ReturnType<RowMap[Method]>
+
+/** A selection in a result. It needs none of the code of tables. Like a table, it gives out copies of bytes. */
 export class SelectedRows extends Map<string, unknown> implements Selection<unknown> {
   constructor(
     rows: Iterable<readonly [string, unknown]>,
     readonly next: string | null,
   ) {
     super(rows)
+  }
+
+  override get(key: string): unknown {
+    return forReaders(super.get(key))
+  }
+
+  override *entries(): Iterated<'entries'> {
+    for (const [key, row] of super.entries()) yield [key, forReaders(row)]
+  }
+
+  override *values(): Iterated<'values'> {
+    for (const row of super.values()) yield forReaders(row)
+  }
+
+  override [Symbol.iterator](): Iterated<'entries'> {
+    return this.entries()
+  }
+
+  override forEach(visit: (row: unknown, key: string, rows: Map<string, unknown>) => void): void {
+    for (const [key, row] of this) visit(row, key, this)
   }
 
   toJSON(): Record<string, unknown> {
