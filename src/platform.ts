@@ -11,6 +11,7 @@ interface Encoder {
 interface Buffers {
   isBuffer(value: unknown): boolean
   alloc(size: number): Uint8Array
+  compare(a: Uint8Array, b: Uint8Array): number
   from(value: string | Uint8Array): Uint8Array
 }
 
@@ -65,6 +66,14 @@ export const isBuffer = (bytes: Uint8Array): boolean => buffers?.isBuffer(bytes)
 
 /** Zeros in a `Buffer`, or in a `Uint8Array` where there are no buffers. */
 export const newBuffer = (length: number): Uint8Array => buffers?.alloc(length) ?? new Uint8Array(length)
+
+export const areSameBytes = (a: Uint8Array, b: Uint8Array): boolean => {
+  if (a.length !== b.length) return false
+  if (buffers !== undefined) return buffers.compare(a, b) === 0
+  let at = 0
+  while (at < a.length && a[at] === b[at]) at++
+  return at === a.length
+}
 
 /** A map that all copies of this package in a process share. */
 export const shareWeakMap = <Value>(name: string): WeakMap<object, Value> => {

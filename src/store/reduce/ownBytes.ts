@@ -2,7 +2,8 @@ import { isDraft, original } from 'immer'
 import { wholeDraft } from '../values/current.js'
 import { isKnown } from '../values/measure.js'
 import { isBytes } from '../values/plain.js'
-import { areSameBytes, copyOfBytes } from '../values/bytes.js'
+import { areSameBytes } from '../../platform.js'
+import { copyOfBytes } from '../values/bytes.js'
 import { isRecord } from '../values/state.js'
 
 /*

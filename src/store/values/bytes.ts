@@ -7,12 +7,6 @@ export const copyOfBytes = (bytes: Uint8Array, asBuffer = isBuffer(bytes)): Uint
   return copy
 }
 
-export const areSameBytes = (a: Uint8Array, b: Uint8Array): boolean => {
-  let at = 0
-  while (at < a.length && a[at] === b[at]) at++
-  return at === a.length && at === b.length
-}
-
 let hasMet = false
 
 /** Bytes enter a state only from JSON, or through the check of a reducer's result. Both call this. */

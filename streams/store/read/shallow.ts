@@ -1,5 +1,6 @@
 import { classOf } from '../../../src/options/kind.js'
-import { areSameBytes } from '../../../src/store/values/bytes.js'
+import { areSameBytes } from '../../../src/platform.js'
+import { originalOf } from '../../../src/store/values/forReaders.js'
 import { isBytes } from '../../../src/store/values/plain.js'
 import { hasSameRows } from '../../../src/store/values/tableInternals.js'
 
@@ -12,8 +13,10 @@ import { hasSameRows } from '../../../src/store/values/tableInternals.js'
  * shallow({ a: 1 }, { a: 1 }) // true
  * shallow([{}], [{}]) // false: the parts are different objects
  */
-export const shallow = (a: unknown, b: unknown): boolean => {
-  if (isSame(a, b)) return true
+export const shallow = (a: unknown, b: unknown): boolean => isSame(a, b) || haveSameParts(originalOf(a), originalOf(b))
+
+/** It takes the originals of twins, so that it need not copy the bytes that they share. */
+const haveSameParts = (a: unknown, b: unknown): boolean => {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null || classOf(a) !== classOf(b)) return false
   const parts = itemsOf(a)
   const others = itemsOf(b)
@@ -26,7 +29,7 @@ export const shallow = (a: unknown, b: unknown): boolean => {
 }
 
 const isSame = (a: unknown, b: unknown): boolean =>
-  Object.is(a, b) ||
+  Object.is(originalOf(a), originalOf(b)) ||
   (isBytes(a) && isBytes(b) && areSameBytes(a, b)) ||
   (typeof a === 'object' && a !== null && hasSameRows in a && (a[hasSameRows] as (other: unknown) => boolean)(b))
 
