@@ -3,10 +3,10 @@ import * as t from 'io-ts'
 import { text } from '../../src/options/checks.js'
 import { checked, known } from '../../src/options/given.js'
 import { checkNames } from '../../src/options/names.js'
-import { createRaft, memoryNetwork, memoryStorage, scanMachine } from '../../streams/index.js'
+import { createRaft, memoryNetwork, memoryStorage, scanMachine, VirtualScheduler } from '../../streams/index.js'
 import { createClient, createKvServer, kvStateMachine, memoryTransport } from '../../streams/kv.js'
 import { openRaft, openStore } from '../../streams/node.js'
-import { type App, createStore, reducer } from '../../streams/store.js'
+import { type App, connectStore, createStore, reducer, remoteQueries } from '../../streams/store.js'
 import { tunedConnect } from '../../streams/store/page/options.js'
 import { tunedServeStore } from '../../streams/store/serve/options.js'
 import { pureStore, simulateStore } from '../../streams/testing.js'
@@ -17,6 +17,17 @@ const place = { id: 'n1', peers: 'local', data: 'never made' }
 const slices = { counter }
 const stateMachine = scanMachine((sum: number, n: number) => sum + n, 0)
 const client = () => createClient({ transport: memoryTransport([]), endpoints: ['n1'] })
+
+/** Its clock stands still, and it waits for its token, so it never connects. */
+const openPage = () =>
+  connectStore({
+    url: 'ws://localhost',
+    slices,
+    queries: remoteQueries(),
+    webSocket: Object as never,
+    token: () => new Promise<never>(() => undefined),
+    scheduler: new VirtualScheduler(),
+  })
 
 /** Each gives these options to a function, beside those that it needs. */
 const at = {
@@ -32,6 +43,8 @@ const at = {
   reducer: (options: object) => reducer(t.void, () => undefined, options),
   propose: (options: object) => createRaft(parts()).propose(Uint8Array.of(1), options),
   'propose at a scan': (options: object) => createRaft({ ...parts(), stateMachine }).propose(1, options),
+  'page.query$': (options: object) => openPage().query$('sum', ...([null, options] as unknown as [null])),
+  'page.queryStore': (options: object) => openPage().queryStore('sum', ...([null, options] as unknown as [null])),
   changes: (options: object) => createRaft(parts()).changes(options),
   dispatch: (options: object) => createStore({ ...parts(), slices }).dispatch(counter.added(1), options),
   put: (options: object) => client().put('a', 'b', options),
@@ -52,6 +65,8 @@ it.each<[keyof typeof at, object, string]>([
   ['dispatch', { idempotencyKey: 'a' }, 'let the reducer remember the key'],
   ['propose', { idempotencyKey: 'a' }, 'let your state machine drop duplicates'],
   ['changes', { fromNow: true }, 'or use apply$'],
+  ['page.query$', { linearizable: true }, 'or call `page.query`'],
+  ['page.queryStore', { signal: 1 }, 'signal: is not an option'],
   ['openRaft', { archive: {} }, 'save this server with backup()'],
   ['createRaft', { idempotencyKeys: {} }, 'only a server with a scanMachine has keys'],
   ['createStore', { stateMachine }, 'stateMachine: is not an option'],

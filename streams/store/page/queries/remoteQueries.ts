@@ -16,6 +16,7 @@ import {
   takeUntil,
 } from 'rxjs'
 import { hasSameItems } from '../../../../src/hasSameItems.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import {
   currentResult,
   lastResult,
@@ -78,6 +79,13 @@ const leftAfterGrace = (event$: Observable<SubscriptionsEvent>, scheduler: Sched
       return of({ _tag: 'Left', key: event.key } as const).pipe(delay(graceMs, scheduler), takeUntil(shown$))
     }),
   )
+
+/** Throws `InvalidOption` for the options of a program, such as the `linearizable` that only `page.query` can honour. */
+const resultInOf = (choice: Partial<ResultChoice> = {}): ResultChoice['resultIn'] | undefined => {
+  const [name] = Object.entries(choice).find(([key, value]) => key !== 'resultIn' && value !== undefined) ?? []
+  if (name !== undefined) throw new InvalidOption(name, 'is not an option: a live query has none. Leave it out, or call `page.query`')
+  return choice.resultIn
+}
 
 /** Runs `stepSubscriptions` for one page. */
 class QueryClient implements PageQueries {
@@ -159,9 +167,9 @@ class QueryClient implements PageQueries {
       return { current, result$: untilStopped(result$, stopped$) }
     }
     return {
-      query$: (name: string, args?: unknown, choice?: ResultChoice) => follow(name, args, choice?.resultIn).result$,
+      query$: (name: string, args?: unknown, choice?: ResultChoice) => follow(name, args, resultInOf(choice)).result$,
       queryStore: (name: string, args?: unknown, choice?: ResultChoice) => {
-        const { current, result$ } = follow(name, args, choice?.resultIn)
+        const { current, result$ } = follow(name, args, resultInOf(choice))
         return externalStore(result$, current, loadingResult)
       },
       query: async (name: string, args?: unknown, options?: PageQueryOptions) => {
