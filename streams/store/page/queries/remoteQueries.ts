@@ -80,7 +80,7 @@ const leftAfterGrace = (event$: Observable<SubscriptionsEvent>, scheduler: Sched
     }),
   )
 
-/** Throws `InvalidOption` for the options of a program, such as the `linearizable` that only `page.query` can honour. */
+/** Throws `InvalidOption` for any option of a program, such as the `linearizable` of `page.query`. */
 const resultInOf = (choice: Partial<ResultChoice> = {}): ResultChoice['resultIn'] | undefined => {
   const [name] = Object.entries(choice).find(([key, value]) => key !== 'resultIn' && value !== undefined) ?? []
   if (name !== undefined) throw new InvalidOption(name, 'is not an option: a live query has none. Leave it out, or call `page.query`')
