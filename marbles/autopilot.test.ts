@@ -54,6 +54,7 @@ const autopilot = ({ scheduler, expectObservable }: MarbleHelpers, forMs: number
         merge(networks[clusterId === founding.clusterId ? 1 : 0], probed$.pipe(tap(answer))).pipe(ignoreElements()),
     },
     record: { write: () => disk$ },
+    permitted$: NEVER,
     events,
     scheduler,
     sample,

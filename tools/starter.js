@@ -43,7 +43,7 @@ const run = (project, env, command, ...args) =>
 const whileStarted = async (project, port, Running, visit) => {
   // The example reads variables with common names, which a shell or a build may have set for itself.
   const inherited = Object.entries(process.env).filter(
-    ([name]) => !/^(DATA|PAGE|HOST|SECRET|MAIL_URL|VERSION|MAY_FOUND|METRICS_HOST|METRICS_PORT)$/.test(name),
+    ([name]) => !/^(DATA|PAGE|HOST|SECRET|MAIL_URL|VERSION|METRICS_HOST|METRICS_PORT)$/.test(name),
   )
   const child = spawn('npm', ['start'], { cwd: project, env: { ...Object.fromEntries(inherited), PORT: String(port) }, detached: true })
   const cluster = new Running(child)

@@ -10,7 +10,6 @@ type Answers = ReadonlyArray<
 
 export const adviceOn = (answers: Answers): ReadonlyArray<string> => [
   ...twoClusters(answers),
-  ...mayFoundAgain(answers),
   ...silentAnchors(answers),
   ...silentLearners(answers),
   ...delayingNonVoters(answers),
@@ -24,14 +23,6 @@ export const twoClusters = (answers: Answers): ReadonlyArray<string> => {
     `${namesText(leaders)} each lead. If that stays so, they are different clusters, and each takes writes of its own. ` +
       'After a restore, stop all replicas but the restored one, and move their data aside.',
   ]
-}
-
-const foundersAmong = (answers: Answers): Answers => answers.filter(({ id, options }) => options?.peers.includes(id))
-
-const mayFoundAgain = (answers: Answers): ReadonlyArray<string> => {
-  const ids = foundersAmong(answers).flatMap(({ id, options }) => (options?.mayFound === true ? [id] : []))
-  if (ids.length === 0 || answers.every(({ leader }) => leader === null)) return []
-  return [`Set \`mayFound: false\` at ${namesText(ids)}. Else the founders bootstrap an EMPTY cluster if they all lose their volumes.`]
 }
 
 /** Healing demotes other silent voters by itself, so the operator may wait in vain for these. */
@@ -65,12 +56,10 @@ const delayingNonVoters = (answers: Answers): ReadonlyArray<string> => {
 
 /** The sentence for a cluster without a leader. A replica that has never had data has the term 0. */
 export const whyNoLeader = (answers: Answers): string => {
-  const founders = foundersAmong(answers)
-  const forbidding = founders.flatMap(({ id, options }) => (options?.mayFound === false ? [id] : []))
+  const founders = answers.filter(({ id, options }) => options?.peers.includes(id))
   const areAllEmpty = founders.length === founders[0]?.options?.peers.length && answers.every(({ term }) => term === 0)
-  return areAllEmpty && forbidding.length > 0
-    ? `All founders are empty, and \`mayFound: false\` at ${namesText(forbidding)} forbids a new cluster. Mount their volumes, or ` +
-        'restore a backup. For a first deployment, leave that option out.'
+  return areAllEmpty && founders.some(({ options }) => options?.mayFound === false)
+    ? 'All founders are empty. If this cluster is NEW, run `rxraft found` once. If it had data, mount its volumes, or restore a backup.'
     : (slowElection(answers) ?? 'No leader is known: check that a majority of the replicas runs, and that they reach each other.')
 }
 

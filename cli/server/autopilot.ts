@@ -26,7 +26,7 @@ export const placeOf = (settings: Settings): either.Either<Outcome, Membership &
     return address === undefined ? membershipOf(settings) : wrong('--address needs --autopilot. Without it, name this server in --peers.')
   if (settings.shards !== undefined || settings.etcdShards !== undefined || existsSync(groupsDirectory(directory)))
     return wrong(
-      'With shards the map decides on the members, so there is no autopilot: run `rxraft init --if-empty` before each start, and leave out --autopilot and --heal.',
+      'With shards the map decides on the members, so there is no autopilot: run `rxraft init` once for each server, and leave out --autopilot and --heal.',
     )
   if (settings.lost !== undefined) return wrong('An autopilot bootstraps a cluster only with all of --peers: leave out --lost.')
   const named = address === undefined ? peers.find((peer) => peer.id === id) : { id, ...address }

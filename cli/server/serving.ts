@@ -31,6 +31,7 @@ import { recorded, type Recording, recordingIn } from '../../streams/open/record
 import { notifying, operatedRuntime, pilotedRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/open/runtime.js'
 import { watchSlowWrites } from '../../streams/open/slowWrites.js'
 import { Events } from '../../streams/raft/autopilot/events.js'
+import type { AdmitAdmin } from '../../streams/raft/network/tcp/options.js'
 import { Conditions } from '../../streams/raft/server/conditions.js'
 import { present } from '../../streams/base/rx/present.js'
 import { defaultClock, defaultTuning } from '../../streams/raft/server/options.js'
@@ -47,6 +48,7 @@ import type { AutopilotSetup } from './autopilot.js'
 import type { TlsFiles } from './credentials.js'
 import { disablingAuth } from './disablingAuth.js'
 import { type EtcdPorts, servingEtcd } from './etcd.js'
+import { foundingPort } from './foundingPort.js'
 import type { Membership } from './member.js'
 import { memoryHere, shareOf } from './memory.js'
 import { removal } from './removal.js'
@@ -126,10 +128,13 @@ const assemble = (setup: Setup, events: Events): Observable<Assembled> => {
   const { address, mayFound, heal } = autopilot
   const { peers, listen, tls } = tcp
   const options = tunedReplica({ id, peers, data, cluster, listen, address, mayFound, heal, secret, tls: tls ?? undefined })
-  const runtime = pilotedRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk })
+  const admitAdmin: AdmitAdmin = (socket, mayBe) => admin(socket, mayBe)
+  const runtime = pilotedRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk, admitAdmin })
   const reword = rewording(runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
-  const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing, { conditions, reword })
+  const wiring = { conditions, reword, holdsElection: runtime.autopilot.holdsElection }
+  const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing, wiring)
   const { raft } = service.server
+  const admin = foundingPort(options, runtime.autopilot, raft)
   const slowWrites$ = watchSlowWrites({
     id: raft.id,
     server: () => present(raft.state$),

@@ -30,7 +30,7 @@ export const servers: ReadonlyArray<CommandSpec> = [
       'Create every server of the cluster with the same --peers: the first election needs all of them.',
       'Keep the directory: a new one would have forgotten the votes of the server.',
       'Use --join for a server that will be added to a running cluster, or that has a new disk. It needs --cluster, but not --peers.',
-      'With --if-empty it can run before every start. A server whose volume was wiped then waits for `rxraft member readmit`.',
+      'Run it by hand, and in no start script: that would begin an empty cluster after all volumes were lost.',
     ],
     examples: [
       'rxraft init --id n1 --peers n1=10.0.0.1:7501/7401,n2=10.0.0.2:7501/7401,n3=10.0.0.3:7501/7401 --data /var/lib/rxraft',
@@ -48,8 +48,8 @@ export const servers: ReadonlyArray<CommandSpec> = [
     usage: 'serve',
     summary: 'run one server of a cluster',
     notes: [
-      'It needs a directory that `init` created. With --autopilot it needs none: it bootstraps or joins the cluster, and the',
-      'leader replaces lost volumes by itself (docs/kv/service.md).',
+      'It needs a directory that `init` created. With --autopilot it needs none: `rxraft found` begins the cluster, further',
+      'servers join it, and the leader replaces lost volumes by itself (docs/kv/service.md).',
       'If other machines can connect, it needs certificates for both ports. `rxraft cert` creates them.',
       'Between servers, a shared secret can replace them: --secret-file or RXRAFT_SECRET.',
       'It loads new certificates from the same files without a restart.',
@@ -91,6 +91,24 @@ export const servers: ReadonlyArray<CommandSpec> = [
     options: [['--disable-auth', 'a lost password: disable the users in the store, once the cluster serves']],
     endsWithout: [],
     load: async () => (await import('../commands/serve.js')).serve,
+  },
+  {
+    usage: 'found',
+    summary: 'let the empty replicas of `openStore`, `openRaft` or `serve --autopilot` begin a new cluster, once',
+    notes: [
+      'Run it by hand when all founders run. At a cluster with data it changes nothing (docs/healing.md).',
+      'Put it in no script, manifest or hook: that would begin an empty cluster after all volumes were lost.',
+      'It needs the secret of the replicas (--secret-file or RXRAFT_SECRET), or the certificate of a founder.',
+      'For `rxraft serve`, the settings of a server are enough: it reads `peers`, `secretFile` and `peerCert` there.',
+    ],
+    examples: [
+      'rxraft found --replicas n1=10.0.0.1:7501,n2=10.0.0.2:7501,n3=10.0.0.3:7501',
+      'rxraft found --config /etc/rxraft/rxraft.config.json',
+    ],
+    settings: [...ofReplicas, 'peers', 'ca', 'cert', 'key', 'timeoutMs'],
+    options: [],
+    endsWithout: [],
+    load: async () => (await import('../replicas/found.js')).found,
   },
   certSpec,
   {

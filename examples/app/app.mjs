@@ -11,13 +11,12 @@ import { z } from 'zod'
 
 const counter = slice({ name: 'counter', initial: 0, reducers: (reducer) => ({ added: reducer(z.number(), (sum, n) => sum + n) }) })
 
-const { ID, PEERS, SECRET, DATA, ARCHIVE, MAY_FOUND } = process.env
+const { ID, PEERS, SECRET, DATA, ARCHIVE } = process.env
 const store = await openStore({
   id: ID,
   peers: PEERS,
   secret: SECRET,
   data: DATA,
-  mayFound: MAY_FOUND !== 'false',
   maxStateBytes: 64 * 2 ** 20,
   // The archive can bring back any moment of the last week. Keep it on another disk, or in a bucket with `s3Sink`.
   archive: { sink: directorySink(ARCHIVE ?? `${resolve(DATA ?? 'data')}-archive`) },

@@ -1,5 +1,7 @@
 # Three replicas of app.mjs on one machine (docs/production.md):
 #   echo SECRET=$(openssl rand -hex 32) > .env && docker compose up
+# When the three run, found the cluster, by hand and once:
+#   docker compose exec n1 sh -c 'RXRAFT_SECRET=$SECRET node_modules/.bin/rxraft found --replicas $PEERS'
 name: app
 
 x-replica: &replica

@@ -1,5 +1,8 @@
 # Three replicas of app.mjs (docs/production.md). First:
 #   kubectl create secret generic app --from-literal secret=$(openssl rand -hex 32)
+# When the three pods run, found the cluster, by hand and once. No pod is ready before that. Never put this command
+# into a hook or a Job, which would found an empty cluster after all volumes were lost.
+#   kubectl exec app-0 -- sh -c 'RXRAFT_SECRET=$SECRET node_modules/.bin/rxraft found --replicas $PEERS'
 apiVersion: v1
 kind: Service
 metadata:
@@ -69,7 +72,6 @@ spec:
             - { name: PEERS, value: 'app-0.app-peers,app-1.app-peers,app-2.app-peers' }
             - { name: DATA, value: /data/replica }
             - { name: ARCHIVE, value: /archive/app }
-            - { name: MAY_FOUND, value: 'true' } # set it to 'false' after the first deployment
             - name: SECRET
               valueFrom:
                 secretKeyRef: { name: app, key: secret }

@@ -1,5 +1,7 @@
 # Three servers of `rxraft serve` on one machine (docs/kv/service.md):
 #   echo SECRET=$(openssl rand -hex 32) > .env && docker compose up
+# When the three run, found the cluster, by hand and once:
+#   docker compose exec n1 rxraft found
 name: rxraft
 
 x-replica: &replica

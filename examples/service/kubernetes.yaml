@@ -1,8 +1,11 @@
-# Three servers of `rxraft serve` that bootstrap and heal their cluster (docs/kv/service.md). First:
+# Three servers of `rxraft serve` that heal their cluster (docs/kv/service.md). First:
 #   kubectl create secret generic rxraft --from-literal secret=$(openssl rand -hex 32)
 #   rxraft cert certs --peers rxraft=rxraft:7501/7401 --host-names rxraft-0.rxraft-peers,rxraft-1.rxraft-peers,rxraft-2.rxraft-peers,rxraft-3.rxraft-peers,rxraft-4.rxraft-peers
 #   kubectl create secret generic rxraft-tls --from-file certs/ca.pem --from-file certs/rxraft.pem --from-file certs/rxraft.key
 # Servers name the leader's pod to their clients, so the certificate has the name of each pod. Add those beyond five.
+# When the three pods run, found the cluster, by hand and once. No pod is ready before that. Never put this command
+# into a hook or a Job, which would found an empty cluster after all volumes were lost.
+#   kubectl exec rxraft-0 -- rxraft found --replicas rxraft-0.rxraft-peers --secret-file /etc/rxraft/peers/secret
 apiVersion: v1
 kind: Service
 metadata:
@@ -85,7 +88,6 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            - { name: RXRAFT_MAY_FOUND, value: 'true' } # set it to 'false' after the first deployment
           ports:
             - { name: http, containerPort: 7401 }
             - { name: etcd, containerPort: 2379 }

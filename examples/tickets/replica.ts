@@ -15,9 +15,9 @@ import { version2 } from './version2.js'
 
 /** One replica: the store, and one port for the probes, the API, the page and its WebSocket. */
 export const runReplica = async (settings: Settings, release = settings.VERSION === '1' ? app : version2): Promise<void> => {
-  const { ID, PEERS, SECRET, DATA, MAY_FOUND, HOST, PORT, ORIGINS, MAIL_URL } = settings
+  const { ID, PEERS, SECRET, DATA, HOST, PORT, ORIGINS, MAIL_URL } = settings
   const files = await pageFiles(settings, release.version ?? 1)
-  const store = await openStore({ ...release, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND })
+  const store = await openStore({ ...release, id: ID, peers: PEERS, secret: SECRET, data: DATA })
   const routes = routesOf(store)
   jobs(store, mailTo(MAIL_URL)).subscribe()
 

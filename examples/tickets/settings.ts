@@ -8,7 +8,6 @@ const schema = z.object({
   ID: z.string().default('n1'),
   PEERS: z.string().optional(),
   SECRET: z.string().optional(),
-  MAY_FOUND: z.stringbool().default(true),
   MAIL_URL: z.url({ protocol: /^https?$/ }).optional(),
   VERSION: z.enum(['1', '2']).default('1'),
   ORIGINS: z.string().optional(),

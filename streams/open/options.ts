@@ -47,8 +47,8 @@ export interface ReplicaOptions extends WaitOptions {
   /** Where it listens. Default: the port of `address`, on all interfaces unless that address is loopback. */
   readonly listen?: string | Address | undefined
   /**
-   * False forbids bootstrapping a new cluster. Set it after the first deployment, so that replicas that have all lost
-   * their disks wait for a restore, and do not start an empty cluster. Default true.
+   * True: empty founders bootstrap a new cluster by themselves, and so again after they have all lost their disks.
+   * False: they wait for `rxraft found`, or for a restore. Default: true only if all of `peers` are on loopback.
    */
   readonly mayFound?: boolean | undefined
   /**
@@ -101,22 +101,23 @@ export interface Place {
 
 /** Fills in the defaults and checks the options. `tcpSettings` checks `secret` and `tls`. Throws `InvalidOption`. */
 export const tunedReplica = (options: ReplicaOptions) => {
-  const { cluster = 'rxraft', mayFound = true, mayVote = true, heal, log, recorderBytes } = options
+  const { cluster = 'rxraft', mayFound, mayVote = true, heal, log, recorderBytes } = options
   const { id, data } = directoryIn(options)
   check(
     { cluster, mayFound, mayVote, log, recorderBytes },
     {
       cluster: name,
-      mayFound: flag,
+      mayFound: optional(flag),
       mayVote: flag,
       log: optional(orNull(fn)),
       recorderBytes: optional(whole(recorderBytes === 0 ? 0 : 1 << 20)),
     },
   )
-  const tuned = { ...options, id, data, cluster, mayFound, mayVote, ...healingIn(heal), ...placeIn(id, options) }
+  const tuned = { ...options, id, data, cluster, mayVote, ...healingIn(heal), ...placeIn(id, options) }
   if (!mayVote && tuned.peers.has(id))
     throw new InvalidOption('mayVote', `must not be false for ${id}, because founders vote: give it a name that is not in \`peers\``)
-  return tuned
+  // A cluster on one machine is for development and tests.
+  return { ...tuned, mayFound: mayFound ?? [...tuned.peers.values()].every(({ host }) => isLoopback(host)) }
 }
 
 /** The name of a replica, and its directory. Throws `InvalidOption`. */

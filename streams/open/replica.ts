@@ -15,6 +15,7 @@ import { describeFailure } from '../raft/server/stopReason.js'
 import { stall$ } from '../recorder/eventLoop.js'
 import { accessOf } from './admin/access.js'
 import type { Answers } from './admin/answers.js'
+import { founding } from './admin/founding.js'
 import { servingLocally } from './admin/localPort.js'
 import type { Administered } from './admin/raftAnswers.js'
 import { serveAdmin } from './admin/serve.js'
@@ -136,15 +137,24 @@ const adminOf = <S extends Startable, Internals>(
   { id, options, autopilot, events, scheduler, wiring }: Site,
   { raft, readIndex, answers }: Service<S, Internals>,
   replica: Pick<Administered, 'health' | 'metrics' | 'backup' | 'countBackup'>,
-): AdmitAdmin =>
-  serveAdmin({
+): AdmitAdmin => {
+  const administered = {
+    ...replica,
+    raft,
+    readIndex,
+    isUnable: (other: string) => autopilot.isUnable(other),
+    options: shown(options),
+    scheduler,
+  }
+  return serveAdmin({
     welcome: { id, cluster: options.cluster },
     slackMs: wiring.lags.slackMs,
     access: () => accessOf(options, replica.health()),
-    answers: answers({ ...replica, raft, readIndex, isUnable: (other) => autopilot.isUnable(other), options: shown(options), scheduler }),
+    answers: { ...answers(administered), Found: founding(autopilot, options) },
     events,
     scheduler,
   })
+}
 
 const shown = ({ listen, peers, mayFound, mayVote, heals }: TunedReplica): Administered['options'] =>
   listen === null ? null : { peers: [...peers.keys()], mayFound, mayVote, heals: heals !== false }

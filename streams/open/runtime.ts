@@ -43,6 +43,8 @@ export interface Platform {
   readonly disk?: DiskOptions
   /** In place of TCP. */
   readonly port?: PeerPort
+  /** In place of the command line, which needs TCP: gets the function that `rxraft found` calls. */
+  readonly takeFound?: (found: Autopilot['found']) => void
   /** Measures the event loop while it has a subscriber. */
   readonly stall$?: Observable<unknown>
   /** Completes when the thread pool has had time for a job. */
@@ -76,10 +78,11 @@ export const pilotedRuntime = (
           { ...tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), admitAdmin, slackMs },
           { ...own },
         )
-  if (tcpPort !== null) trapsIn(options, events.event$).subscribe(events.notice)
+  if (tcpPort !== null) for (const warning of trapsIn(options)) events.notice(warning)
   const port = given ?? tcpPort ?? noPort(options.peers.get(id)!)
   const files = diskStorage(data, { id, notify: notifying(events, conditions), ...disk })
-  const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, conditions, ...directoryOf(options, files, disk) }, events)
+  const settings = { ...options, clientPort, localData: listen === null ? data : undefined }
+  const autopilot = new Autopilot({ ...settings, scheduler, port, conditions, ...directoryOf(options, files, disk) }, events)
   return { network: autopilot.network, storage: autopilot.storage, autopilot, tcp$: tcpPort?.network$ ?? EMPTY }
 }
 

@@ -48,6 +48,8 @@ export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
   const lags = new LagWatch({ id, server: () => state$.current, scheduler: clockOf(scheduler), warn })
   const hooks = { admitAdmin, slackMs: lags.slackMs }
   const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, ...hooks })
-  const wiring = { state$, conditions, lags, warn, reword: rewording(runtime.autopilot), standsAtOnce: true }
+  platform.takeFound?.(() => runtime.autopilot.found())
+  const { holdsElection } = runtime.autopilot
+  const wiring = { state$, conditions, lags, warn, reword: rewording(runtime.autopilot), standsAtOnce: true, holdsElection }
   return { ...runtime, id, options, signal, platform, scheduler, events, wiring, diskFull$, admin$ }
 }

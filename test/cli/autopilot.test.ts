@@ -32,7 +32,7 @@ const secret = { RXRAFT_SECRET: 'a secret of more than thirty-two characters' }
 it.each([
   [[], {}, 'or serve with --autopilot'],
   [['--heal'], {}, 'holds no server'],
-  [['--autopilot', '--shards', '/a/'], {}, 'init --if-empty'],
+  [['--autopilot', '--shards', '/a/'], {}, '`rxraft init` once'],
   [['--autopilot', '--lost', 'n2'], {}, 'leave out --lost'],
   [['--autopilot', '--id', 'n4'], {}, '--address HOST:PEER-PORT/HTTP-PORT'],
   [['--address', '127.0.0.1:1/2'], {}, '--address needs --autopilot'],

@@ -22,8 +22,20 @@ const rootWithSecret = (name: string): string => {
   return join(scratch, name)
 }
 
+type Get = (n: number, path: string) => Promise<Answer>
+
+/** Starts the pods. They are live, and each names both ways, in its log and in its probe. */
+const waitForOperator = async (set: StatefulSet, get: Get): Promise<void> => {
+  await set.startAll()
+  const bothWays = /no founder has data.*rxraft found --replicas \w+-0=.*rxraft restore/
+  for (const [n, { running }] of set.pods) {
+    await set.until(n, async () => bothWays.test((await get(n, '/readyz')).body))
+    await running.says(bothWays)
+  }
+}
+
 /** Founding, a wiped volume, new addresses for all, and 3 → 5 → 3. Returns what `path` has after each. */
-const lifeOf = async (set: StatefulSet, get: (n: number, path: string) => Promise<Answer>, write: () => Promise<Answer>, path: string) => {
+const lifeOf = async (set: StatefulSet, get: Get, write: () => Promise<Answer>, path: string) => {
   const tolerates = (n: number, failures: number) =>
     set.until(n, async () => new RegExp(`^rxraft_failure_tolerance(\\{.*\\})? ${failures}$`, 'm').test((await get(n, '/metrics')).body))
   const read = async (n: number): Promise<string> => {
@@ -31,8 +43,11 @@ const lifeOf = async (set: StatefulSet, get: (n: number, path: string) => Promis
     await set.until(n, async () => (answer = await get(n, path)).status === 200)
     return answer!.body.trim()
   }
+  await waitForOperator(set, get)
+  expect(await set.exec()).toContain('is founded')
   await set.scale()
   expect((await write()).status).toBeLessThan(300)
+  expect(await set.exec()).toContain('Nothing was changed')
 
   await set.delete(1)
   set.wipe(1)
@@ -56,18 +71,21 @@ const lifeOf = async (set: StatefulSet, get: (n: number, path: string) => Promis
 }
 
 it.concurrent(
-  'the pods of examples/app need no command',
+  'the pods of examples/app need one command',
   async () => {
     const set = new StatefulSet('examples/app', rootWithSecret('app'))
     const ask = (n: number, path: string, method = 'GET') => set.ask(n, { path, port: 'http' }, { method })
     expect(await lifeOf(set, ask, () => ask(0, '/', 'POST'), '/')).toEqual(['1', '1', '1', '1'])
     await Promise.any([...set.pods.values()].map(({ running }) => running.says(/reports: 1/)))
+    await set.scale(0)
+    for (const n of [0, 1, 2]) set.wipe(n)
+    await waitForOperator(set, ask)
   },
   180_000,
 )
 
 it.concurrent(
-  'the pods of examples/service need no command, and only their probes need no certificate',
+  'the pods of examples/service need one command, and only their probes need no certificate',
   async () => {
     const root = rootWithSecret('rxraft')
     const certs = join(root, 'secrets/rxraft-tls')

@@ -58,8 +58,8 @@ const deposit = async (one: Machine, key: string, cents: number | string): Promi
 }
 const untilReady = (one: Machine): Promise<string> =>
   one.run(
-    setUp(4)
-      .split('\n')[1]!
+    setUp(6)
+      .split('\n')[0]!
       .replace('10.0.0.1', `10.0.0.${one.id.slice(1)}`),
   )
 
@@ -80,7 +80,7 @@ it('compiles the programs', async () => {
 })
 
 it('sets up three replicas', async () => {
-  const answers = await onEach(async (one, i) => {
+  await onEach(async (one, i) => {
     const server = block(frameworks[i]!).replace('3000', String(one.appPort))
     one.write('/srv/app/server.js', await bundled({ ...store, 'server.ts': server }))
     one.write('/srv/app/package.json', '{ "type": "module" }')
@@ -89,8 +89,8 @@ it('sets up three replicas', async () => {
     one.write('/etc/systemd/system/app.service', one.local(setUp(3)))
     return one.run(setUp(4))
   })
-  for (const answer of answers) expect(answer).toContain('{"balance":500}')
-  await onEach((one) => one.run('echo MAY_FOUND=false >> /etc/app.env'))
+  expect(await n1.run(setUp(5))).toMatch(/is founded|exists already/) // Here the machines are on loopback.
+  for (const answer of await onEach((one) => one.run(setUp(6)))) expect(answer).toContain('{"balance":500}')
   await onEach(untilReady)
 })
 

@@ -1,6 +1,4 @@
 import { describe, expect, it } from '@jest/globals'
-import { from } from 'rxjs'
-import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { defaultHealing, nextRemedy } from '../../src/raft/autopilot/healing.js'
 import type { Status } from '../../src/raft/autopilot/status.js'
 import { nodeId } from '../../src/raft/ids.js'
@@ -10,23 +8,8 @@ import { trapsIn } from '../../streams/open/traps.js'
 
 const peersOf = (names: string): string => names.replace(/\w+/g, (name, at: number) => `${name}=127.0.0.1:${7_000 + at}`)
 
-const warningsOf = (options: Partial<ReplicaOptions>, ...tags: ReadonlyArray<ReplicaEvent['_tag']>): ReadonlyArray<string> => {
-  const warnings: string[] = []
-  const event$ = from(tags.map((_tag): ReplicaEvent => ({ _tag, level: 'info', message: '' })))
-  trapsIn(tunedReplica({ id: 'n1', data: 'data', peers: peersOf('n1 n2 n3'), ...options }), event$).subscribe((text) => warnings.push(text))
-  return warnings
-}
-
-describe('a founder that may still found', () => {
-  it('says so once, when its cluster has a leader', () => {
-    expect(warningsOf({}, 'Waiting', 'Founding')).toEqual([])
-    expect(warningsOf({}, 'Leader', 'Leader')).toEqual([expect.stringContaining('set `mayFound: false`')])
-  })
-
-  it.each([{ mayFound: false }, { id: 'n4', address: '127.0.0.1:7100' }])('is none with %j', (options) => {
-    expect(warningsOf(options, 'Leader')).toEqual([])
-  })
-})
+const warningsOf = (options: Partial<ReplicaOptions>): ReadonlyArray<string> =>
+  trapsIn(tunedReplica({ id: 'n1', data: 'data', peers: peersOf('n1 n2 n3'), ...options }))
 
 describe('the three founders that always vote', () => {
   it('are named at the start, if others stand first in `peers`', () => {

@@ -10,7 +10,7 @@ import { pageFiles } from './files.js'
 
 /* One replica: the store, a public port for the page, its WebSocket and the probes, and a private one for metrics. */
 
-const { ID = 'dev', PEERS = 'local', SECRET, DATA = `data/${ID}`, MAY_FOUND, HOST = '127.0.0.1', PORT = '8081', ORIGINS } = process.env
+const { ID = 'dev', PEERS = 'local', SECRET, DATA = `data/${ID}`, HOST = '127.0.0.1', PORT = '8081', ORIGINS } = process.env
 const { METRICS_HOST = '127.0.0.1', METRICS_PORT = Number(PORT) + 200 } = process.env
 const origins = ORIGINS?.split(',') ?? []
 const files = await pageFiles('dist', origins)
@@ -28,7 +28,6 @@ const store = await openStore({
   peers: PEERS,
   secret: SECRET,
   data: DATA,
-  mayFound: MAY_FOUND !== 'false',
 })
 // A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.
 store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))

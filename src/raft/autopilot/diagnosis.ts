@@ -6,6 +6,7 @@ import { type Member, membersOf, type Simple, voterSets } from '../state/configu
 import { type BootstrapDecision, decideBootstrap } from './bootstrap.js'
 import { heardInCluster, heardWithin, probeOf, statusOfLeader } from './discovery.js'
 import { prospectOf } from './healing.js'
+import { bothWaysText } from './permission.js'
 import { nextVote, notDue, type Vote, whyNotServing } from './readiness.js'
 import { addressOf, type AutopilotState, hasData, heals, statusOf } from './state.js'
 import { namesText, type Prospect } from './status.js'
@@ -74,9 +75,10 @@ export const bootstrapDecisionOf = (state: AutopilotState): BootstrapDecision =>
   decideBootstrap(statusOf(state), heardWithin(state, recentMs), state.settings.mayFound)
 
 export const whyEmpty = (state: AutopilotState, decision: BootstrapDecision): string => {
-  const { id, peers } = state.settings
+  const { id, peers, mayFound } = state.settings
   if (decision._tag !== 'Wait') return `${id} is empty, and waits for a leader.`
-  return `${id} is empty, and waits: ${decision.why}.${[...peers].map(([name, address]) => failureText(state, name, address)).join('')}`
+  const failures = [...peers].map(([name, address]) => failureText(state, name, address)).join('')
+  return `${id} is empty, and waits: ${decision.why}.${failures}${decision.mayBeNew && !mayFound ? ` ${bothWaysText(state.settings)}` : ''}`
 }
 
 /** Further sentences that name the voters that do not answer; empty if all do. */

@@ -13,6 +13,8 @@ export type AutopilotEvent =
   | { readonly _tag: 'Probed'; readonly status: Status }
   | { readonly _tag: 'ProbeAnswered'; readonly address: Address; readonly status: Status }
   | { readonly _tag: 'ProbeFailed'; readonly address: Address; readonly why: string }
+  /** An operator has run `rxraft found`, which permits this founding. */
+  | { readonly _tag: 'Permitted'; readonly clusterId: string }
   | { readonly _tag: 'Persisted'; readonly record: ClusterRecord }
   | { readonly _tag: 'ReadEnded'; readonly isServed: boolean }
   | { readonly _tag: 'RepairEnded'; readonly repair: Repair; readonly isCommitted: boolean }

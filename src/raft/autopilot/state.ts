@@ -21,7 +21,10 @@ export interface AutopilotSettings {
   readonly peers: ReadonlyMap<NodeId, Address>
   /** Clients reach the replica there, on the host at which the other replicas do. */
   readonly clientPort?: number | undefined
+  /** True: it bootstraps without `rxraft found`. */
   readonly mayFound: boolean
+  /** With `peers: 'local'`: its data directory, by which the command line finds it. */
+  readonly localData?: string | undefined
   /** Default true. */
   readonly mayVote?: boolean | undefined
   /** Null: a cluster heals if it has bootstrapped itself. */
@@ -87,6 +90,8 @@ export interface AutopilotState extends Sample {
   readonly startedWithMembers: boolean
   readonly phase: Phase
   readonly record: ClusterRecord
+  /** The `clusterId` of the founding that `rxraft found` has permitted here. It is not stored. */
+  readonly permitted: string | null
   /** The last status of each data directory, oldest first. */
   readonly heard: ReadonlyArray<{ readonly status: Status; readonly at: number }>
   readonly addresses: PeerAddresses
@@ -125,10 +130,13 @@ export const openClusterId = ({ phase, record, server }: AutopilotState): string
  * Every replica in `peers` is ready for a first election while it is empty. One that has only joined must not take
  * part: with other empty ones it would begin a second history under the identity of the first.
  */
-export const joinsElections = (state: AutopilotState): boolean => {
-  const { founding } = state.record
-  return hasData(state) || (founding !== null && isFounder(selfOf(state), founding))
-}
+export const joinsElections = (state: AutopilotState): boolean => hasData(state) || hasFounded(state)
+
+const hasFounded = (state: AutopilotState): boolean => state.record.founding !== null && isFounder(selfOf(state), state.record.founding)
+
+/** A single founder needs no message for its election. So it must not stand before its founding is durable. */
+export const lacksFounding = (state: AutopilotState): boolean =>
+  state.server.log.lastIndex === 0 && (state.phase._tag === 'Switching' || !hasFounded(state))
 
 export const isOfElection = ({ _tag }: Message): boolean =>
   _tag === 'PreVote' || _tag === 'PreVoteReply' || _tag === 'RequestVote' || _tag === 'RequestVoteReply'
@@ -156,5 +164,6 @@ export const statusOf = (state: AutopilotState): Status => {
     rank: ranks.wanted,
     stores: true,
     unreached: [],
+    ...(state.permitted !== null && { permitted: state.permitted }),
   }
 }

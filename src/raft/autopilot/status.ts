@@ -70,8 +70,11 @@ const Facts = t.type({
 /** Only from a leader: why no command commits. */
 const Stall = t.partial({ whyNoCommits: t.string })
 
+/** Only from a founder at which `rxraft found` has run: the `clusterId` of the founding that it has permitted. */
+const Permission = t.partial({ permitted: t.string })
+
 /** The facts that a replica states about itself, to each replica that it asks or answers. */
-export const Status = t.intersection([Facts, Stall])
+export const Status = t.intersection([Facts, Stall, Permission])
 export type Status = t.TypeOf<typeof Status>
 
 /** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */

@@ -56,6 +56,8 @@ export const Request = t.union(
     t.type({ _tag: t.literal('Status') }),
     /** The output is Prometheus' text. */
     t.type({ _tag: t.literal('Metrics') }),
+    /** The result is a `Chance`. It may be sent again. */
+    t.type({ _tag: t.literal('Found') }),
     t.type({ _tag: t.literal('Members') }),
     t.type({ _tag: t.literal('ChangeMembers'), change: t.UnknownRecord }),
     t.type({ _tag: t.literal('Transfer'), to: orNull(t.string) }),
@@ -81,7 +83,7 @@ export type Request = t.TypeOf<typeof Request>
 export type RequestOf<Tag extends Request['_tag']> = Extract<Request, { readonly _tag: Tag }>
 
 /** True for a request that may change the cluster. */
-export const isChange = ({ _tag }: Request): boolean => ['ChangeMembers', 'Transfer', 'Activate', 'Dispatch'].includes(_tag)
+export const isChange = ({ _tag }: Request): boolean => ['Found', 'ChangeMembers', 'Transfer', 'Activate', 'Dispatch'].includes(_tag)
 
 const failure = { reason: t.string, message: t.string }
 

@@ -21,6 +21,8 @@ export interface AdminOptions {
   readonly slackMs?: () => number
   readonly access: () => Access
   readonly answers: Answers
+  /** The ending of a request that `answers` lacks. Default: that of a replica without a store. */
+  readonly otherwise?: Ending
   readonly events: Pick<Events, 'holds'>
   readonly scheduler: SchedulerLike
 }
@@ -45,7 +47,7 @@ const tooMany: HandshakeRejection = { code: 'limit', reason: `${maxCallers} comm
 const noMember = refused('Denied', 'This certificate no longer names a member: use that of another replica.')
 
 const converse = async (socket: Socket, host: string, isAllowed: () => boolean, options: AdminOptions): Promise<void> => {
-  const { welcome, answers, events, scheduler } = options
+  const { welcome, events, scheduler } = options
   const leaving = new AbortController()
   const { signal } = leaving
   socket.once('close', () => leaving.abort())
@@ -75,7 +77,7 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
 
   const answer = (): Promise<Ending> => {
     const keepAlive = interval(keepAliveMs, scheduler).subscribe(() => socket.writableNeedDrain || send(new Uint8Array(0)))
-    const answering = isAllowed() ? answered(request, { signal, write, log }, answers) : Promise.resolve(noMember)
+    const answering = isAllowed() ? answered(request, { signal, write, log }, options) : Promise.resolve(noMember)
     return answering.finally(() => keepAlive.unsubscribe())
   }
 
@@ -100,15 +102,16 @@ const noFrame: IteratorResult<Frame, void> = { done: true, value: undefined }
 /** Null if it is not understood. */
 const requestIn = (next: IteratorResult<Frame, void>): Request | null => (next.done === true ? null : decodedFrame(Request, next.value))
 
+const noStore = refused(
+  'NoStore',
+  'This is a replica of `openRaft`, which has no store. It answers found, status, member, transfer and backup, and with a `scanMachine` also state and follow.',
+)
+
 /** It never rejects: no request ends a replica. */
-const answered = async (request: Request | null, caller: Caller, answers: Answers): Promise<Ending> => {
+const answered = async (request: Request | null, caller: Caller, { answers, otherwise = noStore }: AdminOptions): Promise<Ending> => {
   if (request === null) return refused('NotUnderstood', 'The replica does not know this request: use the command of its release.')
   const answer = answers[request._tag] as Answer<Request['_tag']> | undefined
-  if (answer === undefined)
-    return refused(
-      'NoStore',
-      'This is a replica of `openRaft`, which has no store. It answers status, member, transfer and backup, and with a `scanMachine` also state and follow.',
-    )
+  if (answer === undefined) return otherwise
   try {
     return await answer(request, caller)
   } catch (error) {

@@ -52,6 +52,8 @@ export interface Drivers {
   readonly port: PeerPort
   readonly record: Pick<ClusterRecordStorage, 'write'>
   readonly events: Pick<Events, 'report' | 'holds'>
+  /** Emits the `clusterId` of each founding that an operator permits. */
+  readonly permitted$: Observable<string>
   readonly scheduler: SchedulerLike
   readonly sample: () => Sample
 }
@@ -86,6 +88,7 @@ export const autopilotLoop = (
     on('Repair').pipe(mergeMap(({ repair }) => repairing(drivers, repair))),
     on('Stop').pipe(mergeMap(({ message }) => throwError((): unknown => ({ _tag: 'NetworkFailed', message }) satisfies NetworkError))),
     merge(raft.leader$, raft.configuration$).pipe(map(() => serverChanged)),
+    drivers.permitted$.pipe(map((clusterId) => ({ _tag: 'Permitted', clusterId }) as const)),
     probed$,
   )
   const report$ = merge(

@@ -51,7 +51,7 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
   const settings = {
     ...settingsOf(tuning),
     ...(wiring.store?.holdsVersion === true && { holdsVersion: true }),
-    ...(wiring.standsAtOnce === true && { standsAtOnce: true }),
+    ...(wiring.standsAtOnce === true && wiring.holdsElection?.() !== true && { standsAtOnce: true }),
   }
   const restarted = restart(id, settings, recovered, { firstMessage: Math.floor(random() * maxFirstMessage), lost: options.lost })
   return step === checkedStep ? restarted : frozen(restarted)
@@ -60,9 +60,10 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
 const timersOf = <C, R>(config: ServerConfig<C, R>, waiting: ElectionWaiting): ReadonlyArray<Sink> => {
   const { options, tuning, wiring, random, scheduler } = config
   const { electionTimeoutMs: timeoutMs, electionPriority: priority, heartbeatMs } = tuning
-  const { lags } = wiring
+  const { lags, holdsElection } = wiring
+  const isPatient = (): boolean => holdsElection?.() === true || waiting.waits()
   return [
-    electionTimer({ timeoutMs, priority, random, scheduler, isPatient: waiting.waits, lagMs: lags?.lagMs }),
+    electionTimer({ timeoutMs, priority, random, scheduler, isPatient, lagMs: lags?.lagMs }),
     heartbeat({ heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient: waiting.isInGrace, beforeBeat: lags?.look }),
     ...(lags === undefined ? [] : [lags.sink]),
   ]

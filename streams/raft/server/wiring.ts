@@ -34,6 +34,8 @@ export interface SharedWiring {
   readonly reword?: (rejected: Rejected) => Rejected | null
   /** True: the only voter waits for no election timeout at its start. Default: it waits, as every server does. */
   readonly standsAtOnce?: boolean
+  /** While it returns true, the server stands neither at its start nor at an election timeout. */
+  readonly holdsElection?: () => boolean
 }
 
 /**

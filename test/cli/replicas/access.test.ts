@@ -41,7 +41,7 @@ const callers = {
   'no trust in the authority of the replica': { ...n1.env, RXRAFT_CA: file(foreign.cert) },
 }
 
-const ports = await freePorts(9)
+const ports = await freePorts(12)
 const replicaAt = async (port: number, options: object) => {
   const peers = peersAt([port])
   const store = await site.open('n1', { peers, ...options })
@@ -123,11 +123,29 @@ describe('certificates', () => {
     expect(await empty.start(n2.env, 'status').ended).toMatchObject({ reason: 'NoLeader' })
     for (const { env } of [await holder(['n4']), client]) expect(await empty.start(env, 'status').ended).toMatchObject({ reason: 'Denied' })
     empty.store.kill()
-    const joining = await replicaAt(ports[8]!, { peers: peersAt([ports[8]!, ...ports.slice(5, 7)]), tls: n1.tls, mayFound: false })
+    const joining = await replicaAt(ports[8]!, { peers: `n2=127.0.0.1:${ports[5]}`, address: `127.0.0.1:${ports[8]}`, tls: n1.tls })
     expect(await joining.start(n1.env, 'status').ended).toMatchObject({ reason: 'NoLeader' })
     for (const { env } of [n2, client]) expect(await joining.start(env, 'status').ended).toMatchObject({ reason: 'Denied' })
     joining.store.kill()
   })
+
+  it("`rxraft found` needs a founder's certificate, and takes it from the settings of a server", async () => {
+    const peers = peersAt(ports.slice(9))
+    const first = await replicaAt(ports[9]!, { peers, tls: n1.tls, mayFound: false })
+    for (const id of ['n2', 'n3']) await site.open(id, { peers, tls: (await holder([id])).tls, mayFound: false })
+    for (const env of [{}, client.env, callers['the secret']])
+      expect(await first.start(env, 'found').ended).toMatchObject({ code: 1, reason: 'Denied' })
+    const { RXRAFT_CA, RXRAFT_CERT, RXRAFT_KEY } = n2.env
+    const ofPeer = { RXRAFT_PEER_CA: RXRAFT_CA, RXRAFT_PEER_CERT: RXRAFT_CERT, RXRAFT_PEER_KEY: RXRAFT_KEY }
+    const ofServer = {
+      ...client.env,
+      ...ofPeer,
+      RXRAFT_PEERS: peers.replace(/:(\d+)/g, (all, port) => `${all}/${port - 10_000}`),
+      RXRAFT_DATA: site.root,
+    }
+    expect(await start(ofServer, 'found').ended).toMatchObject({ code: 0, isNew: true })
+    expect(await first.start(n1.env, 'found').ended).toMatchObject({ code: 0, isNew: false })
+  }, 30_000)
 
   it('the command asks no replica whose certificate has another name', async () => {
     const misnamed = await replicaAt(ports[7]!, { tls: n2.tls })

@@ -11,14 +11,6 @@ const ports = await freePorts(6)
 const statusOf = (peers: string) => start({ RXRAFT_REPLICAS: peers }, 'status').ended
 
 describe('rxraft status', () => {
-  it('names the founders that may bootstrap a second cluster', async () => {
-    const peers = peersAt(ports.slice(0, 1))
-    const store = await site.open('n1', { peers })
-    await until(() => store.health().isReady)
-    const advice = expect.stringContaining('Set `mayFound: false` at n1.')
-    expect(await statusOf(peers)).toMatchObject({ code: 0, out: advice, advice: [advice] })
-  }, 30_000)
-
   it('names a service without a vote that delays a version', async () => {
     const peers = `app=127.0.0.1:${ports[4]}`
     const { data } = site.optionsOf('app')
@@ -38,7 +30,7 @@ describe('rxraft status', () => {
     for (const id of ['n1', 'n2']) await site.open(id, { peers, mayFound: false })
     expect(await statusOf(peers)).toMatchObject({ reason: 'NoLeader', message: expect.stringContaining('a majority') })
     await site.open('n3', { peers })
-    const message = expect.stringMatching(/at n1 and n2 forbids.*restore a backup/)
+    const message = expect.stringMatching(/are empty.*`rxraft found`.*restore a backup/)
     expect(await statusOf(peers)).toMatchObject({ reason: 'NoLeader', message, advice: [] })
   }, 30_000)
 })

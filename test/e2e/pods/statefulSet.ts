@@ -1,10 +1,11 @@
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import * as http from 'node:http'
 import * as https from 'node:https'
 import { join, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { promisify } from 'node:util'
 import { exhaustMap, filter, firstValueFrom, takeUntil, timer } from 'rxjs'
 import { parseAllDocuments } from 'yaml'
 import { bin, over$, Running } from '../processes.js'
@@ -35,6 +36,16 @@ interface Resource {
   }
 }
 
+interface Pod {
+  readonly ip: string
+  readonly running: Running
+  readonly env: NodeJS.ProcessEnv
+  /** Moves a path of the container to its volume. */
+  readonly mounted: (value: string) => string
+}
+
+const network = resolve('test/e2e/pods/network.cjs')
+
 export interface Answer {
   readonly status: number
   readonly body: string
@@ -46,7 +57,7 @@ export interface Answer {
  * is the folder `secrets/NAME` in `root`.
  */
 export class StatefulSet {
-  readonly pods = new Map<number, { readonly ip: string; readonly running: Running }>()
+  readonly pods = new Map<number, Pod>()
   private readonly set: Resource
   private readonly subnet = `127.${randomInt(1, 255)}.${randomInt(256)}`
   private addresses = 1
@@ -63,12 +74,28 @@ export class StatefulSet {
   }
 
   /** Starts and stops pods, and waits until all are ready. */
-  async scale(replicas = this.set.spec.replicas): Promise<void> {
+  scale(replicas = this.set.spec.replicas): Promise<void> {
+    return this.scaleUntil(['startupProbe', 'readinessProbe', 'livenessProbe'], replicas)
+  }
+
+  /** Starts the pods, and waits only until all are live. */
+  startAll(): Promise<void> {
+    return this.scaleUntil(['startupProbe', 'livenessProbe'], this.set.spec.replicas)
+  }
+
+  /** Runs the `kubectl exec` that the manifest's comment shows. Gives what it prints. */
+  async exec(): Promise<string> {
+    const [, n, command] = /^# +kubectl exec \w+-(\d) -- (.*)$/m.exec(readFileSync(join(this.example, 'kubernetes.yaml'), 'utf8'))!
+    const { env, mounted } = this.pods.get(Number(n))!
+    const line = command!.replace(/(node_modules\/\.bin\/)?rxraft(?= )/, `${process.execPath} --require ${network} ${bin}`)
+    return (await promisify(execFile)('/bin/sh', ['-c', line.split(' ').map(mounted).join(' ')], { env })).stdout
+  }
+
+  private async scaleUntil(probes: ReadonlyArray<Probe>, replicas: number): Promise<void> {
     await Promise.all([...this.pods.keys()].filter((n) => n >= replicas).map((n) => this.delete(n)))
     for (let n = 0; n < replicas; n++) if (!this.pods.has(n)) this.start(n)
     for (const n of this.pods.keys())
-      for (const probe of ['startupProbe', 'readinessProbe', 'livenessProbe'] as const)
-        await this.until(n, async () => (await this.ask(n, this.container[probe].httpGet)).status === 200)
+      for (const probe of probes) await this.until(n, async () => (await this.ask(n, this.container[probe].httpGet)).status === 200)
   }
 
   /** Fails unless the process ends in good order. */
@@ -137,11 +164,9 @@ export class StatefulSet {
     const [program, ...rest] = [...this.inImage('ENTRYPOINT'), ...(args ?? this.inImage('CMD'))]
     const command = { node: rest, rxraft: [bin, ...rest] }[program!]!
     const ip = `${this.subnet}.${++this.addresses}`
-    const child = spawn(process.execPath, ['--require', resolve('test/e2e/pods/network.cjs'), ...command], {
-      cwd: this.example,
-      env: { ...env, POD_IP: ip, POD_NAMES: join(root, 'names.json') },
-    })
-    this.pods.set(n, { ip, running: new Running(child) })
+    const all = { ...env, POD_IP: ip, POD_NAMES: join(root, 'names.json') }
+    const child = spawn(process.execPath, ['--require', network, ...command], { cwd: this.example, env: all })
+    this.pods.set(n, { ip, running: new Running(child), env: all, mounted })
     this.publish()
   }
 

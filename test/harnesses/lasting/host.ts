@@ -119,7 +119,18 @@ export class Host {
     const log: ReplicaOptions['log'] = ({ level, message }) =>
       level === 'info' ? run.story.tell(id, message) : run.story.warn(id, message)
     const { snapshots } = release
-    const options = { id, peers: founders, data: simulatedPath, secret, recorderBytes: 0, log, random, scheduler, snapshots }
+    const options = {
+      id,
+      peers: founders,
+      mayFound: true,
+      data: simulatedPath,
+      secret,
+      recorderBytes: 0,
+      log,
+      random,
+      scheduler,
+      snapshots,
+    }
     this.shop = await openShop({ platform, options, release, isApplying$, block: (ms) => this.block(ms) })
     this.shop.raft.role$.subscribe((role) => role === 'Leader' && onElected())
     this.shop.replica.stopped$.subscribe((reason) => {

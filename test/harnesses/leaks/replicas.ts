@@ -116,6 +116,7 @@ export const adminTable = (name: string, port: number, command: { readonly type:
   const requests: ReadonlyArray<Request> = [
     { _tag: 'Status' },
     { _tag: 'Metrics' },
+    { _tag: 'Found' },
     { _tag: 'Members' },
     { _tag: 'ChangeMembers', change: { remove: ['n9'] } },
     { _tag: 'Transfer', to: 'n9' },

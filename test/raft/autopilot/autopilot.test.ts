@@ -3,7 +3,7 @@ import { Events } from '../../../streams/raft/autopilot/events.js'
 import { rules } from './rules.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { playByHand } from './byHand.js'
-import { foundingUnderFaults } from './founding.js'
+import { foundingByCommand, foundingUnderFaults } from './founding.js'
 import { growingUnderFaults } from './growing.js'
 
 describe('replicas that look after themselves', () => {
@@ -13,6 +13,10 @@ describe('replicas that look after themselves', () => {
 
   it.each([1, 2, 3, 4, 5, 6])('found one cluster, lose no write and heal, under the faults of seed %i', async (seed) => {
     expect(await playByHand(seed, foundingUnderFaults)).toBeNull()
+  })
+
+  it.each([1, 2, 3, 4])('found at the command, and not again after all volumes are lost, under the faults of seed %i', async (seed) => {
+    expect(await playByHand(seed, foundingByCommand)).toBeNull()
   })
 
   it.each([5, 6, 7, 8, 9, 10])('are not all ready beside one voter, under the faults of seed %i', async (seed) => {

@@ -1,6 +1,7 @@
 import * as t from 'io-ts'
 import { lastValueFrom, filter, type Observable } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
+import type { Chance } from '../../../src/raft/autopilot/permission.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'
@@ -62,6 +63,13 @@ export class ClusterByHand extends Cluster {
   /** Gives a machine the directory that `rxraft init` makes. */
   async init({ name: id, volume }: AppMachine, configuration: Configuration): Promise<void> {
     await lastValueFrom(bootstrap(simulatedPath, { id, clusterId: 'rxraft', configuration }, filesOf(volume)))
+  }
+
+  /** Sends a machine the request of `rxraft found`. Null if its replica does not run. */
+  found(machine: AppMachine): Chance['_tag'] | null {
+    let chance = null as Chance | null
+    machine.running?.process.enter(() => void (chance = machine.found!()))
+    return chance?._tag ?? null
   }
 
   /** Takes the removals out of the `cluster.json` of a stopped machine. */

@@ -1,4 +1,5 @@
-import { ok } from 'node:assert'
+import { deepStrictEqual as equal, ok } from 'node:assert'
+import type { ReplicaOptions } from '../../../streams/open/options.js'
 import type { AppMachine } from '../../../streams/testing/app/cluster/machine.js'
 import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
 import { type ClusterByHand, isReady, writes } from './byHand.js'
@@ -7,11 +8,11 @@ import { type ClusterByHand, isReady, writes } from './byHand.js'
  * Replicas begin with nothing, and faults strike right after their steps of founding, joining and healing. The checks
  * of the store then find a second cluster or a lost write. In the end the cluster must have healed.
  */
-export const foundingUnderFaults = async (cluster: ClusterByHand): Promise<void> => {
+export const foundingUnderFaults = async (cluster: ClusterByHand, options: Partial<ReplicaOptions> = {}): Promise<void> => {
   const { operator, network } = cluster
   const { random } = operator
   const size = oneOf(random, [3, 3, 4, 5, 5, 6])
-  const machines = Array.from({ length: size }, (_, i) => Object.assign(cluster.machine(`n${i + 1}`), { isInUse: true }))
+  const machines = Array.from({ length: size }, (_, i) => Object.assign(cluster.machine(`n${i + 1}`, options), { isInUse: true }))
   const someMs = (): number => whole(random, { min: 1, max: oneOf(random, [500, 9_000]) })
   // A cluster survives one lost vote. A volume that has not voted may be lost at any time.
   const mayLoseVote = oneOf(random, machines)
@@ -47,4 +48,20 @@ export const foundingUnderFaults = async (cluster: ClusterByHand): Promise<void>
   const isWhole = (): boolean => machines.every(isReady) && cluster.voters().length === (size < 5 ? 3 : 5)
   ok(await cluster.until(isWhole, 60_000), `After a minute without faults the voters are [${cluster.voters().join()}].`)
   await cluster.allEqual()
+}
+
+/** The same with an operator, who repeats `rxraft found` until an entry is committed. Then all volumes are lost. */
+export const foundingByCommand = async (cluster: ClusterByHand): Promise<void> => {
+  const operate = async (): Promise<void> => {
+    while (cluster.committed === null) {
+      await cluster.wait(500)
+      cluster.found(oneOf(cluster.operator.random, cluster.machines))
+    }
+  }
+  await Promise.all([foundingUnderFaults(cluster, { mayFound: undefined }), operate()])
+  cluster.turnChecksOff()
+  for (const machine of cluster.machines) machine.wipe()
+  cluster.events.length = 0
+  await cluster.wait(15_000)
+  equal([...new Set(cluster.events.map(({ _tag }) => _tag))], ['Waiting'])
 }

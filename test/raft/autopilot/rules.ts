@@ -104,6 +104,30 @@ const madeByHand = async (cluster: ClusterByHand): Promise<ReadonlyArray<Machine
   return machines
 }
 
+/** Takes back the simulator's `mayFound: true`. */
+const byDefault = { mayFound: undefined }
+
+/** The replicas are empty, and stay so. Each names both ways. */
+const expectWaiting = async (cluster: ClusterByHand, machines: ReadonlyArray<Machine>): Promise<void> => {
+  cluster.events.length = 0
+  await cluster.wait(10_000)
+  equal([said(cluster, 'Founding'), said(cluster, 'Leader')], [[], []])
+  for (const machine of machines) match(machine.whyNotReady()!, /run `rxraft found --replicas n1=n1:7501.*` once.*`rxraft restore`/)
+}
+
+/** The founders wait for the command, obey it once, and wait again when all their volumes are lost. */
+const expectOneFounding = async (cluster: ClusterByHand, peers: ReadonlyArray<string>): Promise<void> => {
+  const machines = startAll(cluster, peers, { ...byDefault, peers })
+  await expectWaiting(cluster, machines)
+  equal(cluster.found(machines.at(-1)!), 'Possible')
+  await expectVoters(cluster, peers)
+  await expectWrite(cluster, machines[0]!, 'a')
+  equal([cluster.found(machines[0]!), stateOf(machines[0]!)], ['Exists', ' a'])
+  cluster.turnChecksOff()
+  replace(...machines)
+  await expectWaiting(cluster, machines)
+}
+
 export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<void>>> = {
   'silence never means that there is no cluster': async (cluster) => {
     startAll(cluster, ['n1', 'n2'])
@@ -125,10 +149,11 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
 
   'only a replica in peers founds': async (cluster) => {
     startAll(cluster, founders, { mayFound: false })
-    startAll(cluster, ['n4'])
+    const [n4] = startAll(cluster, ['n4']) as [Machine]
     await cluster.wait(5_000)
     equal(said(cluster, 'Founding'), [])
     match(said(cluster, 'Waiting').join(), /n4 is empty, and waits: no replica with data has answered, and only those/)
+    equal(cluster.found(n4), 'Impossible')
   },
 
   'founding can be forbidden, and joining goes on': async (cluster) => {
@@ -139,6 +164,58 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     replace(...machines)
     await cluster.wait(10_000)
     equal([said(cluster, 'Founding'), cluster.leader()], [[], null])
+  },
+
+  'three founders found once, at the command': (cluster) => expectOneFounding(cluster, founders),
+
+  'a single founder founds once, at the command': (cluster) => expectOneFounding(cluster, ['n1']),
+
+  'a command that misses a founder leaves no permission behind': async (cluster) => {
+    const two = startAll(cluster, ['n1', 'n2'], byDefault)
+    await cluster.wait(1_000)
+    equal(cluster.found(two[0]!), 'Impossible')
+    await expectWaiting(cluster, [...two, ...startAll(cluster, ['n3'], byDefault)])
+  },
+
+  'a permission ends with a directory of its founding, and the command finishes that founding': async (cluster) => {
+    const [n1, n2, n3] = startAll(cluster, founders, byDefault) as [Machine, Machine, Machine]
+    await cluster.wait(3_000)
+    cluster.passes = (_from, _to, message) => message === undefined
+    equal(cluster.found(n1), 'Possible')
+    ok(await cluster.until(() => said(cluster, 'Founding').length === 3))
+    replace(n3)
+    cluster.passes = () => true
+    await expectWaiting(cluster, [n1, n2, n3])
+    equal(cluster.found(n2), 'Possible')
+    await expectVoters(cluster, founders)
+  },
+
+  'a founding goes on after a crash of all founders': async (cluster) => {
+    const machines = startAll(cluster, founders, byDefault)
+    await cluster.wait(3_000)
+    cluster.passes = () => false
+    equal(cluster.found(machines[0]!), 'Possible')
+    await cluster.wait(500)
+    for (const machine of machines) kill(machine)
+    cluster.passes = () => true
+    await expectWaiting(cluster, machines.map(start).slice(1))
+    equal(cluster.found(machines[0]!), 'Possible')
+    await expectVoters(cluster, founders)
+  },
+
+  'a founder with mayFound does not permit the founding for the others': async (cluster) => {
+    startAll(cluster, ['n1'])
+    const others = startAll(cluster, ['n2', 'n3'], { mayFound: false })
+    await cluster.wait(5_000)
+    await expectWaiting(cluster, others)
+  },
+
+  'the command founds nothing at empty replicas beside one with data': async (cluster) => {
+    const [n1, n2, n3] = await running(cluster, founders)
+    for (const machine of [n1, n2]) configure(machine, byDefault)
+    replace(n1, n2)
+    await expectAlways(cluster, 5_000, () => cluster.found(n1) !== 'Possible')
+    equal([cluster.found(n1), said(cluster, 'Founding'), stateOf(n3)], ['Exists', [], ' a'])
   },
 
   'empty disks never outvote one with data, also when it falls silent': async (cluster) => {

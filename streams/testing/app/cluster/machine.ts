@@ -3,6 +3,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
 import type { ReplicaOptions } from '../../../open/options.js'
+import type { Autopilot } from '../../../raft/autopilot/autopilot.js'
 import { OpenError } from '../../../open/replica.js'
 import type { MemoryNetwork } from '../../../raft/network/memory/memoryNetwork.js'
 import type { StopReason } from '../../../raft/server/stopReason.js'
@@ -80,6 +81,8 @@ export class AppMachine implements TargetMachine {
   clockErrorMs = 0
   /** The options in which its next replica differs from the others. */
   options: Partial<ReplicaOptions> = {}
+  /** `rxraft found` at its last replica. */
+  found: Autopilot['found'] | null = null
   private readonly random: () => number
   private started: Started | null = null
 
@@ -125,7 +128,8 @@ export class AppMachine implements TargetMachine {
       const sink = around.bucket.connect(process, around.checks.history)
       const watch = (store: Store<State>): void => this.supervise(process, store)
       const beforeProposal = (command: Uint8Array): void => around.proposing$.next({ machine: this, command })
-      openSimulated({ id, release, options, process, scheduler, port, fileSystem, sink, random, watch, beforeProposal, isApplying$ }).then(
+      const hooks = { watch, beforeProposal, takeFound: (found: Autopilot['found']): void => void (this.found = found) }
+      openSimulated({ id, release, options, process, scheduler, port, fileSystem, sink, random, isApplying$, ...hooks }).then(
         (store) => process.enter(() => this.opened({ host, process, store }, scheduler)),
         (error: unknown) => error instanceof OpenError || process.threw(error), // The supervisor has its reason.
       )

@@ -4,6 +4,7 @@ import type { ArchiveSink } from '../../../open/archive/sink.js'
 import { openStoreOn } from '../../../open/open.js'
 import type { ReplicaOptions } from '../../../open/options.js'
 import type { Replica } from '../../../open/replica.js'
+import type { Platform } from '../../../open/runtime.js'
 import type { PeerPort } from '../../../raft/autopilot/peerPort.js'
 import { createWiredRaft } from '../../../raft/server/createRaft.js'
 import type { MakeRaft } from '../../../raft/server/wiring.js'
@@ -21,7 +22,7 @@ import { heapOf } from '../../../../src/store/log/heap.js'
 
 export type SimulatedReplica = Store<State> & Replica
 
-interface Parts {
+interface Parts extends Required<Pick<Platform, 'takeFound'>> {
   readonly id: NodeId
   readonly release: SimulatedRelease<AnySlices>
   readonly options: Partial<ReplicaOptions>
@@ -90,5 +91,5 @@ export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
   const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heap: heapOf(Infinity) }
   const archive = release.archive && { ...release.archive, sink: parts.sink }
   const options = { ...defaults, ...release, ...ofMachines, id, archive, log, random, scheduler, ...parts.options }
-  return openStoreOn({ disk, port, stall$: NEVER, poolJob$: EMPTY, storeOf: watchedStore }, options)
+  return openStoreOn({ disk, port, takeFound: parts.takeFound, stall$: NEVER, poolJob$: EMPTY, storeOf: watchedStore }, options)
 }

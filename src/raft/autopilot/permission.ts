@@ -1,0 +1,42 @@
+import * as t from 'io-ts'
+import { NodeId } from '../ids.js'
+import { addressText } from '../state/address.js'
+import { decideBootstrap } from './bootstrap.js'
+import { heardWithin } from './discovery.js'
+import { type AutopilotSettings, type AutopilotState, statusOf } from './state.js'
+import { recentMs } from './timing.js'
+
+/*
+ * Only an operator can tell a first deployment from lost volumes, and says so with `rxraft found`. That permits one
+ * founding, whose identity is made of the founders' present data directories. So the permission cannot outlast them.
+ */
+
+/** What `rxraft found` meets at a replica. */
+export const Chance = t.union([
+  /** `through` has data, so there is nothing to found. */
+  t.type({ _tag: t.literal('Exists'), clusterId: t.union([t.string, t.null]), through: NodeId }),
+  /** All founders are empty. They would bootstrap this founding, or have begun it. */
+  t.type({ _tag: t.literal('Possible'), clusterId: t.string }),
+  t.type({ _tag: t.literal('Impossible'), why: t.string }),
+])
+export type Chance = t.TypeOf<typeof Chance>
+
+export const chanceOfFounding = (state: AutopilotState): Chance => {
+  const [self, heard] = [statusOf(state), heardWithin(state, recentMs)]
+  const holder = [self, ...heard].find(({ hasData }) => hasData)
+  if (holder !== undefined) return { _tag: 'Exists', clusterId: holder.founding?.clusterId ?? null, through: holder.id }
+  const decision = decideBootstrap(self, heard, true)
+  if (decision._tag === 'Wait') return { _tag: 'Impossible', why: decision.why }
+  return { _tag: 'Possible', clusterId: (decision._tag === 'Stay' ? self.founding! : decision.founding).clusterId }
+}
+
+/** The choice that an operator has at empty replicas. */
+export const bothWaysText = (settings: AutopilotSettings): string =>
+  `If this cluster is NEW, run \`rxraft found ${flagFor(settings)}\` once. If it had data, mount its volumes, or restore a backup with \`rxraft restore\` (docs/lost-data.md).`
+
+const flagFor = ({ peers, localData }: AutopilotSettings): string =>
+  localData === undefined
+    ? `--replicas ${forShell([...peers].map(([id, address]) => `${id}=${addressText(address)}`).join())}`
+    : `--data ${forShell(localData)}`
+
+const forShell = (word: string): string => (/^[\w.,:=/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
