@@ -41,7 +41,7 @@ const checks = {
   serializable_read: () => of(''),
   linearizable_read: (context) => {
     const { leader, reason } = context.health()
-    if (leader === null) return of(failure('NoLeader').message)
+    if (leader === null) return of(`${failure('NoLeader').message}${reason === null ? '' : `. ${reason}`}`)
     return reason === null ? reading(context) : of(reason)
   },
   non_learner: ({ health }) => of(health().isLearner ? 'not supported for learner' : ''),

@@ -47,17 +47,22 @@ const readyWithinMs = 1_000
 export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
   const { gateway, closing$, options, machine } = context
   const { server } = options
-  // It no longer takes new connections, or its store is not read yet.
   if (closing$.value) return of(notRunning())
   if (machine !== null) return machineReady(context, machine)
-  if (server.store().historyId === null) return of(notRunning())
+  if (server.store().historyId === null) {
+    // Its store is not read yet, or has not begun. An autopilot knows what it waits for.
+    const { reason } = serverHealth(options, gateway)
+    return of(reason === null ? notRunning() : notReady(reason))
+  }
   const answer = (read: KvResult): HttpAnswer => {
     if (!isRead(read)) return refused(read)
     const { reason, leader, alarms } = serverHealth(options, gateway)
-    return reason === null ? json(200, { ok: true, leader, alarms }) : problem(503, 'NotReady', reason, soon)
+    return reason === null ? json(200, { ok: true, leader, alarms }) : notReady(reason)
   }
   return gateway.execute({ request: aRead, timeoutMs: readyWithinMs }).pipe(map((outcome) => answerOf(outcome, answer)))
 }
+
+const notReady = (reason: string): HttpAnswer => problem(503, 'NotReady', reason, soon)
 
 const aRead = { caller: anonymous, command: readOfNothing }
 

@@ -62,6 +62,7 @@ it.each<readonly [string, Asked, string]>([
   ['/readyz?verbose&exclude=non_learner', { learner: true }, `200 ${damage}${local}${leader}ok\n`],
   ['/readyz', { learner: true }, `503 ${damage}${local}${leader}[-]non_learner failed: not supported for learner\n\n`],
   ['/readyz/linearizable_read', { leader: null }, '503 [-]linearizable_read failed: etcdserver: no leader\n\n'],
+  ['/readyz/linearizable_read', { leader: null, reason: 'Wait.' }, '503 [-]linearizable_read failed: etcdserver: no leader. Wait.\n\n'],
   ['/readyz/linearizable_read', { isListed: false }, '503 [-]linearizable_read failed: etcdserver: request timed out\n\n'],
   ['/readyz/linearizable_read', { reason: 'n1 is behind.' }, '503 [-]linearizable_read failed: n1 is behind.\n\n'],
   ['/readyz/nothing', {}, 'nothing'],
