@@ -23,6 +23,7 @@ interface Host {
 
 interface AsyncHooks {
   readonly AsyncResource: new (type: string) => AsyncResource
+  readonly AsyncLocalStorage: { readonly prototype: object }
 }
 
 interface AsyncResource {
@@ -35,9 +36,14 @@ const asyncHooks = /* @__PURE__ */ (() => host.process?.getBuiltinModule?.('node
 /** Runs `work` in a copy of the present context, so that an `enterWith` in it marks nothing that runs afterwards. */
 export const apart: AsyncContext = (work) => (asyncHooks ? new asyncHooks.AsyncResource('rxraft').runInAsyncScope(work) : work())
 
-/** Before Node 24, `enterWith` writes onto the resource that runs. So the work never runs on the one that is kept. */
-const contextOf = (resource: AsyncResource | undefined): AsyncContext =>
-  resource === undefined ? (work) => work() : (work) => resource.runInAsyncScope(() => apart(work))
+/** True before Node 24, whose storages have this method. Their `enterWith` writes onto the resource that runs. */
+const writesOntoResources = /* @__PURE__ */ (() => asyncHooks !== undefined && '_enable' in asyncHooks.AsyncLocalStorage.prototype)()
+
+/** The kept resource must stay as it is. A copy for each call takes time, so it is made only where it is needed. */
+const contextOf = (resource: AsyncResource | undefined): AsyncContext => {
+  if (resource === undefined) return (work) => work()
+  return writesOntoResources ? (work) => resource.runInAsyncScope(() => apart(work)) : (work) => resource.runInAsyncScope(work)
+}
 
 /**
  * Runs a task in this turn of the event loop, when no callback of a promise is left. Only Node can do that: it runs a
