@@ -36,6 +36,9 @@ export const annotate = (kind: number, content: Uint8Array, annotation = noBytes
 /** A user's own bytes may begin with the mark. They are wrapped then, so that no server takes them for an outcome. */
 export const escapeMark = (bytes: Uint8Array): Uint8Array => (isMarked(bytes) ? wrap(bytes) : bytes)
 
+/** True if the bytes have the mark, and less than their header announces. */
+export const isCutOff = (bytes: Uint8Array): boolean => isMarked(bytes) && (bytes.length < headerBytes || contentEnd(bytes) < headerBytes)
+
 export const kindIn = (bytes: Uint8Array): number => (isMarked(bytes) ? bytes[8]! : Kind.Plain)
 
 export const hasCommand = (bytes: Uint8Array): boolean => kindIn(bytes) < Kind.State

@@ -1,6 +1,7 @@
 import { Answer, Ask } from './askMessages.js'
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
+import { isCutOff } from './annotated.js'
 import { Configuration } from './state/configuration.js'
 import { reply, request } from './envelope.js'
 import { PreVote, PreVoteReply, RequestVote, RequestVoteReply, TimeoutNow } from './electionMessages.js'
@@ -202,6 +203,7 @@ const implausible = (m: Message): string | null => {
       if (!Number.isSafeInteger(m.offset + m.data.length)) return 'the end of the chunk is not a safe integer'
       return m.data.length === 0 && !m.done ? 'a chunk of no bytes' : null
     case 'Propose':
+      if (m.commands.some(isCutOff)) return 'the annotation of a command is cut off'
       return m.commands.length === 0 ? 'it proposes nothing' : null
     case 'ProposeReply':
       if ((m.count === 0) !== (m.firstIndex === 0)) return 'firstIndex and count do not agree'

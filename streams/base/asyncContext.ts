@@ -36,10 +36,10 @@ const asyncHooks = /* @__PURE__ */ (() => host.process?.getBuiltinModule?.('node
 /** Runs `work` in a copy of the present context, so that an `enterWith` in it marks nothing that runs afterwards. */
 export const apart: AsyncContext = (work) => (asyncHooks ? new asyncHooks.AsyncResource('rxraft').runInAsyncScope(work) : work())
 
-/** True before Node 24, whose storages have this method. Their `enterWith` writes onto the resource that runs. */
+/** True before Node 24, whose storages have this method. There, `enterWith` writes onto the resource that runs. */
 const writesOntoResources = /* @__PURE__ */ (() => asyncHooks !== undefined && '_enable' in asyncHooks.AsyncLocalStorage.prototype)()
 
-/** The kept resource must stay as it is. A copy for each call takes time, so it is made only where it is needed. */
+/** The kept resource must stay as it is. A copy for each call takes time, so only those versions get one. */
 const contextOf = (resource: AsyncResource | undefined): AsyncContext => {
   if (resource === undefined) return (work) => work()
   return writesOntoResources ? (work) => resource.runInAsyncScope(() => apart(work)) : (work) => resource.runInAsyncScope(work)

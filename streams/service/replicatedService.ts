@@ -37,7 +37,7 @@ export const replicatedService = <Result, Checks extends HashChecks>(
 ): ReplicatedService<Result, Checks> => {
   const { makeRaft, store$, snapshot, checksOf, observedRank = () => ranks.wanted } = parts
   const verdicts = { store$, state$ }
-  const protocols = [...(wiring.protocols ?? []), withholdingSnapshots(verdicts)]
+  const protocols = [...(wiring.protocols ?? []), withholdingSnapshots(verdicts, () => checks.isStopped$.value)]
   const handOver = createHandOver({ ...parts, conditions, observedRank: (id) => Math.max(rankByHash(verdicts, id), observedRank(id)) })
   const raft = makeRaft(
     { ...options, forwardProposals: true },

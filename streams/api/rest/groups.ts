@@ -21,6 +21,7 @@ import { misdirected, noSuchGroup } from './refused.js'
 import { machineRouter } from './router/machineRouter.js'
 import { placesOf } from './router/places.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
+import { refusedCaller } from './rights.js'
 
 /** What answers the requests for one server. */
 export interface GroupHandler {
@@ -83,7 +84,7 @@ export const groupsHandler = (
     // Group 0 may have come back to this machine with another server.
     if (group === null || logsInAtMap(req, groups)) return (server === undefined ? main : at(server)).handleForMachine(req, res)
     // It refuses. A request that is passed on would have the certificate of this server.
-    if (context.refusalOf(req.socket) !== null) return main.handle(req, res)
+    if (refusedCaller(main.ofMachine, req) !== null) return main.handleForMachine(req, res)
     if (ofRouter.test(req.url ?? '/') && !watchesOneGroup(req)) return routed(group)(req, res)
     if (server === undefined && planned(group) === undefined && !isOfOwnClient(url)) return routeUnknown(group, req, res)
     req.url = url

@@ -10,7 +10,7 @@ import type { HttpContext, TimedMethod } from './httpContext.js'
 import { refusedIfOutvoted } from './outvoted.js'
 import { isProbe } from './ready.js'
 import { noLeader } from './refused.js'
-import { refusedByRights, tokenIn } from './rights.js'
+import { refusedByRights, refusedCaller, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
 import { routeOf } from './routes.js'
 import { refusedScraper, scraperOf } from './scraper.js'
@@ -21,7 +21,7 @@ export const handler =
   (context: HttpContext, dashboard: LiveDashboard | null) =>
   (req: IncomingMessage, res: ServerResponse): void => {
     const { options, addresses } = context
-    const refusal = (isProbe(req) ? null : context.refusalOf(req.socket)) ?? refusedBySender(req, options, addresses)
+    const refusal = (isProbe(req) ? null : refusedCaller(context, req)) ?? refusedBySender(req, options, addresses)
     if (refusal !== null) return reply(context, res, refusal)
     allowOrigin(options.corsOrigins, req, res)
     const found = preflightAnswer(req) ?? routeOf(req.method ?? 'GET', req.url ?? '/')

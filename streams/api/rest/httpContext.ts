@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import type { HttpAnswer } from '../../base/http/answer.js'
+import type { IsUnproven } from '../../kv/auth/clientPort.js'
 import type { Observable } from 'rxjs'
 import type { Histogram } from '../../raft/server/durations.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
@@ -31,8 +31,9 @@ export interface HttpContext extends Listener {
   readonly access: Access
   /** The users in the store. While they are enabled, they count instead of those in `access`. */
   readonly users: StoreUsers
-  /** The answer to a client that lacks the proof which this port asks for; null if it may speak. */
-  readonly refusalOf: (client: Socket) => HttpAnswer | null
+  /** True if this client may speak: it has shown a certificate, if it needs one. */
+  readonly isCertified: (client: Socket) => boolean
+  readonly isUnproven: IsUnproven
   readonly gateway: Gateway
   /** Brings a request to the groups that have its keys. Left out: it is for the server of this context. */
   readonly router?: Router

@@ -7,9 +7,15 @@ import type { Auth } from '../../../src/kv/auth/state.js'
 import { decodeRequest } from '../../../src/kv/requestCodec.js'
 import { type Denial, denialOfUnknown, rightsFor } from '../../kv/auth/access.js'
 import { type HttpAnswer, problem } from '../../base/http/answer.js'
-import { refused } from './refused.js'
+import { refused, uncertified, unproven } from './refused.js'
 import type { HttpContext } from './httpContext.js'
 import type { Route } from './route.js'
+
+/** The refusal of a connection that lacks the proof which the port asks for; null if there is none. */
+export const refusedCaller = ({ isCertified, isUnproven, users }: HttpContext, { socket }: IncomingMessage): HttpAnswer | null => {
+  if (!isCertified(socket)) return uncertified
+  return isUnproven(socket, users) ? unproven : null
+}
 
 /**
  * The refusal of a request because of its user; null if there is none. While the store has users, they alone count. The

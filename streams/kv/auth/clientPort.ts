@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
+import type { Auth } from '../../../src/kv/auth/state.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { isLoopback } from '../../base/net/interfaces.js'
-import type { WithUsers } from './storeUsers.js'
 
 /** How a port beyond loopback is protected, if it has neither `users` nor a `clientCa` in `tls`. */
 export interface ClientPortTuning {
@@ -19,15 +19,11 @@ interface ClientPort extends ClientPortTuning {
   readonly users: object | null
 }
 
-/**
- * Makes a function that is true for a caller from whom the port could ask no proof, and whom it must not serve. Throws
- * `InvalidOption` if that would hold for good.
- */
-export const unprovenAt = (
-  { host, users, storeUsers, openClients }: ClientPort,
-  asksForCertificates: boolean,
-  server: Pick<WithUsers, 'store'>,
-): ((caller: Socket) => boolean) => {
+/** True for a caller from whom a port could ask no proof. `users` are those of the replica that would answer. */
+export type IsUnproven = (caller: Socket, users: { readonly auth: () => Auth }) => boolean
+
+/** Throws `InvalidOption` if the port could never ask for a proof. */
+export const unprovenAt = ({ host, users, storeUsers, openClients }: ClientPort, asksForCertificates: boolean): IsUnproven => {
   if (openClients || asksForCertificates || users !== null || isLoopback(host)) return () => false
   if (!storeUsers)
     throw new InvalidOption(
@@ -35,7 +31,7 @@ export const unprovenAt = (
       `${host} lets other machines connect, and they need no proof. Give \`users\`, a \`clientCa\` in \`tls\`, or \`storeUsers: true\`. ` +
         'To let everyone read and write, give `openClients: true`',
     )
-  return ({ remoteAddress, localAddress }) => remoteAddress !== localAddress && !server.store().auth.isEnabled
+  return ({ remoteAddress, localAddress }, users) => remoteAddress !== localAddress && !users.auth().isEnabled
 }
 
 export const noUsersYet =

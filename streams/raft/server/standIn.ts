@@ -1,6 +1,7 @@
 import { distinctUntilChanged, filter, map, type Observable, of, Subject, switchMap, take } from 'rxjs'
 import { isOfScan } from '../../../src/dataKind.js'
-import { askingForOutcomes, asksForOutcomes, lacksOutcome } from '../../../src/raft/annotated.js'
+import { askingForOutcomes, asksForOutcomes, kindIn, lacksOutcome } from '../../../src/raft/annotated.js'
+import * as Kind from '../../../src/raft/annotatedKinds.js'
 import type { Condition } from '../../../src/raft/conditions.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { before, type LogIndex, type NodeId } from '../../../src/raft/ids.js'
@@ -99,9 +100,12 @@ class StandIn implements Protocol {
   get #isBesideScan(): boolean {
     const { log } = this.state$.value!
     const index = lastCommandIndex(log, log.lastIndex)
-    return index === log.base.index ? this.hasSnapshotOfScan : !lacksOutcome(log.at(index)!.command)
+    return index === log.base.index ? this.hasSnapshotOfScan : showsScan(log.at(index)!.command)
   }
 }
+
+/** A scan's first leader logs the state of the plain machines. Until its first command, they may go on instead. */
+const showsScan = (entry: Uint8Array): boolean => !lacksOutcome(entry) && kindIn(entry) !== Kind.State
 
 /** The base of the log, if it has no command up to `last`. */
 const lastCommandIndex = (log: Log, last: LogIndex): LogIndex => {

@@ -17,10 +17,10 @@ export interface Verdicts {
   readonly state$: ServerStates
 }
 
-/** An outvoted replica sends no snapshot. */
-export const withholdingSnapshots = ({ store$, state$ }: Verdicts): Protocol => {
+/** An outvoted replica sends no snapshot, and nor does one that knows by itself that it is wrong. */
+export const withholdingSnapshots = ({ store$ }: Verdicts, isStopped: () => boolean): Protocol => {
   // A server that has not read its own snapshot yet does not know its verdict.
-  const mayBeWrong = (): boolean => store$.value.appliedIndex === 0 || isOutvoted(store$.value.hashCheck, state$.value!)
+  const mayBeWrong = (): boolean => store$.value.appliedIndex === 0 || isStopped()
   return { withholds: ({ _tag }) => _tag === 'InstallSnapshot' && mayBeWrong() }
 }
 

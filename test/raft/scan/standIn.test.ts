@@ -1,8 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
 import { map, mergeMap, of } from 'rxjs'
 import { json, scanMachine, type StateMachine } from 'rxraft'
-import { lacksOutcome } from '../../../src/raft/annotated.js'
+import { annotate, lacksOutcome } from '../../../src/raft/annotated.js'
+import { Plain } from '../../../src/raft/annotatedKinds.js'
 import { after } from '../../../src/raft/ids.js'
+import { Message } from '../../../src/raft/messages.js'
 import { now, seen } from '../server/cluster.js'
 import { asReplica, type Create, scanCluster, thisRelease } from './cluster.js'
 
@@ -95,4 +97,25 @@ it('a cluster of plain state machines becomes a scan, one server after another',
     for (let n = 0; n < 5; n++) add(i)
   }
   expect([values(), applied]).toEqual([[29, 29, 29], 29])
+})
+
+it('plain servers go on if a scan has led them without a command', () => {
+  const { deploy, start, send, run, leader } = scanCluster()
+  deploy({ codec: json() })
+  send(0, [1])
+  start(2, sum)
+  run(2_000)
+  leader()!.transferLeadership('n3')
+  run(1_000)
+  expect(leader()!.id).toBe('n3')
+  start(2, { codec: json() })
+  run(3_000)
+  expect(send(0, [1])).toMatchObject([{ _tag: 'Applied' }])
+})
+
+it('a forwarded command whose annotation is cut off is no message', () => {
+  const propose = (command: Uint8Array) => ({ _tag: 'Propose', from: 'n2', to: 'n1', seq: 1, term: 1, heard: 0, commands: [command] })
+  const whole = annotate(Plain, Uint8Array.of(1), Uint8Array.of(2, 3))
+  const commands = [whole, whole.subarray(0, 9), whole.subarray(0, 14)]
+  expect(commands.map((command) => Message.decode(propose(command))._tag)).toEqual(['Right', 'Left', 'Left'])
 })

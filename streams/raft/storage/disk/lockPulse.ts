@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { closeSync, fstatSync, openSync } from 'node:fs'
 import { utimes } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
-import { concatMap, repeat } from 'rxjs'
+import { exhaustMap, repeat } from 'rxjs'
 import { realClock, wallNowOf } from '../../../base/time/clock.js'
 import { attempt, hasCode } from './errors.js'
 import { quietTimer } from './quietTimer.js'
@@ -25,21 +25,28 @@ export interface Pulse {
   readonly stop: () => void
 }
 
+/** A beat is a single call, because each further one would wait for a turn of a busy event loop. */
 export const startPulse = (file: string, isHeld: () => Promise<boolean>): Pulse => {
   let beatAt = wallNow()
+  /** The pauses after which no look has found the lock still held. */
+  let lapses = 0
+  const isLate = (): boolean => Math.abs(wallNow() - beatAt) > overdueMs
   const beat = async (): Promise<void> => {
     const now = wallNow()
-    if (!(await isHeld())) return
     await utimes(file, now / 1_000, now / 1_000)
+    const hasLapsed = isLate()
     beatAt = now
+    if (!hasLapsed) return
+    lapses++
+    void isHeld().then((isSo) => isSo && lapses--)
   }
   const beating = quietTimer(beatMs)
     .pipe(
-      concatMap(() => beat().catch(() => undefined)),
       repeat(),
+      exhaustMap(() => beat().catch(() => undefined)),
     )
     .subscribe()
-  return { isOverdue: () => Math.abs(wallNow() - beatAt) > overdueMs, stop: () => beating.unsubscribe() }
+  return { isOverdue: () => lapses > 0 || isLate(), stop: () => beating.unsubscribe() }
 }
 
 /**

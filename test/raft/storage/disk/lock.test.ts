@@ -299,6 +299,18 @@ describe('the pulse of the lock', () => {
     expect(await takesAtOnce(far)).toBe(true)
   })
 
+  it('goes on while each turn of the event loop takes 900 ms', async () => {
+    const lock = aLock()
+    await takes(lock)
+    const changes = new Set<number>()
+    for (let turn = 0; turn < 9; turn++) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 900)
+      await new Promise(setImmediate)
+      changes.add(statSync(join(lock, 'holder')).ctimeMs)
+    }
+    expect(changes.size).toBeGreaterThan(3)
+  })
+
   it('makes a holder that was paused look before it writes', async () => {
     const directory = await dataDirectory()
     const { open } = await opened(diskStorage(directory, { fileSystem: hasty }))
