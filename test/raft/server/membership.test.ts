@@ -269,14 +269,15 @@ describe('changeMembership', () => {
     expect(stages).toEqual([{ _tag: 'InvalidChange', why, id }])
   })
 
-  it('a server to add keeps its own fields only', () => {
-    const given = { id: 'n4', learner: true, peerAddress: undefined, more: 1 } as unknown as ServerToAdd
+  it('a server to add keeps only the fields that have a value', () => {
+    const given = { id: 'n4', learner: true, peerAddress: undefined, more: undefined } as unknown as ServerToAdd
     expect(membershipRequest({ add: ['n5', given] }).add).toEqual([{ id: 'n5' }, { id: 'n4', learner: true }])
   })
 
   it.each<[Membership, string]>([
     ['n4' as Membership, 'membership: must be an object'],
     [null as unknown as Membership, 'membership: must be an object'],
+    [{ add: [{ id: 'n4', more: 1 } as ServerToAdd] }, 'membership.add.more: is not an option'],
     [{ add: ['N4'] }, 'membership.add: names must match [a-z0-9][a-z0-9._-]{0,63}, not "N4"'],
     [{ remove: [7 as unknown as string] }, 'membership.remove: names must match [a-z0-9][a-z0-9._-]{0,63}, not 7'],
     [{ promote: 'n4' as unknown as string[] }, 'membership.promote: must be a list'],

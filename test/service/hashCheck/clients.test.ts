@@ -11,6 +11,7 @@ import { answer, etcdCluster } from '../../api/etcd/etcdCluster.js'
 import { ids } from '../../kv/server/cluster.js'
 import { until } from '../../store/serve/cluster.js'
 import { spoiling } from './spoiling.js'
+import { tampering } from '../../store/tampering.js'
 
 it('clients of etcd see the alarm CORRUPT, and an outvoted server sends them to the others', async () => {
   const next = [...ids]
@@ -44,14 +45,14 @@ it('a page leaves a server of the store that stops', async () => {
   const network = memoryNetwork()
   const slicesOf = () => ({
     name: slice({ name: 'name', initial: '', reducers: { set: reducer(t.void, () => 'right') } }),
-    memory: slice({ name: 'memory', initial: { bytes: Uint8Array.of(0) }, reducers: {} }),
   })
   const stores = ids.map((id) => {
     const slices = slicesOf()
     const store = createStore({
       id,
-      network: network.join(id),
+      network: id === 'n1' ? tampering(network.join(id), (entry) => entry.replace('right', 'wrong')) : network.join(id),
       storage: memoryStorage(ids),
+      electionPriority: id === 'n1' ? 0 : 100,
       slices,
       hashCheckMs: 100,
     })
@@ -74,11 +75,11 @@ it('a page leaves a server of the store that stops', async () => {
     [second!, first!],
   ].map((url) => connectStore({ url, slices, webSocket: WebSocket, reconnectMs: { min: 10, max: 20 } }))
   await Promise.all(pages.map(({ connection$ }) => until(connection$, ({ _tag }) => _tag === 'Following')))
-  stores[0]!.getState().memory.bytes[0] = 1
+  if ((await until(stores[1]!.raft.leader$, (leader) => leader !== null)) === 'n1') await stores[0]!.raft.transferLeadership('n2')
   await stores[1]!.dispatch(slices.name.set()).result()
   await until(stores[0]!.hashAlarm$, (alarm) => alarm?.outvoted[0] === 'n1')
   await Promise.all(pages.map(({ connection$ }) => until(connection$, (now) => now._tag === 'Following' && now.url === second)))
-  for (const { state$ } of pages) expect((await until(state$, ({ name }) => name === 'right')).memory.bytes[0]).toBe(0)
+  for (const { state$ } of pages) expect(await until(state$, ({ name }) => name === 'right')).toEqual({ name: 'right' })
   for (const page of pages) page.close()
   subscription.unsubscribe()
 })

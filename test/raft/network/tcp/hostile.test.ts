@@ -326,7 +326,7 @@ describe('the number of connections', () => {
   })
 
   it('is bounded for each address: its oldest stranger is closed, and strangers of other addresses stay', async () => {
-    const n1 = await n1Alone({ maxConnectionsPerAddress: 2, listen: { host: '0.0.0.0', port: 0 } })
+    const n1 = await n1Alone({ maxConnectionsPerAddress: 2, listen: { host: '0.0.0.0', port: 0 }, insecure: true })
     const elsewhere = call(n1.address, '127.0.0.2')
     await n1.metrics(({ connections }) => connections === 1)
     const strangers: Raw[] = []
