@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { closeSync, fstatSync, openSync } from 'node:fs'
 import { utimes } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
-import { exhaustMap, repeat } from 'rxjs'
+import { repeat, throttle } from 'rxjs'
 import { realClock, wallNowOf } from '../../../base/time/clock.js'
 import { attempt, hasCode } from './errors.js'
 import { quietTimer } from './quietTimer.js'
@@ -43,7 +43,8 @@ export const startPulse = (file: string, isHeld: () => Promise<boolean>): Pulse 
   const beating = quietTimer(beatMs)
     .pipe(
       repeat(),
-      exhaustMap(() => beat().catch(() => undefined)),
+      // One beat at a time. A busy loop hears of a beat's end after the next is due, so that one is not dropped.
+      throttle(() => beat().catch(() => undefined), { trailing: true }),
     )
     .subscribe()
   return { isOverdue: () => lapses > 0 || isLate(), stop: () => beating.unsubscribe() }

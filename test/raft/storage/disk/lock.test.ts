@@ -299,12 +299,15 @@ describe('the pulse of the lock', () => {
     expect(await takesAtOnce(far)).toBe(true)
   })
 
-  it('goes on while each turn of the event loop takes 900 ms', async () => {
+  it.each([
+    { turnMs: 900, turns: 9 },
+    { turnMs: 1_100, turns: 5 },
+  ])('goes on while each turn of the event loop takes $turnMs ms', async ({ turnMs, turns }) => {
     const lock = aLock()
     await takes(lock)
     const changes = new Set<number>()
-    for (let turn = 0; turn < 9; turn++) {
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 900)
+    for (let turn = 0; turn < turns; turn++) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, turnMs)
       await new Promise(setImmediate)
       changes.add(statSync(join(lock, 'holder')).ctimeMs)
     }
