@@ -51,6 +51,7 @@ describe('without a leader, `rxraft status` says', () => {
       says: /needs every server: start n2 and n3\. .*--lost NAME/,
     },
     { why: 'that they only need time', needed: ['n1'], says: /all of them run/ },
+    { why: 'that they may wait for an operator', needed: ['n1'], says: /`rxraft found` or a restore/ },
     { why: 'later, that a majority is enough', needed: [], says: /check that a majority .* `rxraft recover --help`/ },
   ])('$why', ({ needed, says }) => expect(withoutLeader([needing(needed)])).toMatch(says))
 })
