@@ -63,7 +63,7 @@ describe.each([
   })
 })
 
-it('a client takes the refusal for a write that was never sent, and shows its sentence', () => {
+it('a client takes the refusal for a write that was never sent, and shows its sentence in one line', () => {
   const delivery = deliveryIn('n1', { status: unproven.status, leader: null, body: Buffer.from(unproven.body as string) })
-  expect(delivery).toMatchObject({ _tag: 'NeverSent', message: expect.stringContaining('serves only its own machine') })
+  expect(delivery).toMatchObject({ _tag: 'NeverSent', message: expect.stringMatching(/^.*serves only its own machine.*$/) })
 })

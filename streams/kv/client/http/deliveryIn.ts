@@ -57,5 +57,5 @@ export const deliveryIn = (endpoint: string, { status, leader, body }: BatchAnsw
 
 const notTaken = (endpoint: string, status: number, text: string): Delivery => ({
   _tag: 'NeverSent',
-  message: `${endpoint} does not take the request (${status}): ${text.slice(0, 500)}`,
+  message: `${endpoint} does not take the request (${status}): ${text.slice(0, 500).trimEnd()}`,
 })
