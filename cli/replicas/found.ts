@@ -17,10 +17,16 @@ export const found: Command = (call) => withCluster(atPortsOfServers(call), unti
 const untilFounded = async (cluster: Cluster): Promise<Outcome> => {
   const deadline = performance.now() + (cluster.patience.givenMs ?? foundingMs)
   const permitted = new Set<string | null>()
+  /** True once a request had no answer. It may have founded the cluster. */
+  let isUnsure = false
   for (;;) {
     const answer = await ask(cluster, { request: { _tag: 'Found' }, timeoutMs: 2_000, result: Chance, onResult: done })
     const chance = answer._tag === 'Done' ? (answer.details as Chance) : null
-    if (chance?._tag === 'Exists') return outcomeOf(chance, permitted.has(chance.clusterId))
+    if (chance?._tag === 'Exists')
+      return isUnsure && !permitted.has(chance.clusterId)
+        ? unknown('Indeterminate', mayBeNew)
+        : outcomeOf(chance, permitted.has(chance.clusterId))
+    isUnsure ||= answer._tag === 'Unknown'
     if (chance?._tag === 'Possible') permitted.add(chance.clusterId)
     const isFinal = answer._tag === 'Refused' && answer.reason !== 'Unavailable' && permitted.size === 0
     if (isFinal || performance.now() >= deadline) {
@@ -32,6 +38,8 @@ const untilFounded = async (cluster: Cluster): Promise<Outcome> => {
 }
 
 const begun = 'The founding has begun, and has no leader yet. Check that all founders run, and then run this command again.'
+
+const mayBeNew = 'The cluster exists now. A founder did not answer in time, so this command may have founded it: look at its data.'
 
 const outcomeOf = ({ clusterId, through }: Extract<Chance, { readonly _tag: 'Exists' }>, isNew: boolean): Outcome =>
   done(

@@ -122,7 +122,7 @@ it('repair keeps the files within a directory that cannot be renamed, and its re
   expect(fs.readFileSync(join(data, kept, '0000000001.log')).equals(damaged)).toBe(true)
   expect((await say(['recover', data, fresh()])).text).toContain('has no data')
   const server = await openRaft({ id: 'n1', peers: 'local', data, log: null, recorderBytes: 0 })
-  expect(server.health().reason).toContain('it has seen data')
+  expect(server.health().reason).toContain('n1 has seen data')
   await lastValueFrom(server.close(), { defaultValue: null })
 })
 

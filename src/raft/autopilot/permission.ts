@@ -27,6 +27,11 @@ export const chanceOfFounding = (state: AutopilotState): Chance => {
   if (holder !== undefined) return { _tag: 'Exists', clusterId: holder.founding?.clusterId ?? null, through: holder.id }
   const decision = decideBootstrap(self, heard, true)
   if (decision._tag === 'Wait') return { _tag: 'Impossible', why: decision.why }
+  // A founder that waits for data would never vote.
+  for (const other of heard.filter(({ id }) => self.peers.includes(id))) {
+    const its = decideBootstrap(other, [self, ...heard.filter((one) => one !== other)], true)
+    if (its._tag === 'Wait' && !its.mayBeNew) return { _tag: 'Impossible', why: its.why }
+  }
   return { _tag: 'Possible', clusterId: (decision._tag === 'Stay' ? self.founding! : decision.founding).clusterId }
 }
 

@@ -100,17 +100,17 @@ class StandIn implements Protocol {
   get #isBesideScan(): boolean {
     const { log } = this.state$.value!
     const index = lastCommandIndex(log, log.lastIndex)
-    return index === log.base.index ? this.hasSnapshotOfScan : showsScan(log.at(index)!.command)
+    return index === log.base.index ? this.hasSnapshotOfScan : !lacksOutcome(log.at(index)!.command)
   }
 }
 
-/** A scan's first leader logs the state of the plain machines. Until its first command, they may go on instead. */
-const showsScan = (entry: Uint8Array): boolean => !lacksOutcome(entry) && kindIn(entry) !== Kind.State
+/** A whole state and its pieces are no sign, because a scan also logs them when it takes over from plain servers. */
+const isUpkeep = (entry: Uint8Array): boolean => kindIn(entry) >= Kind.State && kindIn(entry) <= Kind.Piece
 
 /** The base of the log, if it has no command up to `last`. */
 const lastCommandIndex = (log: Log, last: LogIndex): LogIndex => {
   let index = last
-  while (index > log.base.index && log.at(index)!.kind !== 'command') index = before(index)
+  while (index > log.base.index && (log.at(index)!.kind !== 'command' || isUpkeep(log.at(index)!.command))) index = before(index)
   return index
 }
 

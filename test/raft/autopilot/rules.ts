@@ -210,6 +210,23 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     await expectWaiting(cluster, others)
   },
 
+  'the command is refused beside a replica that has seen data, until its directory is deleted': async (cluster) => {
+    const [n1, n2, n3] = await running(cluster, founders)
+    for (const machine of [n1, n2, n3]) configure(machine, byDefault)
+    cluster.turnChecksOff()
+    kill(n2)
+    replace(n1)
+    await cluster.wait(5_000)
+    replace(n2, n3)
+    await cluster.wait(15_000)
+    equal([cluster.found(n1), cluster.found(n2)], ['Impossible', 'Impossible'])
+    match(n1.whyNotReady()!, /n1 has seen data.*restore a backup.*delete its data directory/)
+    replace(n1)
+    await cluster.wait(15_000)
+    equal(cluster.found(n2), 'Possible')
+    ok(await cluster.until(() => [n1, n2, n3].every(isReady)))
+  },
+
   'the command founds nothing at empty replicas beside one with data': async (cluster) => {
     const [n1, n2, n3] = await running(cluster, founders)
     for (const machine of [n1, n2]) configure(machine, byDefault)

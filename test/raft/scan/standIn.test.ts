@@ -51,6 +51,31 @@ describe.each<[string, Create]>([
     expect(send(1, [10])).toMatchObject([{ result: count + 10 }])
   })
 
+  it.each([3, 4, 5, 6])('knows the scan after %i commands and the whole state of a new seed', (count) => {
+    const { deploy, servers, send, start, run } = scanCluster()
+    const totalOf = (seed: { total: number }) => ({
+      ...sum,
+      stateMachine: scanMachine((draft: { total: number }, n: number) => void (draft.total += n), seed),
+    })
+    const [former, next] = [totalOf({ total: 0 }), totalOf({ total: 0, extra: 1 } as { total: number })]
+    const eager = {
+      ...tieBreaker,
+      snapshots: { everyEntries: 1, take: (index: number) => of({ index, data: json().encode({ total: -1 }) }) },
+    }
+    deploy((i) => (i < 2 ? former : eager), create)
+    servers[1]!.kill()
+    for (let n = 0; n < count; n++) send(0, [1])
+    start(0, next, create)
+    run(5_000)
+    servers[0]!.kill()
+    start(1, next, create)
+    run(5_000)
+    expect(send(2, [100])).toMatchObject([{ _tag: 'Transferring' }])
+    start(0, next, create)
+    run(10_000)
+    expect(servers.slice(0, 2).map(({ value$ }) => now(value$))).toMatchObject([{ total: count }, { total: count }])
+  })
+
   it.each([false, true])('knows the scan from the snapshot of its leader alone (restarted: %s)', (restarts) => {
     const { servers, send, start, run, state } = withTieBreaker()
     servers[2]!.kill()
