@@ -37,7 +37,7 @@ const asyncHooks = /* @__PURE__ */ (() => host.process?.getBuiltinModule?.('node
 export const apart: AsyncContext = (work) => (asyncHooks ? new asyncHooks.AsyncResource('rxraft').runInAsyncScope(work) : work())
 
 /** True before Node 24, whose storages have this method. There, `enterWith` writes onto the resource that runs. */
-const writesOntoResources = /* @__PURE__ */ (() => asyncHooks !== undefined && '_enable' in asyncHooks.AsyncLocalStorage.prototype)()
+const writesOntoResources = /* @__PURE__ */ (() => '_enable' in (asyncHooks?.AsyncLocalStorage.prototype ?? {}))()
 
 /** The kept resource must stay as it is. A copy for each call takes time, so only those versions get one. */
 const contextOf = (resource: AsyncResource | undefined): AsyncContext => {

@@ -35,7 +35,10 @@ export const runStoreUpgrade = (options: UpgradeOptions): Promise<StoreUpgradeRe
     return report
   })
 
-/** A page with a count of its own. It outlives its servers, so each command has an answer, and counts exactly once. */
+/**
+ * A page with a count of its own. It outlives its servers, so each command has an answer, and counts exactly once. It
+ * names no version, so its commands are refused from the activation on, and it ends.
+ */
 const countAtPage = async (key: string, root: string, url: string[], report: StoreUpgradeReport, signal: AbortSignal): Promise<void> => {
   const { answer, connectStore, slice } = createRequire(join(root, 'package.json'))('rxraft/store') as typeof Pages
   const counts = slice({
@@ -48,7 +51,8 @@ const countAtPage = async (key: string, root: string, url: string[], report: Sto
     const outcome = await page
       .dispatch(counts.raised(key), { signal: AbortSignal.timeout(backMs) })
       .outcome()
-      .catch(String)
+      .catch((error: Pages.DispatchError) => ('isOutdated' in error.reason && page.getVersion() === 2 ? null : String(error)))
+    if (outcome === null) break
     const seen = [typeof outcome === 'string' ? outcome : 'answer' in outcome && outcome.answer, page.getState().counts[key]?.count]
     if (seen.some((count) => count !== expected))
       report.violations.push(`${key} has the answer and the count ${seen.join(', ')}, not ${expected}`)
