@@ -51,7 +51,7 @@ const countAtPage = async (key: string, root: string, url: string[], report: Sto
     const outcome = await page
       .dispatch(counts.raised(key), { signal: AbortSignal.timeout(backMs) })
       .outcome()
-      .catch((error: Pages.DispatchError) => ('isOutdated' in error.reason && page.getVersion() === 2 ? null : String(error)))
+      .catch((error: unknown) => ('isOutdated' in (error as Pages.DispatchError).reason && page.getVersion() === 2 ? null : String(error)))
     if (outcome === null) break
     const seen = [typeof outcome === 'string' ? outcome : 'answer' in outcome && outcome.answer, page.getState().counts[key]?.count]
     if (seen.some((count) => count !== expected))
