@@ -27,15 +27,16 @@ store.singleton('report', () => interval(1_000)).subscribe(() => console.log(`${
 
 const answer = async ({ method }) => {
   const signal = AbortSignal.timeout(5_000) // without a majority, a request would wait for ever
-  if (method === 'POST') await store.dispatch(counter.added(1), { signal }).result()
-  return store.read((state) => state.counter, { signal })
+  if (method !== 'POST') return store.read((state) => state.counter, { signal })
+  await store.dispatch(counter.added(1), { signal }).outcome()
+  return store.getState().counter
 }
 
 const server = createServer(async (req, res) => {
   if (store.handle(req, res)) return // /livez, /readyz and /metrics
   const [status, text] = await answer(req).then(
     (count) => [200, count],
-    (error) => [503, error.message],
+    (error) => [error.mayRepeat ? 503 : 500, error.message], // 500: the outcome may be unknown, and a repeat could count twice
   )
   res.writeHead(status, server.listening ? {} : { connection: 'close' }).end(`${text}\n`)
 }).listen(3000)

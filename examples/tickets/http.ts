@@ -69,7 +69,7 @@ const httpErrorOf = (error: unknown, signal: AbortSignal): HttpError => {
   if (error instanceof InvalidCommand || error instanceof InvalidOption) return new HttpError(400, 'invalid', error.message)
   if (error instanceof DispatchError && error.mayBeApplied)
     return new HttpError(503, 'unknown', 'This may still take effect. Send the same request again, to any replica.')
-  if (error instanceof DispatchError && error.reason._tag !== 'Threw') return new HttpError(503, 'unavailable', error.message)
+  if (error instanceof DispatchError && error.mayRepeat) return new HttpError(503, 'unavailable', error.message)
   if (signal.aborted) return new HttpError(503, 'unavailable', 'The cluster did not answer in time. Try again, at any replica.')
   console.error(error)
   return new HttpError(500, 'failed', 'The request failed. The log of the server says why.')

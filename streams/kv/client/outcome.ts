@@ -31,12 +31,18 @@ export class ClientError extends Error {
   override readonly name = 'ClientError'
   /** True if the operation was done, or can still be. False: it has changed nothing, and never will. */
   readonly mayBeApplied: boolean
+  /** True if the same operation is harmless and can succeed, later or with another client. */
+  readonly mayRepeat: boolean
 
   constructor(readonly reason: ClientFailure) {
     super(reason.message, 'cause' in reason ? { cause: reason.cause } : undefined)
     this.mayBeApplied = reason._tag === 'Indeterminate'
+    this.mayRepeat = reason._tag === 'Refused' ? mayPass(reason.refusal) : !this.mayBeApplied && reason._tag !== 'Denied'
   }
 }
+
+/** True if the store lacks room for now, and has found no fault with the operation itself. */
+const mayPass = ({ _tag }: KvRefusal): boolean => ['StoreFull', 'DiskAlarm', 'TooManyLeases', 'TooManyUnanswered'].includes(_tag)
 
 export const malformed = (why: unknown): ClientFailure => {
   const reason = why instanceof Error ? why.message : String(why)

@@ -4,7 +4,7 @@ const sentences = {
   AppliedEarlier:
     'The command with this idempotency key was applied earlier, so do not repeat it. Its result is not remembered, because it was the state, or no JSON of up to 4 KiB. Let the reducer return a short answer(value), or await outcome() in place of result().',
   DifferentCommand:
-    'Another command with this idempotency key has run already, so this one was not applied. Give each command its own key, and keep values such as the time out of a command that you repeat.',
+    'Another command with this idempotency key has run already, so this one was not applied. Give each command its own key. If a repeat may differ, as by the time or a new name, give the option fingerprint.',
   TooManyKeys:
     'The table of idempotency keys is full, so the command was not applied. Try again when older keys have expired, or raise idempotencyKeys.maxBytes.',
   NotInForce: 'The cluster cannot honour idempotency keys, so the command was not applied. Finish the upgrade of rxraft.',
@@ -21,6 +21,8 @@ export class IdempotencyError extends Error {
   override readonly name = 'IdempotencyError'
   /** True if a command with this key has run. */
   readonly mayBeApplied: boolean
+  /** True if the same call can succeed later. */
+  readonly mayRepeat: boolean
 
   constructor(
     /** The last event of the proposal. */
@@ -28,5 +30,6 @@ export class IdempotencyError extends Error {
   ) {
     super(sentences[reason._tag])
     this.mayBeApplied = reason._tag === 'AppliedEarlier' || reason._tag === 'DifferentCommand'
+    this.mayRepeat = !this.mayBeApplied
   }
 }

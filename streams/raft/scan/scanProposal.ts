@@ -18,6 +18,8 @@ export class ReducerError<End extends Threw | Declined<unknown> = Threw> extends
   override readonly name = 'ReducerError'
   /** The command has changed nothing. */
   readonly mayBeApplied = false
+  /** The reducer has judged the command itself, and a repeat with its idempotency key gets the same verdict. */
+  readonly mayRepeat = false
 
   constructor(
     /** The last event of the proposal. */
@@ -52,11 +54,11 @@ export class ScanProposal<R> extends Awaitable<ScanEvent<R>, R> implements Keyed
   }
 
   async outcome(options?: WaitOptions): Promise<Settled<R>> {
-    return verdictOf(await this.ending(options))
+    return verdictOf(await this.ending(options), this.hasKey)
   }
 
   async result(options?: WaitOptions): Promise<R> {
-    const verdict = verdictOf(await this.ending(options))
+    const verdict = verdictOf(await this.ending(options), this.hasKey)
     if (verdict._tag === 'Declined') throw new ReducerError(verdict)
     if (verdict._tag === 'AppliedEarlier') throw new IdempotencyError(verdict)
     return verdict.result
@@ -69,7 +71,8 @@ export class ScanProposal<R> extends Awaitable<ScanEvent<R>, R> implements Keyed
 }
 
 const adviseRepeat = (error: unknown): never => {
-  if (error instanceof ProposalError && error.mayBeApplied) error.message += ' Repeat the call with the same idempotency key.'
+  if (error instanceof ProposalError && error.mayBeApplied)
+    Object.assign(error, { mayRepeat: true, message: `${error.message} Repeat the call with the same idempotency key.` })
   throw error
 }
 
@@ -90,12 +93,13 @@ const eventOf = <R>(outcome: Outcome<R> | AppliedEarlier): ScanEvent<R> => {
   return outcome._tag === 'Threw' ? threwOf(outcome) : outcome
 }
 
-const verdictOf = <R>(outcome: Outcome<R> | AppliedEarlier): Settled<R> => {
-  if (outcome._tag === 'Repeat') return verdictOf(outcome.first)
+const verdictOf = <R>(outcome: Outcome<R> | AppliedEarlier, hasKey: boolean): Settled<R> => {
+  if (outcome._tag === 'Repeat') return verdictOf(outcome.first, hasKey)
   if (outcome._tag === 'KeyRefused') throw new IdempotencyError(refusalOf(outcome))
   if (outcome._tag === 'Threw') throw errorOf(outcome)
   if (outcome._tag !== 'NoResult') return outcome
   const { index, cause } = outcome
-  const message = `The command was applied, so do not repeat it. But the code of this server cannot compute its result: ${describeThrown(cause)}`
-  throw Object.assign(new ProposalError({ _tag: 'Indeterminate', index }, { cause }), { message })
+  const advice = hasKey ? 'so repeat it only with the same idempotency key' : 'so do not repeat it'
+  const message = `The command was applied, ${advice}. But the code of this server cannot compute its result: ${describeThrown(cause)}`
+  throw Object.assign(new ProposalError({ _tag: 'Indeterminate', index }, { cause }), { message, mayRepeat: hasKey })
 }

@@ -39,6 +39,8 @@ export class TransferError extends Error {
   override readonly name = 'TransferError'
   /** True if the chosen server was asked to take over, and may still do so. */
   readonly mayBeApplied: boolean
+  /** True if the same call is harmless and can succeed, later or at another server. */
+  readonly mayRepeat: boolean
 
   constructor(
     readonly reason: TransferFailure,
@@ -46,6 +48,8 @@ export class TransferError extends Error {
   ) {
     super(options && reason._tag === 'Indeterminate' ? goesOn : transferSentence(reason), options)
     this.mayBeApplied = reason._tag === 'Indeterminate' || reason._tag === 'TimedOut'
+    // After `Indeterminate`, a repeat may depose the leader that this call has made.
+    this.mayRepeat = !['Indeterminate', 'LeadsAlready', 'NotVoter'].includes(reason._tag)
   }
 }
 

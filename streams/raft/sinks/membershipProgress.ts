@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import type { Subscriber } from 'rxjs'
+import { isTemporary } from '../../../src/raft/error.js'
 import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
 import { type MembershipRefusal, membershipSentence } from '../../../src/raft/membershipRefusal.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
@@ -49,6 +50,8 @@ export class MembershipError extends Error {
   override readonly name = 'MembershipError'
   /** True if the change was committed, or can still be. */
   readonly mayBeApplied: boolean
+  /** True if the same call is harmless and can succeed, later or at another server. */
+  readonly mayRepeat: boolean
 
   constructor(
     readonly reason: MembershipFailure,
@@ -56,6 +59,7 @@ export class MembershipError extends Error {
   ) {
     super(options && reason._tag === 'Indeterminate' ? goesOn : membershipFailure(reason), options)
     this.mayBeApplied = reason._tag === 'Indeterminate'
+    this.mayRepeat = reason._tag === 'Overloaded' ? isTemporary(reason.limit) : !this.mayBeApplied && reason._tag !== 'InvalidChange'
   }
 }
 

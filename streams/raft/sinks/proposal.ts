@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { Observer, Subscriber, Subscription } from 'rxjs'
-import { noLeaderSentence, overloadedSentence, type Refusal } from '../../../src/raft/error.js'
+import { isTemporary, noLeaderSentence, overloadedSentence, type Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
@@ -40,6 +40,8 @@ export class ProposalError extends Error {
   override readonly name = 'ProposalError'
   /** True if the command was applied, or can still be. False: no log has it, and none ever will. */
   readonly mayBeApplied: boolean
+  /** True if the same call is harmless and can succeed, later or at another server. */
+  readonly mayRepeat: boolean
 
   constructor(
     readonly reason: ProposalErrorReason,
@@ -47,6 +49,7 @@ export class ProposalError extends Error {
   ) {
     super(sentence(reason), options)
     this.mayBeApplied = reason._tag === 'Indeterminate'
+    this.mayRepeat = reason._tag === 'Overloaded' ? isTemporary(reason.limit) : !this.mayBeApplied
   }
 }
 

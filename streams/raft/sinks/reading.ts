@@ -24,6 +24,8 @@ export class ReadError extends Error {
   override readonly name = 'ReadError'
   /** A read changes nothing. */
   readonly mayBeApplied = false
+  /** The same read can succeed later, or at another server. */
+  readonly mayRepeat = true
 
   constructor(
     readonly reason: ReadRefusal | Stopped | Aborted,

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { takeUntil } from 'rxjs'
 import { stateIsFull } from '../../../src/store/format/size.js'
-import { overloadedSentence } from '../../../src/raft/error.js'
+import { isTemporary, overloadedSentence } from '../../../src/raft/error.js'
 import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
@@ -85,6 +85,8 @@ export class DispatchError extends Error {
   override readonly name = 'DispatchError'
   /** True if the command was applied, or can still be. False: it has changed nothing, and never will. */
   readonly mayBeApplied: boolean
+  /** True if the same call is harmless and can succeed, later or at another server. */
+  readonly mayRepeat: boolean
 
   constructor(
     readonly reason: DispatchFailure,
@@ -92,6 +94,8 @@ export class DispatchError extends Error {
   ) {
     super(describeFailure(reason), options)
     this.mayBeApplied = reason._tag === 'Indeterminate'
+    this.mayRepeat =
+      reason._tag === 'Overloaded' ? isTemporary(reason.limit) : ['NotInForce', 'NotLeader', 'Aborted', 'Stopped'].includes(reason._tag)
   }
 }
 

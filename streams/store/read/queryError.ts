@@ -16,12 +16,15 @@ export class QueryError extends Error {
   override readonly name = 'QueryError'
   /** A query changes nothing. */
   readonly mayBeApplied = false
+  /** True if the same query can succeed later, or at another server. */
+  readonly mayRepeat: boolean
 
   constructor(
     readonly reason: QueryRefused | Aborted | Stopped,
     options?: { readonly cause?: unknown },
   ) {
     super(reason._tag === 'Refused' ? reason.message : `${reason._tag}: the query has no answer.`, options)
+    this.mayRepeat = reason._tag !== 'Refused' || reason.reason === 'TooMany'
   }
 }
 
