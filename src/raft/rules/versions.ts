@@ -39,7 +39,13 @@ export const raiseVersions = (leader: LeaderDraft): Decisions => {
  * The versions of each member. One that has not reported its run counts as the oldest. Storages without incarnations
  * have no runs to report: then all servers count as the leader's build, and an older one stops at the configuration.
  */
-const versionsOfAll = ({ id, incarnation, log, lastRuns, settings: { stateMachineVersion } }: LeaderDraft): ReadonlyArray<Versions> =>
+export const versionsOfAll = ({
+  id,
+  incarnation,
+  log,
+  lastRuns,
+  settings: { stateMachineVersion },
+}: LeaderDraft): ReadonlyArray<Versions> =>
   membersOf(log.configuration).map((member) =>
     member.id === id || incarnation === null
       ? { version: newestVersion, stateMachineVersion }

@@ -13,6 +13,7 @@ import { transferSentence } from '../../raft/sinks/leadershipTransfer.js'
 import { membershipFailure } from '../../raft/sinks/membershipProgress.js'
 import type { ReplicaHealth } from '../health.js'
 import type { Answer, Answers, Caller } from './answers.js'
+import { commandsVersionOf } from './commandsVersion.js'
 import { follow } from './follow.js'
 import { scanLines } from './lines.js'
 import { scanNotation } from './notations.js'
@@ -38,9 +39,10 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
   Status: () => {
     const { currentTerm: term, commitIndex, lastApplied } = serverOf(replica)
     const { version = null, activation = null, formerCode = null, ...health } = replica.health()
-    const progress = { term, commitIndex, lastApplied, version, activation, formerCode, options: replica.options }
+    const progress = { term, commitIndex, lastApplied, formerCode, options: replica.options }
     const kind = { store: store(), isScan: replica.raft.live !== undefined }
-    return done({ id: replica.raft.id, ...health, ...progress, addresses: addressesOf(replica), ...kind } satisfies Status)
+    const versions = kind.store === null ? commandsVersionOf(serverOf(replica)) : { version, activation }
+    return done({ id: replica.raft.id, ...health, ...progress, ...versions, addresses: addressesOf(replica), ...kind } satisfies Status)
   },
   Metrics: async (_, { write }) => {
     await write(await replica.metrics())

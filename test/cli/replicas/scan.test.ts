@@ -1,11 +1,14 @@
 import { afterAll, describe, expect, it, jest } from '@jest/globals'
 import { join } from 'node:path'
 import { deserialize, serialize } from 'node:v8'
+import { lastValueFrom } from 'rxjs'
 import { z } from 'zod'
 import { type Codec, json, scanMachine } from '../../../streams/index.js'
 import { openRaft } from '../../../streams/node.js'
 import { decline } from '../../../streams/store.js'
-import { Site, start, until } from './site.js'
+import { freePorts } from '../../e2e/processes.js'
+import { now } from '../../raft/server/cluster.js'
+import { peersAt, Site, start, until } from './site.js'
 
 jest.setTimeout(30_000)
 const site = new Site()
@@ -123,4 +126,26 @@ describe('rxraft state --backup of a scan', () => {
     await propose(...payments)
     expect(await stateOfBackup()).toMatchObject({ code: 1, message: saying('does not write JSON') })
   })
+})
+
+it('rxraft status shows the stateMachineVersion in force, and who holds the next one back', async () => {
+  const peers = peersAt(await freePorts(3))
+  const stateMachine = scanMachine(pay, {})
+  const options = ['n1', 'n2', 'n3'].map((id) => ({ ...site.optionsOf(id), peers, stateMachine }))
+  const openAt = async (i: number, stateMachineVersion: number) => {
+    const server = await openRaft({ ...options[i]!, stateMachineVersion })
+    site.opened.push(server)
+    return server
+  }
+  const status = async (servers: ReadonlyArray<Awaited<ReturnType<typeof openAt>>>, version: number) => {
+    await until(() => servers.every((server) => server.health().isReady && now(server.stateMachineVersion$) === version))
+    return (await start({}, `status --replicas ${peers}`).ended).out
+  }
+  const [n1, n2, n3] = await Promise.all([openAt(0, 77), openAt(1, 77), openAt(2, 76)])
+  const held = await status([n1, n2, n3], 76)
+  expect(held.match(/yes +76 /g)).toHaveLength(3)
+  expect(held).toContain('stateMachineVersion 77 waits for n3')
+  await lastValueFrom(n3.close())
+  const raised = await status([n1, n2, await openAt(2, 77)], 77)
+  expect([raised.match(/yes +77 /g)?.length, raised.includes('waits for')]).toEqual([3, false])
 })
