@@ -86,6 +86,46 @@ it('the SQLite projection of that ledger equals its state, without declined comm
   expect([printedBy(program), printedBy(program)]).toEqual(['7 zoë@example.com 7', '14 zoë@example.com 14'])
 }, 120_000)
 
+it('that projection heals on the leader after its database has lost the last transaction', () => {
+  const shared = /write `(server.whileLeading.*?)` as the last line/.exec(readFileSync('docs/streams.md', 'utf8'))![1]!
+  const program = `
+    Object.assign(process.env, { ID: 'shared', PEERS: 'local', PORT: '0' })
+    ${ledger}${projection.replace('projection$.subscribe()', () => shared)}
+    const names = () => db.prepare('SELECT name FROM accounts ORDER BY name').all().map(({ name }) => name)
+    const book = async (to) => {
+      await server.propose({ to, cents: 1 }).result()
+      while (!names().includes(to)) await new Promise(setImmediate)
+      return db.prepare('SELECT position FROM cursor').get().position
+    }
+    const standby = await book('a@')
+    await book('b@')
+    db.exec("DELETE FROM accounts WHERE name = 'b@'")
+    db.prepare('UPDATE cursor SET position = ?').run(standby)
+    await book('c@')
+    console.log(...names())
+    process.exit()`
+  expect(printedBy(program)).toBe('a@ b@ c@')
+}, 120_000)
+
+it.each(['with', 'without'])(
+  'the handler of that ledger reports a repeat as a success, %s the option result',
+  (how) => {
+    const program = `
+    Object.assign(process.env, { ID: '${how}', PEERS: 'local', PORT: '0' })
+    ${(how === 'with' ? ledger : ledger.replace(/result: \(.*?accounts\[to\]/, '')).replace('createServer(async', 'const http = $&')}
+    await new Promise((resolve) => http.on('listening', resolve))
+    const book = async (cents, key) => {
+      const init = { method: 'POST', headers: { 'idempotency-key': key }, body: JSON.stringify({ to: 'a@', cents }) }
+      return (await fetch('http://127.0.0.1:' + http.address().port, init)).status
+    }
+    const statuses = [await book(5, 'a'), await book(5, 'a'), await book(6, 'a'), await book(-9, 'b'), await book('x', 'c')]
+    console.log(statuses.join(), JSON.stringify(await server.propose({ to: 'a@', cents: 0 })))
+    process.exit()`
+    expect(printedBy(program)).toBe(`200,200,400,409,400 ${how === 'with' ? '5' : '{"accounts":{"a@":5}}'}`)
+  },
+  120_000,
+)
+
 it('the recipe of docs/choosing.md moves a scan beyond 4 MiB into a store, although it is killed and repeated', () => {
   const machine = `
     import { scanMachine } from 'rxraft'
