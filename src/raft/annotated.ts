@@ -15,7 +15,10 @@ export const noBytes: Uint8Array = new Uint8Array(0)
 
 const isMarked = (bytes: Uint8Array): boolean => bytes[0] === mark[0] && mark.every((byte, i) => bytes[i] === byte)
 
-const contentEnd = ({ buffer, byteOffset, length }: Uint8Array): number => length - new DataView(buffer, byteOffset).getUint32(9)
+/** The length that a header announces. */
+export const annotationBytesIn = ({ buffer, byteOffset }: Uint8Array): number => new DataView(buffer, byteOffset).getUint32(9)
+
+const contentEnd = (bytes: Uint8Array): number => bytes.length - annotationBytesIn(bytes)
 
 /** The bytes of the kind `Plain`, with room for an annotation. */
 const wrap = (content: Uint8Array, room = 0): Uint8Array => {

@@ -19,6 +19,8 @@ export interface KeyChange {
   readonly at: number
   /** This key is remembered, with the verdict of the entry. */
   readonly add?: readonly [key: string, fingerprint: string, expiresAt: number]
+  /** This is remembered in place of a refusal that is too long. */
+  readonly short?: Pick<Verdict, 'declined' | 'threw'>
 }
 
 /** The outcome of a command. With at most an `edit`, the command was applied, and its result follows from the state. */

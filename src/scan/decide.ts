@@ -9,6 +9,7 @@ import { type Code, InvalidState } from './code.js'
 import type { CodecFit } from './codecFit.js'
 import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
 import type { Followed } from './follow.js'
+import { refusalWithKey } from './keys/refusal.js'
 import { isOversized } from './oversized.js'
 import { dataOf, noPieces, readState, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
 import { logResult } from './result.js'
@@ -68,7 +69,7 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
       code.warnOnce(oversizedChange(annotation.length), 'oversized')
     return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { ...logged, keys }, computed }
   } catch (thrown) {
-    const verdict = { ...verdictOf(code, thrown, hasReachedReducer), keys }
+    const verdict = refusalWithKey(verdictOf(code, thrown, hasReachedReducer), keys)
     return { entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })), replica: unchanged(tip), verdict, thrown }
   }
 }

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { parseJson } from '../escapedKeys.js'
 import { decodeUtf8 } from '../platform.js'
-import { annotate, annotationIn, contentIn, escapeMark, kindIn, noBytes } from '../raft/annotated.js'
+import { annotate, annotationBytesIn, annotationIn, contentIn, escapeMark, headerBytes, kindIn, noBytes } from '../raft/annotated.js'
 import * as Kind from '../raft/annotatedKinds.js'
 import type { TimeSliced } from '../service/timeSlices.js'
 import { lineFeed } from '../store/rows/byteLines.js'
@@ -52,6 +52,16 @@ const describe = ({ origin, stored, fields, deleted, pieces }: Replica): Snapsho
 export const restoreKeys = (snapshot: Uint8Array): KeyTable => {
   const { keys } = kindIn(snapshot) === Kind.Snapshot ? annotationOf(snapshot) : {}
   return keys === undefined ? noKeys : readTable(keys, partsOf(snapshot).lines)
+}
+
+/** Where the annotation begins in a snapshot with this header and size. */
+export const annotationStartOf = (header: Uint8Array, size: number): number =>
+  kindIn(header) === Kind.Snapshot ? size - annotationBytesIn(header) : size
+
+/** A snapshot for readers, from the start of one with keys. Null if that start ends before the lines of the keys. */
+export const withoutKeys = (start: Uint8Array, annotationStart: number): Uint8Array | null => {
+  const end = start.indexOf(lineFeed, annotationStart)
+  return end === -1 ? null : annotate(Kind.Snapshot, start.subarray(headerBytes, annotationStart), start.subarray(annotationStart, end))
 }
 
 export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<S> => {

@@ -27,10 +27,11 @@ export const admit = (table: KeyTable, request: KeyRequest, at: number, limits: 
   const { key, fingerprint, since, isInquiry } = request
   const answered = (verdict: Verdict): Admission => ({ _tag: 'Answered', verdict: { ...verdict, keys: { at } } })
   const first = recall(table, key)
-  if (first !== undefined)
-    return answered(isSameCommand(first.fingerprint, fingerprint) ? { ...first.verdict, isRepeat: true } : { refused: 'DifferentCommand' })
+  if (first !== undefined && isSameCommand(first.fingerprint, fingerprint)) return answered({ ...first.verdict, isRepeat: true })
   // Another attempt of this call may have applied, and its key may have expired while this one travelled.
   if (table.at >= since + limits.keepMs) return answered({ refused: 'Late' })
+  // This refusal never has the first outcome, because a guessed key would show another user's answer.
+  if (first !== undefined) return answered({ refused: 'DifferentCommand' })
   if (isInquiry === true) return answered({ refused: 'UnknownKey' })
   if (bytesOf(expire(table, at)) >= limits.maxBytes) return answered({ refused: 'TooManyKeys' })
   const spanMs = generationMs(limits)

@@ -6,18 +6,24 @@ import { isObjectLiteral } from '../fields.js'
  * A fingerprint tells a retry from another command with the same key. It has two checksums, and one match suffices.
  * The first is of the command's bytes, which ignore what the codec strips. The second is of the value that the program
  * has proposed. That value stays the same when the codec adds the time, or when a deployment changes the codec.
+ *
+ * The option `fingerprint` adds a third checksum, which alone decides if both calls have one. The first two stay, so
+ * that a repeat survives the deployment that begins to give the option.
  */
 
-export const fingerprintOf = (value: unknown, bytes: Uint8Array): string => {
+export const fingerprintOf = (value: unknown, bytes: Uint8Array, named?: string): string => {
   const text = textOf(value, 0)
-  const checksums = text === null ? [crc32(bytes)] : [crc32(bytes), fnv1a(text)]
+  const ofBytes = crc32(bytes)
+  const ofValue = text === null ? ofBytes : fnv1a(text)
+  const checksums = named !== undefined ? [ofBytes, ofValue, fnv1a(named)] : text === null ? [ofBytes] : [ofBytes, ofValue]
   return checksums.map((checksum) => checksum.toString(36)).join('.')
 }
 
 export const isSameCommand = (fingerprint: string, other: string): boolean => {
   if (fingerprint === other) return true
-  const checksums = other.split('.')
-  return fingerprint.split('.').some((checksum, i) => checksum === checksums[i])
+  const [ours, theirs] = [fingerprint.split('.'), other.split('.')]
+  if (ours.length === 3 && theirs.length === 3) return ours[2] === theirs[2]
+  return ours.some((checksum, i) => checksum === theirs[i])
 }
 
 /** FNV-1a over the code units. Encoding a short text as UTF-8 would take longer than its checksum. */

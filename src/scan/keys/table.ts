@@ -26,7 +26,7 @@ export interface KeyTable {
 
 export const noKeys: KeyTable = { at: 0, generations: [] }
 
-/** A longer answer is not remembered, because a few thousand of them would fill the table. */
+/** A longer answer, reason or message is not remembered, because a few thousand of them would fill the table. */
 export const maxAnswerBytes = 4_096
 
 export const countOf = ({ generations }: KeyTable): number => generations.reduce((sum, { lines }) => sum + lines.size, 0)
@@ -61,9 +61,9 @@ export const expire = ({ generations }: KeyTable, at: number): KeyTable => ({
 /** The table after an entry with this verdict. */
 export const tableAfter = (table: KeyTable, verdict: Verdict): KeyTable => {
   if (verdict.keys === undefined) return table
-  const { at, add } = verdict.keys
+  const { at, add, short = verdict } = verdict.keys
   const kept = expire(table, at)
-  return add === undefined ? kept : remember(kept, add, verdict)
+  return add === undefined ? kept : remember(kept, add, short)
 }
 
 const remember = (
@@ -79,7 +79,7 @@ const remember = (
   return { at, generations: [...(bytes === 0 ? generations : generations.slice(0, -1)), grown] }
 }
 
-/** A refusal is remembered whole, because a repeat must not mistake it for a success. */
+/** A refusal is never left out, because a repeat would take it for a success. The leader shortens a long one. */
 const jsonOf = ({ answer, declined, threw }: Verdict): string => {
   if (answer === undefined) return stateToJson({ declined, threw })
   const json = stateToJson({ answer })

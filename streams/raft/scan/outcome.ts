@@ -8,6 +8,7 @@ import { editedCommand } from '../../../src/scan/edit.js'
 import type { Followed } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import type { AppliedEarlier } from '../server/scanRaft.js'
+import { plainErrorOf } from './failure.js'
 
 /** The result that the state machine of a `scanMachine` gives for a command. */
 export type Outcome<R = unknown> =
@@ -85,8 +86,3 @@ const errorOf = <S>(code: Code<S>, entry: Uint8Array, { value }: Replica<S>, fai
     }
     return plainErrorOf(failure)
   })
-
-const plainErrorOf = ({ text }: Failure): Error => {
-  const [, name = 'Error', message = text] = /^(\w+): (.*)/.exec(text) ?? []
-  return Object.assign(new Error(message), { name })
-}

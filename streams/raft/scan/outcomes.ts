@@ -4,6 +4,7 @@ import { hasCommand, kindIn } from '../../../src/raft/annotated.js'
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
+import { wordsOf } from '../../../src/scan/code.js'
 import { follow } from '../../../src/scan/follow.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import { restoreReplica } from '../../../src/scan/snapshot.js'
@@ -17,12 +18,13 @@ import type { Snapshot } from '../storage/storage.js'
 import type { Checkpoint } from './checkpoints.js'
 import { afterReadIndex } from './fromNow.js'
 import type { Application, History, Place } from './history.js'
+import { readWithoutKeys } from './readWithoutKeys.js'
 import type { RunningScan } from './runningScan.js'
 
 type AnyOutcome = ScanOutcome<unknown, unknown, unknown, unknown>
 
 /** `first` and `last` are the indexes of the first and the last change that the reader wants. */
-type Start = Omit<LogReading<AnyOutcome, Checkpoint>, 'ofEntry' | 'ofState'> & { readonly last?: number }
+type Start = Omit<LogReading<AnyOutcome, Checkpoint>, 'ofEntry' | 'ofState' | 'readPart'> & { readonly last?: number }
 
 /**
  * The method `outcomes` of a server. Each reader follows the log with a replica of its own, which begins at a
@@ -41,6 +43,7 @@ export const outcomesOf = (
       const { ofState, ofEntry } = new Replay(scan, history, place, sources, start.first)
       const reading: LogReading<AnyOutcome, Checkpoint> = {
         ...start,
+        readPart: readWithoutKeys,
         ofState: (state, position) => (state.index > last ? 'ended' : ofState(state, position)),
         ofEntry: (index, entry) => (index > last ? 'ended' : ofEntry(index, entry)),
       }
@@ -140,7 +143,7 @@ class Replay {
 }
 
 const outcomeIn = ({ answer, declined, threw }: Application['verdict']) => {
-  if (threw !== undefined) return { outcome: 'Threw', message: threw.text } as const
+  if (threw !== undefined) return { outcome: 'Threw', message: wordsOf(threw).message } as const
   if (declined !== undefined) return { outcome: 'Declined', reason: declined.reason } as const
   return { outcome: 'Applied', answer: answer?.value } as const
 }

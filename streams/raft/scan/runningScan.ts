@@ -33,10 +33,9 @@ export interface AppliedEntry extends Pick<ApplyMsg, 'index' | 'term'> {
   readonly followed: Followed<unknown>
 }
 
-export interface KeyedEntry {
+export interface KeyedEntry extends Pick<ApplyMsg, 'index' | 'term'> {
   readonly key: string
-  readonly fingerprint: string
-  readonly index: LogIndex
+  readonly expiresAt: number
   readonly outcome: () => Outcome
 }
 
@@ -151,8 +150,8 @@ export class RunningScan<S = unknown> {
     const outcome = this.judge !== undefined || this.isAwaited() ? outcomeOf(this.code, index, entry, before, followed) : undefined
     this.judge?.({ index, before, replica, verdict, outcome })
     if (verdict.keys?.add !== undefined) {
-      const [key, fingerprint] = verdict.keys.add
-      this.keyed$.next({ key, fingerprint, index, outcome: () => outcome ?? outcomeOf(this.code, index, entry, before, followed)! })
+      const [key, , expiresAt] = verdict.keys.add
+      this.keyed$.next({ key, index, term, expiresAt, outcome: () => outcome ?? outcomeOf(this.code, index, entry, before, followed)! })
     }
     return { index, result: outcome }
   }

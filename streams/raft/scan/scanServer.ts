@@ -17,6 +17,7 @@ import { keyMetricsOf } from './keyUpkeep.js'
 import type { Outcome } from './outcome.js'
 import { outcomesOf } from './outcomes.js'
 import { logReadability, unreadableCondition } from './readability.js'
+import { readWithoutKeys } from './readWithoutKeys.js'
 import { type Judged, RunningScan } from './runningScan.js'
 import { PendingProposals, scanClients } from './scanClients.js'
 import { type ScanConfig, scanConfigOf } from './scanConfig.js'
@@ -79,10 +80,11 @@ const raftWiringOf = (wiring: Wiring, { code, keyLimits }: ScanConfig, { pending
   protocols: gate.protocols,
   electionWaiting: gate.electionWaiting,
   scan: {
-    proposals: (how) => scanClients(how, gate, pending),
+    proposals: (how) => scanClients({ ...how, retries: keyedCalls }, gate, pending),
     proposeOnce: keyedCalls.propose,
     changeOf: scan.changeOf,
     stateIn: (snapshot) => stateIn(code, snapshot),
+    readPart: readWithoutKeys,
     presentState: (sources) => presentState(scan, sources),
     views: (sources) => ({ outcomes: outcomesOf(scan, sources) }),
     keyMetrics: () => keyMetricsOf(scan, keyLimits),

@@ -1,9 +1,9 @@
 import type { Code } from '../../../src/scan/code.js'
 import { printable } from '../../base/text/printable.js'
-import { describeThrown, placeOf } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import { type Codec, json } from '../wire/codec.js'
+import { failureOf } from './failure.js'
 import type { ScanInternals } from './internals.js'
 import { checkValues, compareValues } from './roundTrip.js'
 import { strippedCommand, strippedFields } from './strippedCommands.js'
@@ -34,10 +34,7 @@ export const userCodeOf = <C, S>(
       if (stripped.length > 0) warnOnce(strippedCommand(stripped), 'stripped')
       return command
     },
-    describe: (thrown) => {
-      const place = placeOf(thrown)
-      return { text: describeThrown(thrown), place: place && describeThrown(place) }
-    },
+    describe: failureOf,
     warnOnce,
   }
 }

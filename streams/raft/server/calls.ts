@@ -82,7 +82,8 @@ export const callsOf = <C, R>(
       const key = scan && idempotencyKeyIn(how)
       const bytes = proposedBytes(codec, command)
       if (scan === undefined || key === undefined) return call(signal, proposalKind, () => work.track(propose(escapeMark(bytes))))
-      return call(signal, proposalKind, () => work.track(scan.proposeOnce({ key, value: command, bytes, signal }, propose)))
+      const keyed = { key, fingerprint: how?.fingerprint, value: command, bytes, signal }
+      return call(signal, proposalKind, () => work.track(scan.proposeOnce(keyed, propose)))
     },
     read$,
     readIndex: (how?: ReadOptions & WaitOptions) => read$((index) => index, how),

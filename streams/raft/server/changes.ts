@@ -12,6 +12,7 @@ import type { ApplyMsg } from '../stateMachine/stateMachine.js'
 import type { Snapshot } from '../storage/storage.js'
 import { LogCursor, type LogReading, type LogSources } from './logCursor.js'
 import { type CommandEntry, entryPosition, firstIndexAfter, type Position, positionIn } from './position.js'
+import type { ReadPart } from './stateLocation.js'
 
 /**
  * A value of `changes`: a committed command, or the whole state after `index`, which replaces all that came before.
@@ -48,6 +49,8 @@ export interface ScanChanges {
   readonly changeOf: (index: LogIndex, entry: Entry) => Step<Change<never>> | undefined
   /** The `data` of the `State` for a snapshot. */
   readonly stateIn: (snapshot: Uint8Array) => Uint8Array
+  /** Reads a snapshot without its idempotency keys. */
+  readonly readPart: ReadPart
   /** The snapshot with which a reader begins that asks for `fromNow`. */
   readonly presentState: (sources: LogSources) => Observable<Snapshot>
 }
@@ -88,6 +91,7 @@ export const changes = <C>(sources: ChangesSources<C>, options?: ReplayOptions):
     after,
     signal,
     firstState$: fromNow ? scan?.presentState(sources) : undefined,
+    readPart: options?.[isForBackup] === true ? undefined : scan?.readPart,
     ofEntry: (index, entry) => {
       const ofScan = scan?.changeOf(index, entry)
       if (ofScan !== undefined) return ofScan

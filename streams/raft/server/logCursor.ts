@@ -12,6 +12,7 @@ import { ChangesError } from './changesError.js'
 import { FormerLogs } from './formerLogs.js'
 import type { Lifecycle } from './lifecycle.js'
 import { isContradicted, type Position, statePosition } from './position.js'
+import type { ReadPart, StateLocation } from './stateLocation.js'
 import type { StopReason } from './stopReason.js'
 
 /** The parts of a server that its readers need. */
@@ -20,8 +21,7 @@ export interface LogSources {
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'haltLoop$' | 'isEnding'>
   /** The last index that the state machine has received. */
   readonly givenIndex: () => LogIndex
-  /** Reads a state that includes all entries up to the base of this server's log. */
-  readonly readState: (server: Server) => Observable<Snapshot>
+  readonly readState: StateLocation<unknown, unknown>['readState']
   readonly readIndex: () => Observable<ReadEvent<LogIndex>>
   readonly scheduler: SchedulerLike
 }
@@ -35,6 +35,8 @@ export interface LogReading<T, State> {
   readonly signal: Signal | undefined
   /** If it is given, the reader begins with this state, and goes on behind it in place of `first`. */
   readonly firstState$: Observable<State> | undefined
+  /** Undefined: the reader needs all of a snapshot. */
+  readonly readPart: ReadPart | undefined
   readonly ofEntry: (index: LogIndex, entry: Entry) => Step<T>
   /** Takes the first state, or a snapshot that has replaced the next entry. */
   readonly ofState: (state: State | Snapshot, position: string) => Step<T>
@@ -95,7 +97,7 @@ export class LogCursor<T, State extends Pick<Snapshot, 'index'> = Snapshot> {
     const log = this.next > server.log.base.index ? server.log : this.#former.logAt(this.next)
     if (log !== undefined) return this.#takeEntry(log)
     if (this.sources.lifecycle.isEnding || applied < server.log.base.index) return nothing
-    this.#readState(this.sources.readState(server), server)
+    this.#readState(this.sources.readState(server, this.reading.readPart), server)
     return 'skipped'
   }
 

@@ -98,10 +98,17 @@ export interface ScanOutcomes<C, S, R = S, Input = C, E = never> {
    */
   outcomes(options?: ScanChangesOptions): IterableObservable<ScanOutcome<C, S, R, E>>
   /**
-   * Proposes a command that applies at most once for its key, and retries for up to 30 seconds. A repeat gets the first
+   * Proposes a command that applies at most once for its key, and ends within 30 seconds. A repeat gets the first
    * outcome. The call emits only its last event. Throws `InvalidOption` unless the key's length is 1 to 255.
    */
-  propose(command: Input, options: WaitOptions & { readonly idempotencyKey: string | undefined }): KeyedCall<R, E>
+  propose(
+    command: Input,
+    options: WaitOptions & {
+      readonly idempotencyKey: string | undefined
+      /** The text that a repeat must have too, such as the client's request. It is compared in place of the command. */
+      readonly fingerprint?: string | undefined
+    },
+  ): KeyedCall<R, E>
 }
 
 /** The first command with this idempotency key was applied, but its result was the state, or too long to remember. */

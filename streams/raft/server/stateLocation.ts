@@ -1,4 +1,4 @@
-import { defer, map, type Observable, type ObservableInput, type SchedulerLike } from 'rxjs'
+import { defer, from, map, type Observable, type ObservableInput, type SchedulerLike } from 'rxjs'
 import type { LogIndex, SnapshotRef } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { SnapshotPolicyOptions } from '../sinks/snapshotPolicy.js'
@@ -17,8 +17,13 @@ export interface StateLocation<C, R> {
   /** Reads a snapshot for the state machine. Left out: the server has no snapshots. */
   readonly readSnapshot?: (ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>
   /** Reads a state that includes all entries up to the base of this server's log. */
-  readonly readState: (server: Server) => Observable<Snapshot>
+  readonly readState: (server: Server, readPart?: ReadPart) => Observable<Snapshot>
 }
+
+/** Reads what a reader needs of a stored snapshot of this size. `readStart` emits at most that many of its bytes. */
+export type ReadPart = (readStart: (maxBytes: number) => Observable<Uint8Array>, size: number) => Observable<Uint8Array>
+
+const readAll: ReadPart = (readStart, size) => readStart(size)
 
 /** Makes those parts. `opened` gives the snapshots of the storage, once that is open. */
 export type Locate = <C, R>(
@@ -38,8 +43,10 @@ export type Locate = <C, R>(
 /** For a state machine that is a function, or for none. The snapshots in the storage hold the state. */
 export const inMemory: Locate = ({ storage, stateMachine, snapshots }, { opened }) => {
   const readSnapshot = (ref: SnapshotRef, size: number): ObservableInput<Uint8Array> => opened().read(ref, 0, size)
-  const readState = ({ log, snapshots: { current } }: Server): Observable<Snapshot> =>
-    defer(() => readSnapshot(current!.ref, current!.size)).pipe(map((data) => ({ index: log.base.index, data })))
+  const readState = ({ log, snapshots: { current } }: Server, readPart = readAll): Observable<Snapshot> =>
+    defer(() => readPart((maxBytes) => from(readSnapshot(current!.ref, maxBytes)), current!.size)).pipe(
+      map((data) => ({ index: log.base.index, data })),
+    )
   return {
     storage,
     readState,

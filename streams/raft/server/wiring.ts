@@ -153,6 +153,8 @@ export interface ScanWiring extends ScanChanges {
 /** A command with an idempotency key, as the program has given it and as its codec has encoded it. */
 export interface KeyedCommand {
   readonly key: string
+  /** The option `fingerprint`. */
+  readonly fingerprint: string | undefined
   readonly value: unknown
   readonly bytes: Uint8Array
   readonly signal: Signal | undefined

@@ -26,6 +26,12 @@ export class LeaderWait<Call> {
     this.#timers.set(call, this.options.scheduler.schedule(giveUp, waitMs))
   }
 
+  /** Ends the wait of one call. False if it does not wait. */
+  remove(call: Call): boolean {
+    this.#timers.get(call)?.unsubscribe()
+    return this.#timers.delete(call)
+  }
+
   /** Ends the wait of all calls, and returns them in their order. */
   release(): Call[] {
     const calls = [...this.#timers.keys()]

@@ -44,6 +44,23 @@ export interface ProposalsOptions<R = unknown> {
   readonly termOfWork?: (() => number | null) | undefined
   /** @internal True if the proposals that wait at a leader which steps down may go to its successor. */
   readonly mayPassOn?: (() => boolean) | undefined
+  /** @internal */
+  readonly retries?: Retries | undefined
+}
+
+/** @internal The calls that propose their commands again, ahead of all later proposals. */
+export interface Retries {
+  readonly connect: (unsent: Unsent) => void
+  /** Is called before each batch. It makes the proposals that go first, and returns them. `Later` holds the batch. */
+  readonly proposeFirst: () => ReadonlyArray<Proposal> | 'Later'
+}
+
+/** @internal The proposals that are in no batch yet. */
+export interface Unsent {
+  /** Makes a batch as soon as that is possible, also if only retries wait. */
+  readonly offer: () => void
+  /** Ends the proposal, unless it has left already. */
+  readonly withdraw: (proposal: Proposal, refusal: ProposalFailure) => void
 }
 
 /**
@@ -101,6 +118,7 @@ export const proposals = <R>(options: ProposalsOptions<R>): ProposalsSink<R> => 
     'isLeaderClosing',
     'termOfWork',
     'mayPassOn',
+    'retries',
   ])
   const clients = new Clients(options)
   return { sink: clients.sink, propose: (command) => clients.propose(command), counts: () => clients.counts() }
@@ -129,6 +147,10 @@ class Clients<R> {
     this.#appended = new ProposalQueue(this.#end)
     this.#leaderless = new LeaderWait(options, (proposal) => this.#end(proposal, { _tag: 'NotLeader', leader: null }))
     this.#early = new EarlyResults(options.maxProposals)
+    options.retries?.connect({
+      offer: () => this.#offerInTurn(true),
+      withdraw: (proposal, refusal) => this.#withdraw(proposal as Proposal<R>, refusal),
+    })
   }
 
   readonly sink: Sink = sinkOf(
@@ -178,22 +200,38 @@ class Clients<R> {
     this.options.scheduler.schedule(() => this.#end(proposal, { _tag: 'NotLeader', leader: this.#server && leaderOf(this.#server) }))
   }
 
-  #offerInTurn(): void {
+  #withdraw(proposal: Proposal<R>, refusal: ProposalFailure): void {
+    const at = this.#gathered.indexOf(proposal)
+    if (at !== -1) this.#gathered.splice(at, 1)
+    if (at !== -1 || this.#leaderless.remove(proposal)) this.#end(proposal, refusal)
+  }
+
+  #offerInTurn(isDue = this.#gathered.length > 0): void {
     const { forwards, scheduler } = this.options
     const isWaiting = forwards !== undefined && this.#asked.size > 0
-    if (this.#gathered.length > 0 && !isWaiting) this.#turn ??= scheduler.schedule(this.#offerGathered)
+    if (isDue && !isWaiting) this.#turn ??= scheduler.schedule(this.#offerGathered)
   }
 
   readonly #offerGathered = (): void => {
-    this.#turn = undefined
     // A pause may have ended since the last state, and these proposals must not overtake those that still wait.
-    if (this.#mustWait() || !this.#leaderless.isEmpty) {
-      for (const proposal of this.#gathered.splice(0)) this.#leaderless.add(proposal)
-      return
-    }
+    const mustWait = this.#mustWait() || !this.#leaderless.isEmpty
+    if (mustWait) for (const proposal of this.#gathered.splice(0)) this.#leaderless.add(proposal)
+    const mayLeave = !mustWait && this.#putRetriesFirst()
+    this.#turn = undefined
+    if (!mayLeave || this.#gathered.length === 0) return
     const batch = this.#gathered.splice(0, this.#batchLength())
     this.#asked.set(++this.#requests, batch)
     this.#out?.next({ _tag: 'Proposed', request: this.#requests, commands: batch.map(({ command }) => command) })
+  }
+
+  /** False if no batch may leave yet. */
+  #putRetriesFirst(): boolean {
+    const retries = this.options.retries?.proposeFirst()
+    if (retries === 'Later') return false
+    if (retries === undefined || retries.length === 0) return true
+    const first = new Set(retries)
+    this.#gathered.sort((a, b) => Number(first.has(b)) - Number(first.has(a)))
+    return true
   }
 
   #mustWait(): boolean {

@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import { defer, repeat, take, takeUntil } from 'rxjs'
+import { plainErrorOf } from '../../raft/scan/failure.js'
 import type { Judged } from '../../raft/scan/runningScan.js'
 import { ChangesError } from '../../raft/server/changesError.js'
 import type { ScanOutcome, ScanServer } from '../../raft/server/scanRaft.js'
@@ -66,7 +67,7 @@ export class OutcomeChecks {
     if (applied === undefined) return 'has a command that was not applied'
     if (!sameValue(either.toUnion(applied.before.value), read.previous)) return 'has another previous state'
     const { answer, declined, threw } = applied.verdict
-    const expected = threw ? ['Threw', threw.text] : declined ? ['Declined', declined.reason] : ['Applied', answer?.value]
+    const expected = threw ? ['Threw', plainErrorOf(threw).message] : declined ? ['Declined', declined.reason] : ['Applied', answer?.value]
     const told = read.outcome === 'Threw' ? read.message : read.outcome === 'Declined' ? read.reason : read.answer
     return JSON.stringify(expected) === JSON.stringify([read.outcome, told]) ? null : 'has another outcome'
   }

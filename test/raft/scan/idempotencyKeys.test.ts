@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
-import { filter, mergeMap, NEVER, type Observable } from 'rxjs'
+import { filter, from, map, mergeMap, NEVER, type Observable, tap } from 'rxjs'
 import { z } from 'zod'
-import { IdempotencyError, json, scanMachine, type ScanServer } from 'rxraft'
+import { IdempotencyError, json, type OpenStorage, scanMachine, type ScanServer } from 'rxraft'
 import { answer, decline } from 'rxraft/store'
 import { annotationIn, kindIn } from '../../../src/raft/annotated.js'
 import { KeyedResent } from '../../../src/raft/annotatedKinds.js'
@@ -9,7 +9,7 @@ import type { Message } from '../../../src/raft/messages.js'
 import { decodeUtf8 } from '../../../src/platform.js'
 import { raftFamilies } from '../../../streams/raft/server/metricFamilies.js'
 import { now } from '../server/cluster.js'
-import { type Create, scanCluster, thisRelease } from './cluster.js'
+import { type Create, ids, scanCluster, thisRelease } from './cluster.js'
 import { isForBackup } from '../../../streams/raft/server/changes.js'
 
 const seen = <T, S = T>(stream$: Observable<T>, print = (value: T) => value as unknown as S): S[] => {
@@ -43,7 +43,10 @@ const keyedCluster = (
   }
   const redeploy = (next = options) => cluster.deploy(next, create)
   redeploy()
-  return { ...cluster, link, server, call, once, metrics, redeploy }
+  /** Starts a server again, with a storage whose methods `change` replaces. */
+  const restart = (i: number, change = (open: OpenStorage) => open) =>
+    cluster.start(i, { ...(options as object), storage: { open: () => cluster.disks[i]!.open().pipe(map(change)) } }, create)
+  return { ...cluster, link, server, call, once, metrics, redeploy, restart }
 }
 
 const indeterminate = { _tag: 'Indeterminate', index: null }
@@ -72,6 +75,59 @@ describe('a repeat', () => {
     redeploy()
     expect(now(server(0).state$)!.log.base.index).toBeGreaterThan(5)
     expect([all(2), values()]).toMatchObject([first, [25, 25, 25]])
+  })
+
+  it.each<[string, unknown, string, string?]>([
+    ['several lines', new TypeError('Invalid order:\n- no \\n address'), 'TypeError'],
+    ['no message', new Error(), 'Error'],
+    ['4,000 characters', new Error('x'.repeat(4_000)), 'Error'],
+    ['a name with a space', Object.assign(new Error('late'), { name: 'Time out' }), 'Time out'],
+    ['a string', 'Order: gone', 'Error', 'Order: gone'],
+  ])('gets the message of the first error, as outcomes() does: %s', (...[, thrown, name, message = (thrown as Error).message]) => {
+    const stateMachine = scanMachine(() => {
+      throw thrown
+    }, 0)
+    const { once, server, run } = keyedCluster({ stateMachine })
+    once(0, 1, 'a')
+    expect(once(1, 1, 'a')).toMatchObject({ _tag: 'Threw', error: { name, message } })
+    const outcomes = seen(server(2).outcomes())
+    run(100)
+    expect(outcomes).toMatchObject([{ outcome: 'Threw', message }])
+  })
+
+  it('gets a short reason or message in place of a long one, also after a snapshot', () => {
+    const long = 'x'.repeat(50_000)
+    const refusing = (_: number, n: number) => {
+      if (n === 0) throw new RangeError(long)
+      return n < 0 ? decline({ long }) : n
+    }
+    const { once, send, metrics, redeploy } = keyedCluster({ stateMachine: scanMachine(refusing, 0), snapshots: { everyEntries: 5 } })
+    const both = () => [once(1, -1, 'a'), once(1, 0, 'b')]
+    expect(both()).toMatchObject([{ reason: { long } }, { error: { message: long } }])
+    const short = [
+      { _tag: 'Declined', reason: expect.stringContaining('not remembered') },
+      { _tag: 'Threw', error: { name: 'RangeError', message: `${long.slice(0, 500)}…` } },
+    ]
+    expect(both()).toMatchObject(short)
+    expect([0, 1, 2].map((i) => metrics(i).idempotencyKeys!.bytes < 1_000)).toEqual([true, true, true])
+    send(0, Array<number>(10).fill(1))
+    redeploy()
+    expect(both()).toMatchObject(short)
+  })
+
+  it('compares the option fingerprint in place of the command, if both calls have one', () => {
+    const { server, run } = keyedCluster()
+    const ending = (n: number, idempotencyKey: string, fingerprint?: string) => {
+      const call = server(1).propose(n, { idempotencyKey, fingerprint })
+      run(100)
+      return now(call)
+    }
+    const [first, other] = [expect.objectContaining({ result: 1 }), { _tag: 'DifferentCommand' }]
+    expect([ending(1, 'a', 'POST 1'), ending(2, 'a', 'POST 1'), ending(1, 'a', 'POST 2')]).toEqual([first, first, other])
+    expect([ending(1, 'a'), ending(2, 'a')]).toEqual([first, other])
+    expect([ending(0, 'b'), ending(0, 'b', 'POST 0'), ending(2, 'b', 'POST 0')]).toEqual([first, first, other])
+    expect(() => ending(1, 'a', 7 as never)).toThrow(/fingerprint.*a string/)
+    expect(() => server(1).propose(1, { fingerprint: 'POST' } as never)).toThrow('give idempotencyKey too')
   })
 
   it('applies once within one batch, and no stream emits it', () => {
@@ -109,7 +165,7 @@ describe('a repeat', () => {
     const repeat = call(0, 1, 'a')
     run(100)
     await expect(repeat.outcome()).resolves.toMatchObject({ _tag: 'AppliedEarlier' })
-    await expect(repeat.result()).rejects.toMatchObject({ name: 'IdempotencyError', mayBeApplied: true })
+    await expect(repeat.result()).rejects.toMatchObject({ name: 'IdempotencyError', mayBeApplied: true, mayRepeat: false })
   })
 
   it('finds the key of a change that was cut into pieces', () => {
@@ -216,6 +272,7 @@ describe('a call with a key', () => {
     run(40_000)
     expect([now(crashing), runs]).toEqual([indeterminate, [0]])
     await expect(crashing.result()).rejects.toThrow('Repeat the call with the same idempotency key.')
+    await expect(crashing.outcome()).rejects.toMatchObject({ mayBeApplied: true, mayRepeat: true })
   })
 
   it.each([0, 1])('sends a command that has blocked its leader once more, with its key: server %d', (at) => {
@@ -288,6 +345,74 @@ describe('a call with a key', () => {
     network.heal()
     run(5_000)
     expect([aborted, values()]).toEqual([[indeterminate], [0, 0, 0]])
+  })
+
+  it('ends after 30 seconds at a server whose disk hangs', () => {
+    const { call, run, restart } = keyedCluster({ stateMachine: sum, diskStallMs: 600_000 })
+    let hangs = false
+    restart(1, (open) => ({ ...open, write: (batch) => (hangs ? NEVER : open.write(batch)) }))
+    run(1_000)
+    hangs = true
+    const events = seen(call(1, 1, 'a'))
+    run(29_999)
+    expect(events).toEqual([])
+    run(1)
+    expect(events).toEqual([indeterminate])
+  })
+
+  it('ends after 30 seconds as a refusal if it has waited for a leader, and then never applies', () => {
+    const { call, run, network, values } = keyedCluster({ stateMachine: sum, leaderWaitMs: 60_000 })
+    network.isolate('n2')
+    run(2_000)
+    const events = seen(call(1, 1, 'a'))
+    run(30_000)
+    expect(events).toEqual([{ _tag: 'NotLeader', leader: null }])
+    network.heal()
+    run(5_000)
+    expect(values()).toEqual([0, 0, 0])
+  })
+
+  it('does not take the answer of an expired key from the replay of the log', () => {
+    const { once, run, restart, values } = keyedCluster({ stateMachine: sum, idempotencyKeys: { keepMs: 1_000 } })
+    once(1, 5, 'a', 2_000)
+    for (const i of ids.keys()) restart(i)
+    expect(once(1, 5, 'a', 5_000)).toMatchObject({ result: 10 })
+    run(100)
+    expect(values()).toEqual([10, 10, 10])
+  })
+
+  it('refuses a long command without hashing it', () => {
+    const { call, server } = keyedCluster({ stateMachine: sum, maxCommandBytes: 100 })
+    let reads = 0
+    const command = { toJSON: () => (reads++, 'x'.repeat(200)) }
+    server(0).propose(command)
+    const withoutKey = reads
+    expect([now(call(0, command, 'a')), reads]).toEqual([{ _tag: 'Overloaded', limit: 'maxCommandBytes' }, 2 * withoutKey])
+  })
+
+  it.each([0, 10_000, 40])('keeps its place among the calls of its server through refusals: leaderWaitMs %d', (leaderWaitMs) => {
+    const stateMachine = scanMachine((list: number[], n: number) => answer(list.push(n)), [])
+    for (let seed = 1; seed <= 12; seed++) {
+      const { server, run, random, leader, values, network } = keyedCluster(
+        { stateMachine, leaderWaitMs, maxEntriesPerMessage: 4 },
+        { seed },
+      )
+      const at = seed % 3
+      const isCutOff = seed % 2 === 0 && at > 0
+      if (isCutOff) network.isolate(ids[at]!)
+      run(1_000)
+      const calls = Array.from({ length: 150 }, (_, n) => {
+        if (n === 40) network.heal()
+        if (n % 50 === 20) leader()?.transferLeadership()
+        const call = server(at).propose(n, { idempotencyKey: n % 3 === 0 ? undefined : `key ${n}` })
+        run(Math.floor(6 * random()))
+        return call
+      })
+      run(5_000)
+      const list = values()[0] as number[]
+      expect(list).toEqual([...list].sort((a, b) => a - b))
+      expect(calls.filter((call, n) => n % 3 !== 0 && now(call)?._tag !== 'Applied').length).toBe(0)
+    }
   })
 
   it('does not call a refusal safe once an attempt may have applied', () => {
@@ -364,6 +489,22 @@ describe('the table of keys', () => {
     expect(values()).toEqual([1, 1, 1])
   })
 
+  it('is not read from the disk for a reader', () => {
+    const stateMachine = scanMachine((count: number) => answer('x'.repeat(4_000), count + 1), 0)
+    const { once, restart, run, server } = keyedCluster({ stateMachine, snapshots: { everyEntries: 50 } })
+    let bytes = 0
+    const count = tap(({ length }: Uint8Array) => (bytes += length))
+    restart(1, ({ snapshots, ...open }) => ({
+      ...open,
+      snapshots: { ...snapshots, read: (...at) => from(snapshots.read(...at)).pipe(count) },
+    }))
+    for (let i = 0; i < 60; i++) once(0, 1, `key ${i}`, 30)
+    const [outcomes, changes] = [seen(server(1).outcomes()), seen(server(1).changes())]
+    run(100)
+    expect([outcomes[0]?._tag, outcomes.at(-1)?.state, changes[0]?._tag]).toEqual(['State', 60, 'State'])
+    expect(bytes).toBeLessThan(10_000)
+  })
+
   it('reaches a follower in the snapshot of its leader', () => {
     const { once, send, network, run, server, leader } = keyedCluster(options)
     network.isolate('n3')
@@ -392,6 +533,28 @@ describe('a key that cannot be honoured', () => {
       run(3_000)
       expect(events).toMatchObject([{ result: 1 }])
     }
+  })
+
+  it('does not leave a follower while its leader has not raised the cluster version', () => {
+    const { start, run } = scanCluster({ version: 7 })
+    const sent: Message[] = []
+    const isKept = (message: Message) => message._tag !== 'AppendEntries' || message.entries.length === 0
+    const create: Create = ({ network, ...rest }) =>
+      thisRelease({
+        ...rest,
+        network: (message$, user) =>
+          network(
+            message$.pipe(
+              tap((one) => sent.push(one)),
+              filter((one) => one.to !== 'n2' || isKept(one)),
+            ),
+            user,
+          ),
+      })
+    const [, follower] = ids.map((_, i) => start(i, { stateMachine: sum, electionPriority: i === 1 ? 0 : 50 }, create))
+    const events = seen((follower as ScanServer<number, unknown>).propose(1, { idempotencyKey: 'a' }))
+    run(5_000)
+    expect([events, sent.filter(({ _tag }) => _tag === 'Propose')]).toEqual([[{ _tag: 'NotInForce' }], []])
   })
 
   it('waits for a leader with the scanMachine', () => {

@@ -55,7 +55,7 @@ describe.each([
     expect(commands).toMatchObject([
       { command: 1, outcome: 'Applied', answer: { drawn: (commands[0]!.state as { drawn: number }).drawn }, state: { list: [1] } },
       { command: -1, outcome: 'Declined', reason: { n: -1 }, patches: [] },
-      { command: 0, outcome: 'Threw', message: 'RangeError: zero', patches: [] },
+      { command: 0, outcome: 'Threw', message: 'zero', patches: [] },
       { command: 2, outcome: 'Applied', answer: undefined, patches: [{ path: ['drawn'] }, { op: 'add', path: ['list', 1], value: 2 }] },
     ])
     expect(commands.every(({ previous }, i) => previous === live[i]!.state)).toBe(true)

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { Verdict } from '../../../src/scan/annotation.js'
 import { admit, defaultKeyLimits } from '../../../src/scan/keys/admit.js'
 import { fingerprintOf, isSameCommand } from '../../../src/scan/keys/fingerprint.js'
-import { firstTry, type Retry, type Setback, stepRetry } from '../../../src/scan/keys/retry.js'
+import { refusalWithKey } from '../../../src/scan/keys/refusal.js'
 import { outlineOf, readTable, writeLines } from '../../../src/scan/keys/stored.js'
 import { bytesOf, countOf, type KeyTable, noKeys, recall, tableAfter } from '../../../src/scan/keys/table.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
@@ -69,23 +69,26 @@ describe('the fingerprints of two commands with different bytes', () => {
   })
 })
 
-describe('the retries of a call', () => {
-  const inDoubt: Retry = { _tag: 'InDoubt', since: 5 }
-  const suspect: Retry = { _tag: 'Suspect', since: 5, term: 2 }
+describe('a long refusal', () => {
+  const keys = { at: 0, add: ['a', 'f', 1] } as const
+  const long = '\x01ä'.repeat(30_000)
+  const refusals = [{ declined: { reason: { long } } }, { threw: { text: long, place: long, words: { name: 'Error', message: long } } }]
 
-  it.each<[Retry, Setback, number, Retry, boolean]>([
-    [firstTry, 'Deferred', 3, firstTry, true],
-    [firstTry, 'Refused', 2, firstTry, false],
-    [firstTry, 'Late', 2, firstTry, true],
-    [firstTry, 'Appended', 3, inDoubt, true],
-    [firstTry, 'Unanswered', 3, suspect, true],
-    [inDoubt, 'Unanswered', 3, suspect, true],
-    [inDoubt, 'Late', 2, inDoubt, false],
-    [suspect, 'Appended', 3, suspect, true],
-    [{ ...suspect, term: 1 }, 'Unanswered', 2, { ...suspect, term: 1 }, true],
-    [suspect, 'UnknownKey', 2, inDoubt, true],
-    [suspect, 'UnknownKey', 3, suspect, false],
-  ])('%j, then %s in term %d', (retry, setback, term, next, goesOn) => {
-    expect(stepRetry(retry, { since: 5, term: 2 }, setback, term)).toEqual([next, goesOn])
+  it.each(refusals)('takes little room, and stays a refusal: %#', (refusal) => {
+    const table = tableAfter(noKeys, refusalWithKey(refusal, keys))
+    expect(bytesOf(table)).toBeLessThan(4_096)
+    expect(Object.keys(recall(table, 'a')!.verdict)).toEqual(Object.keys(refusal))
   })
+
+  it('is remembered whole if a leader of 0.8.0 has logged it', () => {
+    expect(recall(tableAfter(noKeys, { ...refusals[0], keys }), 'a')?.verdict).toEqual(refusals[0])
+  })
+})
+
+it('a key that another command has taken is `Late` for an attempt whose own key may have expired', () => {
+  const table = tableAfter(noKeys, { answer: { value: 'secret' }, keys: { at: 1_000, add: ['a', 'f', 2_000] } })
+  const verdictAt = (since: number) => admit(table, { key: 'a', fingerprint: 'g', since }, 1_000, { keepMs: 1_000, maxBytes: Infinity })
+  expect([0, 1].map(verdictAt)).toEqual(
+    ['Late', 'DifferentCommand'].map((refused) => ({ _tag: 'Answered', verdict: { refused, keys: { at: 1_000 } } })),
+  )
 })
