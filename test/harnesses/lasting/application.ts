@@ -33,6 +33,7 @@ export interface Bill {
 /** The ways in which the program of one replica can differ from the usual one. */
 export interface Release {
   readonly snapshots?: { readonly everyEntries: number }
+  readonly leases?: { readonly maxClockDrift: number }
   readonly lacksSlice?: boolean
   readonly codec?: 'unreadable' | 'refusing' | 'erasing'
 }

@@ -1,6 +1,7 @@
 import { isWarning } from '../../../streams/testing/app/story.js'
 import { isAllWell, type Poll, promisesTolerance, textOf } from './dashboard.js'
-import { judgeCalm, judgeCommits, judgeElections, judgeVerdicts, unless, type Violation } from './rules.js'
+import { slownessMs } from './possible.js'
+import { judgeCalm, judgeCommits, judgeElections, judgeReads, judgeVerdicts, unless, type Violation } from './rules.js'
 import { type Position, positions, type Scene } from './scenes.js'
 import type { Stage } from './stage.js'
 
@@ -44,11 +45,14 @@ export const holdFaults = async (stage: Stage): Promise<Findings> => {
   const { scene, cluster } = stage
   const restsAt = cluster.now + restsAfterMs(scene)
   await stage.watch(settleMs)
-  const polls = await stage.watch(restsAt + observeMs - cluster.now)
+  const early = restsAt > cluster.now ? await stage.watch(restsAt - cluster.now) : []
+  const readers = stage.customers.readEverywhere()
+  const polls = [...early, ...(await stage.watch(observeMs + slownessMs(scene)))]
   const promise = polls.find(promisesTolerance) ?? polls.find((poll) => tolerant(poll).length > 0)
   const elections = judgeElections(stage, restsAt)
   if (!scene.hasReports) return { violations: [...elections, ...(await recover(stage))] }
-  return { violations: [...elections, ...judgeCommits(stage, restsAt), ...judgeVerdicts(stage, polls), ...(await recover(stage))], promise }
+  const service = [...judgeCommits(stage, restsAt), ...judgeReads(stage, readers)]
+  return { violations: [...elections, ...service, ...judgeVerdicts(stage, polls), ...(await recover(stage))], promise }
 }
 
 export const recover = async (stage: Stage): Promise<ReadonlyArray<Violation>> => {
@@ -83,7 +87,8 @@ export const testPromise = async (stage: Stage, promise: Poll, victim: Position)
 }
 
 /** Closes one replica after the other, while the faults last. */
-export const closeEach = async ({ scene, cluster, hosts }: Stage): Promise<Findings> => {
+export const closeEach = async (stage: Stage): Promise<Findings> => {
+  const { scene, cluster, hosts } = stage
   const violations: Violation[] = []
   await cluster.operator.sleep(closeAfterMs)
   for (const position of positions.filter((one) => hosts[one].shop !== null)) {
@@ -93,7 +98,7 @@ export const closeEach = async ({ scene, cluster, hosts }: Stage): Promise<Findi
     cluster.tell(`closes ${host.id}`)
     host.use(({ replica }) => replica.close())
     if (!(await hasStopped()) && holding !== undefined) {
-      holding.condition.end?.(host)
+      holding.condition.end?.(host, stage)
       await hasStopped()
     }
     const ending = host.shop === null ? host.lastStop?._tag : 'no end'

@@ -19,6 +19,7 @@ export class Customers {
   readonly sales: Sale[] = []
   readonly failures: string[] = []
   private tickets = 0
+  private readonly loads: Array<ReturnType<typeof setInterval>> = []
   private readonly lastEndings = new Map<Host, string>()
 
   constructor(private readonly cluster: Cluster) {}
@@ -31,6 +32,23 @@ export class Customers {
   orderAt(host: Host, content: Omit<Order, 'ticket'>): number {
     host.use((shop) => this.order(host, shop, content))
     return this.tickets
+  }
+
+  /** Sends orders of this size to each of these replicas, twice a second. */
+  load(hosts: ReadonlyArray<Host>, bytes: number): void {
+    this.loads.push(setInterval(() => hosts.forEach((host) => this.orderAt(host, { padding: '.'.repeat(bytes) })), 500))
+  }
+
+  endLoads(): void {
+    for (const load of this.loads.splice(0)) clearInterval(load)
+  }
+
+  /** From now on, the result gains each replica that answers a linearizable read. */
+  readEverywhere(): ReadonlySet<Host> {
+    const readers = new Set<Host>()
+    for (const host of this.cluster.hosts)
+      host.use(({ raft }) => raft.readIndex().subscribe(({ _tag }) => _tag === 'Read' && readers.add(host)))
+    return readers
   }
 
   /** True if a command that was sent since then is acknowledged. By default any replica counts. */

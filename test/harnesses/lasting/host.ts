@@ -1,4 +1,4 @@
-import { BehaviorSubject, defer, EMPTY, filter, merge, NEVER, Subject, timer } from 'rxjs'
+import { BehaviorSubject, defer, EMPTY, filter, merge, NEVER, Subject, Subscription, timer } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { ReplicaOptions } from '../../../streams/open/options.js'
@@ -45,6 +45,8 @@ export class Host {
   /** True for a message that is lost on its way to this machine. */
   loses: (message: Message) => boolean = () => false
   threadPoolWaitMs = 0
+  /** The work that its replica runs while it leads. */
+  job = Subscription.EMPTY
   /** Null unless its replica is open. */
   shop: Shop | null = null
   /** Null until a replica has stopped by itself or has closed. */
@@ -65,6 +67,12 @@ export class Host {
   }
 
   block(ms: number): void {
+    this.loop.block(ms)
+  }
+
+  /** Unlike a block, it also takes effect within a long turn. */
+  pause(ms: number): void {
+    this.loop.goOn()
     this.loop.block(ms)
   }
 
@@ -118,7 +126,7 @@ export class Host {
     }
     const log: ReplicaOptions['log'] = ({ level, message }) =>
       level === 'info' ? run.story.tell(id, message) : run.story.warn(id, message)
-    const { snapshots } = release
+    const { snapshots, leases } = release
     const options = {
       id,
       peers: founders,
@@ -130,6 +138,7 @@ export class Host {
       random,
       scheduler,
       snapshots,
+      leases,
     }
     this.shop = await openShop({ platform, options, release, isApplying$, block: (ms) => this.block(ms) })
     this.shop.raft.role$.subscribe((role) => role === 'Leader' && onElected())

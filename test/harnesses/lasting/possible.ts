@@ -12,9 +12,16 @@ const stores = (scene: Scene, position: Position): boolean => !leftAt(scene, pos
 export const reaches = ({ linkFaults }: Scene, a: Position, b: Position): boolean =>
   a === b || linkFaults.every(({ condition, between }) => condition.carriesMessages || !between.includes(a) || !between.includes(b))
 
+/** A replica that would hold the lead may win an election, so a majority must do without it. */
+const counts = (scene: Scene, position: Position): boolean =>
+  stores(scene, position) && !scene.faults.some(({ at, condition }) => at === position && condition.holdsLead === true)
+
 /** True if a fit voter and a storing majority reach each other. */
 export const canServe = (scene: Scene): boolean =>
   positions.some(
     (fit) =>
-      isFit(scene, fit) && positions.filter((other) => stores(scene, other) && reaches(scene, fit, other)).length > positions.length / 2,
+      isFit(scene, fit) && positions.filter((other) => counts(scene, other) && reaches(scene, fit, other)).length > positions.length / 2,
   )
+
+/** The further time that a command or a read may take. */
+export const slownessMs = ({ faults }: Scene): number => Math.max(0, ...faults.map(({ condition }) => condition.slowsByMs ?? 0))

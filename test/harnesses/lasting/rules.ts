@@ -1,7 +1,8 @@
 import { rightPrice } from './application.js'
 import { isAllWell, type Poll, takesCommands, takesNoCommands, textOf } from './dashboard.js'
-import { canServe, isFit, reaches } from './possible.js'
-import { positions } from './scenes.js'
+import type { Host } from './host.js'
+import { canServe, isFit, reaches, slownessMs } from './possible.js'
+import { type Position, positions, type Scene } from './scenes.js'
 import type { Stage } from './stage.js'
 
 export const rules = [
@@ -35,7 +36,7 @@ export interface Violation {
 export const unless = (holds: boolean, rule: Rule, why: string): ReadonlyArray<Violation> => (holds ? [] : [{ rule, why }])
 
 /** A verdict is compared with the commands that are acknowledged so long before or after it. */
-const marginMs = 3_000
+const marginOf = (scene: Scene): number => 3_000 + slownessMs(scene)
 /** A replica may try each other voter once in this time. Without reports, all three replicas may do so. */
 const retryMs = 5_000
 
@@ -46,23 +47,36 @@ export const judgeElections = ({ scene, cluster }: Stage, since: number): Readon
   return unless(elections <= (scene.hasReports ? 2 : 6) * Math.ceil(ms / retryMs), 'backs off', why)
 }
 
-/** Each fit replica that reaches the leader must serve from `since` until now. */
-export const judgeCommits = ({ scene, cluster, customers, hosts }: Stage, since: number): ReadonlyArray<Violation> => {
+/** The fit replicas that reach the leader must serve. */
+const servingAt = ({ scene }: Stage, leader: Position): ReadonlyArray<Position> =>
+  positions.filter((position) => isFit(scene, position) && reaches(scene, position, leader))
+
+const leaderAt = ({ cluster, hosts }: Stage): Position | undefined => positions.find((position) => hosts[position] === cluster.leader())
+
+/** Commands must commit from `since` until now. */
+export const judgeCommits = (stage: Stage, since: number): ReadonlyArray<Violation> => {
+  const { scene, cluster, customers, hosts } = stage
   if (!canServe(scene) || scene.commandEveryMs === null) return []
-  const leader = positions.find((position) => hosts[position] === cluster.leader())
+  const leader = leaderAt(stage)
   if (leader === undefined) return [{ rule: 'commits', why: 'No replica leads.' }]
-  const unserved = positions
-    .filter((position) => isFit(scene, position) && reaches(scene, position, leader))
-    .filter((position) => {
-      const sales = customers.sales.filter(({ host, sentAt }) => host === hosts[position] && sentAt >= since)
-      return longestGap([since, ...sales.map(({ acknowledgedAt }) => acknowledgedAt), cluster.now]) > marginMs
-    })
+  const unserved = servingAt(stage, leader).filter((position) => {
+    const sales = customers.sales.filter(({ host, sentAt }) => host === hosts[position] && sentAt >= since)
+    return longestGap([since, ...sales.map(({ acknowledgedAt }) => acknowledgedAt), cluster.now]) > marginOf(scene)
+  })
   return unless(unserved.length === 0, 'commits', `Commands do not commit at ${unserved.join(' and ')}. The lead is at ${leader}.`)
+}
+
+export const judgeReads = (stage: Stage, readers: ReadonlySet<Host>): ReadonlyArray<Violation> => {
+  const leader = leaderAt(stage)
+  if (!canServe(stage.scene) || leader === undefined) return []
+  const unread = servingAt(stage, leader).filter((position) => !readers.has(stage.hosts[position]))
+  return unless(unread.length === 0, 'reads', `A read gets no answer at ${unread.join(' and ')}. The lead is at ${leader}.`)
 }
 
 const longestGap = (times: ReadonlyArray<number>): number => Math.max(...times.slice(1).map((time, i) => time - times[i]!))
 
 export const judgeVerdicts = ({ scene, cluster, customers }: Stage, polls: ReadonlyArray<Poll>): ReadonlyArray<Violation> => {
+  const marginMs = marginOf(scene)
   const commitsNear = ({ at }: Poll): boolean => customers.sales.some(({ acknowledgedAt }) => Math.abs(acknowledgedAt - at) <= marginMs)
   const tooGood = polls.find((poll) => poll.at + marginMs <= cluster.now && takesCommands(poll) && !commitsNear(poll))
   if (tooGood !== undefined) return [{ rule: 'takes commands', why: `Nothing commits at ${tooGood.at} ms: ${textOf(tooGood)}` }]

@@ -115,19 +115,40 @@ const faultsOf = (kind: Kind): ReadonlyArray<ReadonlyArray<Fault>> => [
 
 const withoutReports = (scene: Scene): Scene => ({ ...scene, name: `${scene.name} withoutReports`, hasReports: false })
 
+/** A row at one place or at all, as one half of a pair. */
+interface Half {
+  readonly title: string
+  readonly faults: ReadonlyArray<Fault>
+}
+
+const atOne = (fault: Fault): Half => ({ title: nameOf(fault), faults: [fault] })
+const atAll = (faults: ReadonlyArray<Fault>): Half => ({ title: `${faults[0]!.name}@all`, faults })
+
+const halvesOf = (everywhere: ReadonlyArray<Fault>): ReadonlyArray<Half> => {
+  const how = conditions[everywhere[0]!.name]?.atAll
+  return [...(how === 'only' ? [] : everywhere.map(atOne)), ...(how === undefined ? [] : [atAll(everywhere)])]
+}
+
+const doesWithoutReports = ({ faults }: Scene): boolean =>
+  faults.some(({ name }) => name !== 'dead') && !faults.some(({ condition }) => condition.needsNotices === true)
+
 const scenesOf = (kind: Kind): ReadonlyArray<Scene> => {
-  const faults = faultsOf(kind).flat()
-  const unwell = [
-    ...faults.map((fault) => sceneOf(kind, [fault])),
-    ...faultsOf(kind).map((everywhere) => sceneOf(kind, everywhere, `${everywhere[0]!.name}@all`)),
-    ...faults.flatMap((first, i) => faults.slice(i + 1).map((second) => sceneOf(kind, [first, second]))),
-  ]
+  const rows = faultsOf(kind)
+  const halves = rows.flatMap(halvesOf)
+  const alone = [...halves.filter(({ faults }) => faults.length === 1), ...rows.map(atAll)]
+  const pairs = halves.flatMap((first, i) =>
+    halves
+      .slice(i + 1)
+      .filter(({ faults }) => !faults.some((fault) => first.faults.includes(fault)))
+      .map(({ title, faults }) => ({ title: `${first.title} ${title}`, faults: [...first.faults, ...faults] })),
+  )
+  const unwell = [...alone, ...pairs].map(({ title, faults }) => sceneOf(kind, faults, title))
   return [
     { ...sceneOf(kind, [], 'healthy underLoad'), commandEveryMs: 100 },
     { ...sceneOf(kind, [], 'healthy atRest'), commandEveryMs: null },
     ...[...slownesses, ...busynesses].map((slowness) => ({ ...sceneOf(kind, [], slowness), slowness })),
     ...unwell,
-    ...unwell.filter((scene) => scene.faults.some(({ name }) => name !== 'dead')).map(withoutReports),
+    ...unwell.filter(doesWithoutReports).map(withoutReports),
   ]
 }
 

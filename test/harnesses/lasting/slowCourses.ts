@@ -133,8 +133,7 @@ const longRoundTrip: Course = async (stage) => {
   hosts.leader.start({})
   await stage.watch(15_000)
   const since = cluster.now
-  const readers = new Set<Host>()
-  for (const host of cluster.hosts) host.use(({ raft }) => raft.readIndex().subscribe(({ _tag }) => _tag === 'Read' && readers.add(host)))
+  const readers = stage.customers.readEverywhere()
   const violations = await undisturbed(stage, () => stage.watch(10_000).then(() => judgeCommits(stage, since)))
   return { violations: [...violations, ...unless(readers.size === 3, 'reads', `Only ${readers.size} of the replicas answer a read.`)] }
 }

@@ -16,9 +16,8 @@ const greetedLeaders = 10
  */
 const isOnlySlow = ({ slowness, faults }: Scene, position: Position): boolean => {
   const own = faults.filter(({ at }) => at === position)
-  return (
-    slowness !== undefined || (own.some(({ name }) => name === 'slowDisk') && own.every(({ condition }) => condition.leaves !== 'nothing'))
-  )
+  const isSlow = own.some(({ name }) => name === 'slowDisk') || faults.some(({ name }) => name === 'busy' || name === 'thinUplink')
+  return slowness !== undefined || (isSlow && own.every(({ condition }) => condition.leaves !== 'nothing'))
 }
 
 /** The cluster of a scene with its customers and its dashboard. It begins and ends the faults, and judges nothing. */
@@ -72,14 +71,14 @@ export class Stage {
       between: [a, b],
     } of linkFaults)
       condition.begin(cluster.network, hosts[a].id, hosts[b].id)
-    for (const { condition, at } of faults) condition.begin?.(hosts[at])
+    for (const { condition, at } of faults) condition.begin?.(hosts[at], this)
   }
 
   /** Removes the causes. It starts only the replicas that were stopped on purpose, or need another program. */
   async endFaults(): Promise<void> {
     const { cluster, hosts } = this
     const { faults } = this.scene
-    const endAll = (): void => faults.forEach(({ condition, at }) => condition.end?.(hosts[at]))
+    const endAll = (): void => faults.forEach(({ condition, at }) => condition.end?.(hosts[at], this))
     cluster.tell('ends the faults')
     cluster.network.heal()
     endAll()

@@ -15,10 +15,8 @@ type Link = readonly [from: Host, to: Host]
 /** Makes these links thin, and begins orders of this size, twice a second at each follower. The result ends those. */
 const overload = ({ customers, hosts }: Stage, links: ReadonlyArray<Link>, bytes: number): (() => void) => {
   for (const [from, to] of links) to.megabitsFrom.set(from.id, 1)
-  const timer = setInterval(() => {
-    for (const host of [hosts.lower, hosts.higher]) customers.orderAt(host, { padding: '.'.repeat(bytes) })
-  }, 500)
-  return () => clearInterval(timer)
+  customers.load([hosts.lower, hosts.higher], bytes)
+  return () => customers.endLoads()
 }
 
 const uplinks = ({ hosts: { leader, lower, higher } }: Stage): ReadonlyArray<Link> => [
