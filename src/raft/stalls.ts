@@ -84,9 +84,8 @@ export const stepBusyness = (before: Busyness, stallMs: number, freeMs: number):
 /** The sentence of the condition should not change with each stall. */
 const isAbout = (a: number, b: number): boolean => a <= 1.5 * b && b <= 1.5 * a
 
-/** A busy leader hands over only if the condition names `successors`, because the other replicas run the same code. */
-export const busyEventLoop = (id: NodeId, stallMs: number, successors: ReadonlyArray<NodeId>): Condition => ({
+/** It only informs. A busy leader still serves, and its work would often follow the lead. */
+export const busyEventLoop = (id: NodeId, stallMs: number): Condition => ({
   _tag: 'BusyEventLoop',
   message: `The event loop of ${id} stands still again and again, for about ${stallMs} ms, which slows commands, reads and failovers. Find the code that blocks it with \`node --cpu-prof\`, and move that to a worker thread. If none does, give the process fewer requests or more processor time.`,
-  successors,
 })

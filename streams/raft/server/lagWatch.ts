@@ -1,5 +1,4 @@
 import { BehaviorSubject, Observable, type SchedulerLike, Subject } from 'rxjs'
-import { calmSuccessors } from '../../../src/raft/beside/busyLeader.js'
 import { type Allow, highestLag, type LagEvent, lagProtocol, type Lags } from '../../../src/raft/beside/lags.js'
 import type { Condition } from '../../../src/raft/conditions.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
@@ -45,7 +44,7 @@ export class LagWatch {
       }),
   )
 
-  /** Emits `BusyEventLoop` when it begins and when its figure or its successors change, and null when it ends. */
+  /** Emits `BusyEventLoop` when it begins and when its figure changes, and null when it ends. */
   readonly condition$ = new BehaviorSubject<Condition | null>(null)
 
   constructor(private readonly context: LagContext) {
@@ -78,14 +77,12 @@ export class LagWatch {
   }
 
   #noteCondition(): void {
-    const { id, scheduler, warn } = this.context
-    const { busyness, relief, replicas } = this.#running.state()
-    const [server, before] = [this.context.server(), this.condition$.value]
-    if (busyness.stallMs === null || server === null) return before === null ? undefined : this.condition$.next(null)
-    const successors = relief.phase._tag === 'Due' ? calmSuccessors(replicas, { server, now: scheduler.now() }) : []
-    const condition = busyEventLoop(id, busyness.stallMs, successors)
-    if (before?.message === condition.message && before.successors?.join() === successors.join()) return
+    const { id, server, warn } = this.context
+    const { stallMs } = this.#running.state().busyness
+    const condition = stallMs === null || server() === null ? null : busyEventLoop(id, stallMs)
+    const before = this.condition$.value
+    if (before?.message === condition?.message) return
     this.condition$.next(condition)
-    if (before === null) warn(condition.message)
+    if (before === null && condition !== null) warn(condition.message)
   }
 }

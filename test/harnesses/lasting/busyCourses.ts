@@ -92,7 +92,7 @@ const manyCommands: Course = async (stage) => {
   return { violations: [...judgeQuiet(period), ...unless(period.writesMs.length >= 600, 'commits', 'Commands are left.')] }
 }
 
-/** The work follows the lead, so the hand-overs of a busy leader must become rare too. */
+/** The work follows the lead, so the elections must end. */
 const blockingJob: Course = async ({ cluster }) => {
   const starts: number[] = []
   const since = cluster.now
@@ -108,7 +108,7 @@ const blockingJob: Course = async ({ cluster }) => {
   const why = `The job starts after ${starts.join(', ')} ms.`
   cluster.tell(why)
   const [early, late] = [starts.filter((ms) => ms < 30_000), starts.filter((ms) => ms >= 30_000)]
-  return { violations: [...unless(early.length <= 4, 'lead rests', why), ...unless(late.length <= 3, 'backs off', why)] }
+  return { violations: [...unless(early.length <= 4, 'lead rests', why), ...unless(late.length === 0, 'backs off', why)] }
 }
 
 const slowReducer: Course = async (stage) => {
@@ -143,22 +143,20 @@ const blockedLeader: Course = async ({ cluster, hosts }) => {
   return { violations: unless(isReplaced, 'fails over', 'A leader that blocks alone is not replaced.') }
 }
 
-/** Turns of 120 ms cause no election. With longer ones, the followers may elect another leader first. */
-const leaderStaysBusy =
-  (turnMs: number): Course =>
-  async (stage) => {
-    const { cluster, hosts } = stage
-    for (const host of cluster.hosts) host.setTurnMs(600)
-    await cluster.operator.sleep(10_000)
-    const busy = cluster.leader()!
-    for (const host of cluster.hosts) host.setTurnMs(host === busy ? turnMs : null)
-    await cluster.operator.sleep(40_000)
-    const violations = [
-      ...unless(cluster.leader() !== busy, 'hands over', `${hosts.leader.id} alone is busy, and keeps the lead.`),
-      ...judgeQuiet(await observe(stage, 10_000)),
-    ]
-    return { violations: [...violations, ...(await calmDown(stage))] }
-  }
+/** The spike ends at the followers only. They then allow for no lag, and elect another leader. */
+const leaderStaysBusy: Course = async (stage) => {
+  const { cluster } = stage
+  for (const host of cluster.hosts) host.setTurnMs(600)
+  await cluster.operator.sleep(10_000)
+  const busy = cluster.leader()!
+  for (const host of cluster.hosts) host.setTurnMs(host === busy ? 600 : null)
+  await cluster.operator.sleep(40_000)
+  const violations = [
+    ...unless(cluster.leader() !== busy, 'fails over', `${busy.id} alone is busy, and keeps the lead.`),
+    ...judgeQuiet(await observe(stage, 10_000)),
+  ]
+  return { violations: [...violations, ...(await calmDown(stage))] }
+}
 
 /** One follower has paused twice, so its lag fades for half a minute. */
 const lostFollowers: Course = async ({ cluster, hosts }) => {
@@ -288,8 +286,7 @@ export const busyCourses: Readonly<Record<Busyness, Course>> = {
   slowReducer,
   singlePause,
   blockedLeader,
-  leaderStaysBusy: leaderStaysBusy(600),
-  leaderStaysSlow: leaderStaysBusy(140),
+  leaderStaysBusy,
   lostFollowers,
   lastFollowerBusy,
   lostWhileBusy,

@@ -31,7 +31,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan singlePause',
   'scan blockedAfterPauses',
   'scan cutOffAndPaused',
-  'store leaderStaysSlow',
+  'store leaderStaysBusy',
   'scan lostFollowers',
   'scan deployment',
   'scan callers in outages',

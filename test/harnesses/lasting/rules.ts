@@ -13,7 +13,6 @@ export const rules = [
   'reads',
   'stays ready',
   'fails over',
-  'hands over',
   'names the cause',
   'takes commands',
   'takes no commands',

@@ -69,7 +69,6 @@ const busynesses = [
   'singlePause',
   'blockedLeader',
   'leaderStaysBusy',
-  'leaderStaysSlow',
   'lostFollowers',
   'lastFollowerBusy',
   'lostWhileBusy',

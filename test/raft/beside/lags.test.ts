@@ -1,8 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { calm, highestLag, type LagEvent, lagProtocol } from '../../../src/raft/beside/lags.js'
 import type { NodeId } from '../../../src/raft/ids.js'
-import { logFrom } from '../../../src/raft/state/chunkedLog.js'
-import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { Follower, type Leader } from '../../../src/raft/state/role.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { follower, leader, n1, n2, n3, progress } from '../servers.js'
@@ -190,27 +188,5 @@ describe('a leader', () => {
       ...at(following, [turned(401), 401]),
     ])
     expect(replicas.get(n1)?.last.hasLed).toBe(true)
-  })
-
-  const ofVersion = (version: number): Server => ({
-    ...leading,
-    log: logFrom({ ...leading.log.base, configuration: { ...votersOnly([n1, n2, n3]), version } }, []),
-  })
-  /** The second in which a leader with turns of half a second should hand over. */
-  const dueAfter = (server: Server, ...eachTurn: LagEvent[]): number | null => {
-    let lags = calm
-    for (let now = 0; now < 200_000; now += 500) {
-      for (const event of [...eachTurn, turned(450)]) [lags] = lagProtocol.step(lags, event, { server, now })
-      if (lags.relief.phase._tag === 'Due') return now / 1_000
-    }
-    return null
-  }
-
-  it('that alone is busy hands over after 30 seconds, and later after each hand-over of another', () => {
-    expect([0, 1, 2].map((handOvers) => dueAfter(ofVersion(8), told(n2, { ms: 0, handOvers })))).toEqual([31, 61, 121])
-  })
-
-  it('stays if another voter is busy too', () => {
-    expect(dueAfter(ofVersion(8), busy(n2))).toBeNull()
   })
 })

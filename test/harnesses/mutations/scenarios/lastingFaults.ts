@@ -9,10 +9,14 @@ const findingsOf = async (name: string, seed: number) =>
 /** Three replicas whose disks need three seconds for a sync. */
 export const slowSyncs: Scenario = { name: 'slow syncs', checks: rules, run: (seed) => findingsOf('scan syncsOf3s', seed) }
 
-const busyScenes = ['scan singlePause', 'scan lostFollowers', 'scan leaderStaysSlow']
+const busyScenes = ['scan singlePause', 'scan lostFollowers']
 
 /** Three replicas whose application blocks their event loops. */
-export const busyLoops: Scenario = { name: 'busy loops', checks: rules, run: (seed) => findingsOf(busyScenes[seed % 3]!, seed) }
+export const busyLoops: Scenario = {
+  name: 'busy loops',
+  checks: rules,
+  run: (seed) => findingsOf(busyScenes[seed % busyScenes.length]!, seed),
+}
 
 /** Three replicas with faults that never end. */
 export const lastingFaults: Scenario = {
