@@ -32,7 +32,7 @@ const taggedNotices = {
   Loss: { loss: or(number, null) },
   /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
   Pause: { ms: number },
-  /** The last stall of the sender's event loop has ended `agoMs` ago (stalls.ts). 0.8.0 needs `handOvers`, which is 0. */
+  /** The sender's last stall has ended `agoMs` ago (stalls.ts). 0.8.0 needs `handOvers`, which is 0. */
   Lag: { ms: number, agoMs: number, hasLed: boolean, recurringMs: number, handOvers: number },
   /** The question that follows the ballast of a round. `sentAt` is a time of its sender. */
   LinkTried: { round: number, sentAt: number },

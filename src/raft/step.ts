@@ -102,7 +102,7 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
       return readRequested(server, event.request, at)
     case 'Paused':
       if (event.isAnnounced === true && leads(server)) excuseFollowers(server, at)
-      return paused(server)
+      return paused(server, event.isAnnounced === true)
     case 'LagChanged':
       return allowFor(server, event.lagMs)
     case 'MembershipRequested':

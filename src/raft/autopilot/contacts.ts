@@ -1,8 +1,9 @@
 import type { LogIndex, NodeId } from '../ids.js'
-import { timeoutsOf } from '../lag.js'
+import { slackOfCall } from '../lag.js'
 import { isCaughtUp } from '../rules/membership.js'
 import type { Progress } from '../state/progress.js'
 import { leads, type Server } from '../state/server.js'
+import { isOverdue, type Moment } from '../waits.js'
 import type { Contact } from './healing.js'
 
 /* What a leader learns about the other members by watching them over time. */
@@ -16,14 +17,17 @@ export interface Watched {
   readonly due: { readonly index: LogIndex; readonly at: number }
 }
 
-/** The time within which a member answers, and stores a committed entry. */
-export const patienceMs = (server: Server): number => 2 * timeoutsOf(server).max
+/** A member answers, and stores a committed entry, within this many election timeouts. A lag stretches each. */
+const timeoutsOfPatience = 2
+
+export const hasLostPatience = (since: number, moment: Moment): boolean =>
+  isOverdue(since, timeoutsOfPatience * moment.server.settings.electionTimeoutMs.max, moment, timeoutsOfPatience)
 
 const followersOf = (server: Server): ReadonlyArray<Progress> => (leads(server) ? server.role.followers : [])
 
 /** The followers that have answered this leader, and lately. */
 export const answering = (server: Server, now: number): ReadonlyArray<Progress> =>
-  followersOf(server).filter(({ answered, heardAt, hasLost }) => answered.seq > 0 && !hasLost && now - heardAt < patienceMs(server))
+  followersOf(server).filter(({ answered, heardAt, hasLost }) => answered.seq > 0 && !hasLost && !hasLostPatience(heardAt, { server, now }))
 
 /** The followers that answer now. `before` is the result of the last call. */
 export const watch = (before: ReadonlyArray<Watched>, server: Server, now: number): ReadonlyArray<Watched> =>
@@ -39,8 +43,9 @@ export const contactsOf = (watched: ReadonlyArray<Watched>, server: Server, now:
     const known = watched.find(({ id }) => id === follower.id)
     return {
       id: follower.id,
-      silentMs: now - follower.heardAt,
+      silentMs: Math.max(0, now - follower.heardAt - timeoutsOfPatience * slackOfCall(server)),
       answeringMs: known === undefined ? null : now - known.since,
-      isCaughtUp: known !== undefined && now - known.due.at < patienceMs(server) && isCaughtUp(follower, server.log, server.settings),
+      isCaughtUp:
+        known !== undefined && !hasLostPatience(known.due.at, { server, now }) && isCaughtUp(follower, server.log, server.settings),
     }
   })

@@ -3,6 +3,7 @@ import { hearsLeader } from '../rules/checkQuorum.js'
 import { type Address, addressText, isSameAddress } from '../state/address.js'
 import { isVoter, type Member, membersOf } from '../state/configuration.js'
 import { leaderOf } from '../state/server.js'
+import { hasElapsed } from '../waits.js'
 import type { Rule } from './events.js'
 import { addressOf, type AutopilotState, isMember, type Probe, selfOf } from './state.js'
 import { isOfCopy, maxMembers, type Status } from './status.js'
@@ -20,7 +21,7 @@ export const withStatus = (state: AutopilotState, status: Status): AutopilotStat
 
 /** The statuses of the last `ms`, oldest first. */
 export const heardWithin = ({ heard, now }: AutopilotState, ms: number): ReadonlyArray<Status> =>
-  heard.filter(({ at }) => now - at <= ms).map(({ status }) => status)
+  heard.filter(({ at }) => !hasElapsed(at, ms, now)).map(({ status }) => status)
 
 /** Only those of this cluster. A process may have become known as a copy since it was heard. */
 export const heardInCluster = (state: AutopilotState, ms: number): ReadonlyArray<Status> =>
@@ -88,7 +89,8 @@ const targetsOf = (state: AutopilotState): ReadonlyArray<Address> => {
 
 /** The time of the next probe after that one. */
 export const probeDueAt = (state: AutopilotState): ((last: Probe) => number) => {
-  if (!isSettled(state)) return ({ askedAt }) => askedAt + (state.now - state.settledAt < eagerForMs ? probeMs.eager : probeMs.patient)
+  if (!isSettled(state))
+    return ({ askedAt }) => askedAt + (hasElapsed(state.settledAt, eagerForMs, state.now) ? probeMs.patient : probeMs.eager)
   const leader = statusOfLeader(state)?.address
   const awaitsWord = state.phase._tag === 'Following' && state.phase.vote._tag === 'Awaited'
   const leaderMs = awaitsWord ? probeMs.eager : probeMs.leader

@@ -2,6 +2,7 @@ import type { ConditionTag } from '../conditions.js'
 import { tooEarly } from '../rules/membership.js'
 import { type Simple, voterSets } from '../state/configuration.js'
 import { leaderOf, leads } from '../state/server.js'
+import { hasElapsed } from '../waits.js'
 import { bootstrapText } from './bootstrap.js'
 import { contactsOf, watch } from './contacts.js'
 import { bootstrapDecisionOf, conditionsOf, silentVotersText, voteAfter, whyEmpty } from './diagnosis.js'
@@ -49,7 +50,7 @@ const bootstrapOrJoin: Rule = (state) => {
     case 'Wait':
       return [state, [warn('Waiting', whyEmpty(state, decision), warnAfterMs.empty)]]
     case 'Bootstrap':
-      if (state.now < state.startedAt + graceMs) return [state, []]
+      if (!hasElapsed(state.startedAt, graceMs, state.now)) return [state, []]
       return switchTo(state, decision.founding, report('Founding', 'warn', bootstrapText(decision.founding)))
     case 'Join': {
       const message = `${state.server.id} is empty, and joins ${decision.founding.clusterId}, whose data ${decision.through} has.`

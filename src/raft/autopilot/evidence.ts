@@ -1,5 +1,6 @@
 import { after, logIndex, type LogIndex } from '../ids.js'
 import type { Server } from '../state/server.js'
+import { hasElapsed } from '../waits.js'
 
 /*
  * The evidence that a voter keeps up: it has stored all that was committed `diskStallMs` ago. The measure is the past
@@ -17,12 +18,12 @@ export interface Mark {
 const maxMarks = 20
 
 const newestOld = (marks: ReadonlyArray<Mark>, { settings }: Server, now: number): Mark | undefined =>
-  marks.findLast(({ at }) => now - at > settings.diskStallMs)
+  marks.findLast(({ at }) => hasElapsed(at, settings.diskStallMs, now))
 
 /** Adds the present moment if a mark is due, and drops the marks that `dueIndex` will not read again. */
 export const marked = (marks: ReadonlyArray<Mark>, server: Server, now: number): ReadonlyArray<Mark> => {
   const { commitIndex, log, settings } = server
-  if (now - (marks.at(-1)?.at ?? -Infinity) < settings.diskStallMs / maxMarks) return marks
+  if (!hasElapsed(marks.at(-1)?.at ?? -Infinity, settings.diskStallMs / maxMarks, now)) return marks
   const oldest = newestOld(marks, server, now)?.at ?? -Infinity
   return [...marks.filter(({ at }) => at >= oldest), { at: now, commitIndex, lastIndex: log.lastIndex }]
 }

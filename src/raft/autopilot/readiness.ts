@@ -1,9 +1,10 @@
 import type { Condition } from '../conditions.js'
 import type { Term } from '../ids.js'
-import { slackOfCall, timeoutsOf } from '../lag.js'
+import { timeoutsOf } from '../lag.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
 import { leaderOf, leads, type Server } from '../state/server.js'
+import { hasElapsed, isOverdue } from '../waits.js'
 import type { Prospect } from './status.js'
 import { staysReadyMs } from './timing.js'
 
@@ -14,7 +15,7 @@ import { staysReadyMs } from './timing.js'
  */
 
 /** A replica becomes ready by a read that takes so long at most. It stays ready until one takes twice as long. */
-const promptMs = (server: Server): number => 1_000 + roundsOfRead(server) * slackOfCall(server)
+const promptMs = 1_000
 /** A voter's own question helps to confirm its read. For a learner's read, the leader needs a further round. */
 const roundsOfRead = (server: Server): number => (isVoter(server.log.configuration, server) ? 1 : 2)
 /** The time between two reads, while they are prompt. */
@@ -30,10 +31,10 @@ export type Pace =
 export const slow: Pace = { _tag: 'Slow' }
 
 /** True until the next read has waited too long. Refused attempts count as waiting. */
-export const isPrompt = (pace: Pace, server: Server, now: number): boolean => waitedMs(pace, now) <= 2 * promptMs(server)
+export const isPrompt = (pace: Pace, server: Server, now: number): boolean =>
+  !isOverdue(waitsSince(pace), 2 * promptMs, { server, now }, 2 * roundsOfRead(server))
 
-const waitedMs = (pace: Pace, now: number): number =>
-  pace._tag === 'Prompt' ? now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) : Infinity
+const waitsSince = (pace: Pace): number => (pace._tag === 'Prompt' ? Math.max(pace.servedAt, pace.askedAt + readEveryMs) : -Infinity)
 
 /**
  * True while the leader still counts on a learner. The leader may not know its lag, so that time does not stretch. A
@@ -42,7 +43,7 @@ const waitedMs = (pace: Pace, now: number): number =>
 export const isCountedOn = (pace: Pace, server: Server, now: number): boolean => {
   const withinMs = staysReadyMs - 2 * readEveryMs
   const isInTouch = timeoutsOf(server).min <= staysReadyMs && hearsLeader(server, now)
-  return isPrompt(pace, server, now) && (waitedMs(pace, now) <= withinMs || isInTouch)
+  return isPrompt(pace, server, now) && (!hasElapsed(waitsSince(pace), withinMs, now) || isInTouch)
 }
 
 /** A lag may keep a replica ready. But a later stall must not make it ready again. */
@@ -50,7 +51,9 @@ export const expired = (pace: Pace, server: Server, now: number): Pace => (isPro
 
 /** The pace after a read was served. */
 export const served = (pace: Pace, server: Server, askedAt: number, now: number): Pace =>
-  now - askedAt <= promptMs(server) || isPrompt(pace, server, now) ? { _tag: 'Prompt', askedAt, servedAt: now } : slow
+  !isOverdue(askedAt, promptMs, { server, now }, roundsOfRead(server)) || isPrompt(pace, server, now)
+    ? { _tag: 'Prompt', askedAt, servedAt: now }
+    : slow
 
 /** Why this server, which has data, serves no read promptly; null if it does. */
 export const whyNotServing = (server: Server, pace: Pace, now: number): Condition | null => {
@@ -58,7 +61,7 @@ export const whyNotServing = (server: Server, pace: Pace, now: number): Conditio
   // A late heartbeat alone is no reason. The election timer or the next read will tell.
   const isHeard = hearsLeader(server, now) || (isPrompt(pace, server, now) && server.counters.leaderEndedAt === null)
   // A lagging replica stays ready through an election, until a read has waited for longer than the lag explains.
-  const isExcused = server.lagMs !== undefined && waitedMs(pace, now) <= 2 * slackOfCall(server)
+  const isExcused = server.lagMs !== undefined && !isOverdue(waitsSince(pace), 0, { server, now }, 2)
   if (!(isExcused || (isHeard && leaderOf(server) !== null))) return { _tag: 'Leaderless', message: `${id} hears no leader.` }
   if (incarnationOf(log.configuration, id) !== incarnation) return { _tag: 'Joining', message: `${id} is not a member yet.` }
   if (isExcused || (log.termAt(commitIndex) === currentTerm && isPrompt(pace, server, now))) return null
@@ -106,8 +109,8 @@ export const nextVote = (last: Vote, { server, pace, estimateIn, promoteAfterMs 
   // Until the entry that adds it is committed, the learner cannot be promoted.
   const prospect = incarnationOf(configuration, server.id) === server.incarnation ? estimateIn(configuration) : 'Certain'
   if (prospect === null) return before._tag === 'NotExpected' ? before : awaited
-  const isOverdue = prospect === 'Likely' && now - since >= promoteAfterMs + overdueMs
-  if (mustWait(before, prospect) && !isOverdue) return awaited
+  const isInVain = prospect === 'Likely' && isOverdue(since, promoteAfterMs + overdueMs, { server, now })
+  if (mustWait(before, prospect) && !isInVain) return awaited
   return before._tag === 'NotExpected' ? before : { _tag: 'NotExpected', by: 'Estimate' }
 }
 

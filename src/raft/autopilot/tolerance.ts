@@ -1,11 +1,11 @@
 import { type Condition, type Meaning, meaningOf, ranks, withStalledDisk } from '../conditions.js'
 import { after, type NodeId } from '../ids.js'
-import { slackOfCall } from '../lag.js'
 import { isQuorum } from '../quorum.js'
 import { hearsLeader } from '../rules/checkQuorum.js'
 import { isDiskStalled } from '../rules/stalledDisk.js'
 import { voterSets } from '../state/configuration.js'
 import { leads } from '../state/server.js'
+import { hasElapsed, isOverdue } from '../waits.js'
 import { watch, type Watched } from './contacts.js'
 import { statusOfMember } from './discovery.js'
 import { dueIndex } from './evidence.js'
@@ -48,8 +48,7 @@ const votersAt = (state: AutopilotState): ReadonlyArray<Voter> => {
     const { rank = ranks.wanted, stores = true, unreached = [] } = status ?? {}
     const reportedAt = state.heard.find((heard) => heard.status === status)?.at ?? now
     const { matchIndex, answered } = server.role.follower(id)!
-    const answerMs = now - Math.max(answered.sentAt, since)
-    const isLinkFull = answerMs > fullLinkMs + slackOfCall(server) && server.log.bytesFrom(after(matchIndex)) > 0
+    const isLinkFull = isOverdue(Math.max(answered.sentAt, since), fullLinkMs, state) && server.log.bytesFrom(after(matchIndex)) > 0
     return { id, rank, stores, isStalled: matchIndex < due, isLinkFull, unreached, since, reportedAt }
   }
   const self: Voter = {
@@ -79,7 +78,7 @@ export const toleranceAt = (state: AutopilotState): number | null => {
 
 /** A replica that has just restarted is still unreached in an early status, so the other end must confirm that one. */
 const reportsCut = (a: Voter, b: Voter): boolean =>
-  a.unreached.includes(b.id) && (b.unreached.includes(a.id) || a.reportedAt - Math.max(a.since, b.since) >= cutAfterMs)
+  a.unreached.includes(b.id) && (b.unreached.includes(a.id) || hasElapsed(Math.max(a.since, b.since), cutAfterMs, a.reportedAt))
 
 const areCut = (a: Voter, b: Voter): boolean => reportsCut(a, b) || reportsCut(b, a)
 
@@ -107,7 +106,7 @@ export const whyNoCommits = (state: AutopilotState): string | null => {
   // A disk that reports no room for a snapshot may still store the log, so only progress counts here.
   const voters = votersAt(state)
   const isStoring = (name: NodeId): boolean => voters.some((voter) => voter.id === name && !voter.isStalled)
-  const isNew = phase._tag !== 'Leading' || now - phase.since <= settings.diskStallMs
+  const isNew = phase._tag !== 'Leading' || !hasElapsed(phase.since, settings.diskStallMs, now)
   if (isNew || isQuorum(voterSets(log.configuration), isStoring)) return null
   if (behindOwnLink(state, voters).length > 0) return `No command commits, because the link of the leader ${id} is full. ${widen(id)}`
   const others = [...new Set(voterSets(log.configuration).flat())].filter((name) => !isStoring(name))

@@ -1,7 +1,10 @@
 import type { Transition } from '../../transition.js'
 import type { NodeId } from '../ids.js'
+import { slackOfCall } from '../lag.js'
 import type { Notice } from '../notices.js'
+import type { Server } from '../state/server.js'
 import { thinnestBytesPerMs } from '../thinLink.js'
+import { hasElapsed, isOverdue, type Moment } from '../waits.js'
 import { ballastBytes, type BesideOf } from './messages.js'
 import { type Tell, tell } from './protocol.js'
 
@@ -14,7 +17,14 @@ import { type Tell, tell } from './protocol.js'
 const roundMs = 250
 const lastRound = 2
 /** The last round then has 8 MB. A faster link empties the window of its leader before a read is late. */
-export const maxBytesPerMs = 8_000
+const maxFirstBytes = 2_000_000
+
+/** A lag gives the answer more time. So the ballast grows with it, or a thin link would pass. */
+const firstBytesOf = (bytesPerMs: number, server: Server): number =>
+  Math.max(bytesPerMs, thinnestBytesPerMs) * (roundMs + slackOfCall(server))
+
+/** False if a trial against this rate would need too much ballast. */
+export const canBeTried = (bytesPerMs: number, server: Server): boolean => firstBytesOf(bytesPerMs, server) <= maxFirstBytes
 
 /** The pause between two trials doubles within these limits. It begins anew after twice the longest pause. */
 const pausesMs = { min: 4_000, max: 30_000 }
@@ -33,24 +43,25 @@ export const noTrial: Trial = { bytesPerMs: 0, passed: [], startedAt: -Infinity,
 /** The result of a trial is used once. Its pause goes on. */
 export const spent = (trial: Trial): Trial => ({ ...trial, passed: [] })
 
-export const isTrialDue = ({ startedAt, pauseMs }: Trial, now: number): boolean => now - startedAt >= pauseMs
+export const isTrialDue = ({ startedAt, pauseMs }: Trial, now: number): boolean => hasElapsed(startedAt, pauseMs, now)
 
 /** All links are tried at once, because they may share one uplink. */
-export const beginTrial = (last: Trial, bytesPerMs: number, voters: ReadonlyArray<NodeId>, now: number): Transition<Trial, Tell> => {
-  const pauseMs = now - last.startedAt > 2 * pausesMs.max ? pausesMs.min : Math.min(2 * last.pauseMs, pausesMs.max)
+export const beginTrial = (last: Trial, bytesPerMs: number, voters: ReadonlyArray<NodeId>, moment: Moment): Transition<Trial, Tell> => {
+  const { now } = moment
+  const pauseMs = hasElapsed(last.startedAt, 2 * pausesMs.max, now) ? pausesMs.min : Math.min(2 * last.pauseMs, pausesMs.max)
   const trial = { bytesPerMs, passed: [], startedAt: now, pauseMs }
-  return [trial, voters.flatMap((id) => roundOf(trial, id, 0, now))]
+  return [trial, voters.flatMap((id) => roundOf(trial, id, 0, moment))]
 }
 
 /** The answer repeats the round and its time, so a trial needs no timer. A late answer ends the trial of that link. */
-export const afterRound = (trial: Trial, answer: BesideOf<'LinkAnswered'>, now: number): Transition<Trial, Tell> => {
+export const afterRound = (trial: Trial, answer: BesideOf<'LinkAnswered'>, moment: Moment): Transition<Trial, Tell> => {
   const { from, round, sentAt } = answer
-  if (sentAt < trial.startedAt || now - sentAt > roundMs || trial.passed.includes(from)) return [trial, []]
-  return round < lastRound ? [trial, roundOf(trial, from, round + 1, now)] : [{ ...trial, passed: [...trial.passed, from] }, []]
+  if (sentAt < trial.startedAt || isOverdue(sentAt, roundMs, moment) || trial.passed.includes(from)) return [trial, []]
+  return round < lastRound ? [trial, roundOf(trial, from, round + 1, moment)] : [{ ...trial, passed: [...trial.passed, from] }, []]
 }
 
-const roundOf = ({ bytesPerMs }: Trial, to: NodeId, round: number, now: number): ReadonlyArray<Tell> => {
-  const bytes = Math.min(Math.max(bytesPerMs, thinnestBytesPerMs), maxBytesPerMs) * roundMs * 2 ** round
+const roundOf = ({ bytesPerMs }: Trial, to: NodeId, round: number, { server, now }: Moment): ReadonlyArray<Tell> => {
+  const bytes = Math.min(firstBytesOf(bytesPerMs, server), maxFirstBytes) * 2 ** round
   const question: Notice = { _tag: 'LinkTried', round, sentAt: now }
   return [...Array.from({ length: Math.ceil(bytes / ballastBytes) }, () => tell(to, { _tag: 'Ballast' })), tell(to, question)]
 }

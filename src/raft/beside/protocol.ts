@@ -1,13 +1,10 @@
 import type { Transition } from '../../transition.js'
 import type { NodeId } from '../ids.js'
 import type { Server } from '../state/server.js'
+import type { Moment } from '../waits.js'
 import type { BesideTag, Content } from './messages.js'
 
-/** The state of Raft and the time at which a protocol takes a step. */
-export interface Moment {
-  readonly server: Server
-  readonly now: number
-}
+export type { Moment }
 
 /** The effect that all protocols share: a message to another server. */
 export interface Tell {

@@ -3,8 +3,9 @@ import type { Transition } from '../../transition.js'
 import type { NodeId } from '../ids.js'
 import { type Configuration, isNamed, members } from '../state/configuration.js'
 import { leads, type Server } from '../state/server.js'
+import type { Moment } from '../waits.js'
 import type { BesideOf } from './messages.js'
-import { type Moment, type PureProtocol, type Tell, tell } from './protocol.js'
+import { type PureProtocol, type Tell, tell } from './protocol.js'
 
 /*
  * A leader sends nothing to a server that it has removed (§6), so that server's log names it for ever. It is told

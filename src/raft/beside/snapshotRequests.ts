@@ -1,8 +1,9 @@
 import { absurd } from '../../absurd.js'
 import type { Transition } from '../../transition.js'
 import { leaderOf, leads } from '../state/server.js'
+import type { Moment } from '../waits.js'
 import type { BesideOf } from './messages.js'
-import { type Moment, type PureProtocol, type Tell, tell } from './protocol.js'
+import { type PureProtocol, type Tell, tell } from './protocol.js'
 
 /*
  * Not in the paper: a follower asks for the leader's snapshot. Raft sends a snapshot only to a follower whose log ends

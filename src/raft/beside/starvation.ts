@@ -1,8 +1,7 @@
 import type { MessageSeq } from '../ids.js'
-import { slackOfCall } from '../lag.js'
 import { questionsOf } from '../rules/followerReads.js'
 import type { Server } from '../state/server.js'
-import type { Moment } from './protocol.js'
+import { hasElapsed, isOverdue, type Moment } from '../waits.js'
 
 /*
  * A follower starves if its link to the leader is full: bytes keep arriving, but its reads wait behind them. It sees
@@ -10,7 +9,7 @@ import type { Moment } from './protocol.js'
  */
 
 /** A question is late after this time, which also makes a replica unready. */
-const lateMs = (server: Server): number => 2_000 + 2 * slackOfCall(server)
+const isLate = (askedAt: number, moment: Moment): boolean => isOverdue(askedAt, 2_000, moment, 2)
 /** A follower starves when its questions have been late for this time. A short burst should cost no election. */
 const starvedMs = 4_000
 /** A link that has recovered delivers its backlog within this time. */
@@ -56,30 +55,33 @@ export const afterTraffic = (before: Wait, { _tag, bytes }: Traffic, moment: Mom
 }
 
 /** The newest question takes the place of one that was answered. */
-const waitAt = (wait: Wait, { server, now }: Moment): Wait => {
+const waitAt = (wait: Wait, moment: Moment): Wait => {
+  const { server, now } = moment
   const questions = questionsAt(server)
   const question = questions.at(-1)
   if (question === undefined) return wait
-  const isSameWait = questions.some((seq) => seq === wait.question) && now - (server.counters.heardLeaderAt ?? -Infinity) <= maxSilenceMs
+  const isBlocked = isOverdue(server.counters.heardLeaderAt ?? -Infinity, maxSilenceMs, moment)
+  const isSameWait = questions.some((seq) => seq === wait.question) && !isBlocked
   if (!isSameWait) return { question, askedAt: now, heardBytes: 0, sentBytes: 0, earlierBytes: wait.sentBytes, spell: wait.spell }
-  if (now - wait.askedAt < lateMs(server)) return wait
+  if (!isLate(wait.askedAt, moment)) return wait
   const since = isKeptWaiting(wait, { server, now: wait.askedAt }) ? wait.spell.since : wait.askedAt
   return { ...wait, spell: { term: server.currentTerm, since, until: now } }
 }
 
 /** True during a spell of late questions. That is enough to agree with another follower that starves. */
-export const isKeptWaiting = ({ spell }: Wait, { server, now }: Moment): boolean =>
-  spell.term === server.currentTerm && now - spell.until <= calmMs
+export const isKeptWaiting = ({ spell }: Wait, moment: Moment): boolean =>
+  spell.term === moment.server.currentTerm && !isOverdue(spell.until, calmMs, moment)
 
 /** True if the spell that included that time has gone on since, and a question is late now. */
 export const starvesBeyond = ({ spell }: Wait, at: number, { now }: Moment): boolean =>
-  spell.since <= at && spell.until === now && now - at >= drainMs
+  spell.since <= at && spell.until === now && hasElapsed(at, drainMs, now)
 
 /**
  * The bytes a millisecond that the link to the leader carries at most; null unless this follower starves. The figure
  * holds only when a whole message has just arrived, because the bytes of an unfinished one are not counted yet.
  */
-export const starvingRate = ({ askedAt, heardBytes, sentBytes, earlierBytes, spell }: Wait, { server, now }: Moment): number | null =>
-  spell.until === now && now - askedAt >= lateMs(server) && now - spell.since >= starvedMs
-    ? Math.max(heardBytes, earlierBytes + sentBytes) / (now - askedAt)
-    : null
+export const starvingRate = ({ askedAt, heardBytes, sentBytes, earlierBytes, spell }: Wait, moment: Moment): number | null => {
+  const { now } = moment
+  const starves = spell.until === now && isLate(askedAt, moment) && hasElapsed(spell.since, starvedMs, now)
+  return starves ? Math.max(heardBytes, earlierBytes + sentBytes) / (now - askedAt) : null
+}

@@ -1,12 +1,10 @@
-import type { Decision, Decisions } from '../decision.js'
+import type { Decisions } from '../decision.js'
 import { type LogIndex, messageSeq } from '../ids.js'
 import { quorumValue } from '../quorum.js'
 import { voterSets } from '../state/configuration.js'
 import type { Settings } from '../settings.js'
-import { type LeaderDraft, leads, type Server, type ServerDraft } from '../state/server.js'
+import { leads, type Server, type ServerDraft } from '../state/server.js'
 import { armElectionTimer, armHeartbeat } from './shared.js'
-import { questionsOf, refuseQuestions } from './followerReads.js'
-import { answerRead } from './leaderReads.js'
 
 /**
  * Leases (thesis §6.4.1): a leader that a majority has just answered is still the leader for a while, because those
@@ -39,24 +37,14 @@ export const leaseIndex = (server: Server, at: number): LogIndex | null => {
 
 /**
  * The process was paused, and its clock may have stopped too. So no answer to an earlier message counts for a lease,
- * and the reads in flight are refused. The timers begin again, because messages that have already arrived come first.
- * But a lag has stretched the election timer for that, and stalls that recur would put off the election for ever.
+ * whatever the lag. The reads in flight go on, because they wait for a majority, and that rests on no clock.
+ *
+ * The timers begin again, because messages that have already arrived come first. But a lag has allowed for that, and
+ * stalls that recur would put off the election or the heartbeat for ever. An announced pause stands for a heartbeat.
  */
-export const paused = (server: ServerDraft): Decisions => {
-  if (leads(server)) {
-    const lost = server.role.reads.map((read): Decision => answerRead(server, read, null))
-    dropLease(server, server.counters.messages)
-    return [armHeartbeat(server), ...lost]
-  }
-  const { role } = server
-  const armed = server.lagMs === undefined ? [armElectionTimer(server)] : []
-  if (role._tag !== 'Follower' || role.question === undefined) return armed
-  server.role = role.asking()
-  return [...armed, ...refuseQuestions(questionsOf(role), null)]
-}
-
-const dropLease = (leader: LeaderDraft, leaseAfter: number): void => {
-  const { role } = leader
-  if (role.reads.length > 0) leader.role = role.withReads([])
-  if (leaseAfter > role.leaseAfter) leader.role = leader.role.withLeaseAfter(messageSeq(leaseAfter))
+export const paused = (server: ServerDraft, isAnnounced: boolean): Decisions => {
+  if (!leads(server)) return server.lagMs === undefined ? [armElectionTimer(server)] : []
+  const { messages } = server.counters
+  if (messages > server.role.leaseAfter) server.role = server.role.withLeaseAfter(messageSeq(messages))
+  return server.lagMs === undefined || isAnnounced ? [armHeartbeat(server)] : []
 }

@@ -1,8 +1,9 @@
 import { absurd } from '../../absurd.js'
 import type { BesideOf } from '../../raft/beside/messages.js'
-import { type Moment, type Tell, tell } from '../../raft/beside/protocol.js'
+import { type Tell, tell } from '../../raft/beside/protocol.js'
 import type { NodeId } from '../../raft/ids.js'
 import { voterSets } from '../../raft/state/configuration.js'
+import type { Moment } from '../../raft/waits.js'
 import type { Transition } from '../../transition.js'
 import { type ClockOffset, type ClockVerdict, isFar, judgeClock, maxClockSkewMs } from './clockVerdict.js'
 

@@ -17,7 +17,7 @@ const marksUntil = (end: number, history: History): ReadonlyArray<Mark> =>
 const oneASecond: History = (now) => [Math.floor(now / 1_000), Math.floor(now / 1_000) + 1]
 
 it.each<[string, History, number, number]>([
-  ['nothing newer than the start in the first ten seconds', oneASecond, 10_000, 1],
+  ['nothing newer than the start in the first ten seconds', oneASecond, 9_750, 1],
   ['the log of a restarted replica, as far as it is committed', (now) => [now < 1_000 ? 0 : 7, 8], 2_000, 7],
   ['what was committed ten seconds ago', oneASecond, 30_250, 20],
   ['the whole log of an idle cluster', () => [5, 5], 30_000, 5],
@@ -28,4 +28,4 @@ it.each<[string, History, number, number]>([
   expect(dueIndex(marksUntil(now, history), serverOf(history(now)), now)).toBe(index)
 })
 
-it('the marks are bounded', () => expect(marksUntil(60_000, oneASecond)).toHaveLength(22))
+it('the marks are bounded', () => expect(marksUntil(60_000, oneASecond)).toHaveLength(21))

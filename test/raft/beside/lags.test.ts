@@ -3,7 +3,7 @@ import { calm, highestLag, type LagEvent, lagProtocol } from '../../../src/raft/
 import type { NodeId } from '../../../src/raft/ids.js'
 import { Follower, type Leader } from '../../../src/raft/state/role.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { follower, leader, n1, n2, n3, progress } from '../servers.js'
+import { after, appendEntriesReply, follower, leader, n1, n2, n3, progress, received } from '../servers.js'
 import { from, type Happening, play } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<LagEvent>>
@@ -170,7 +170,9 @@ describe('a calm follower allows for', () => {
 })
 
 describe('a leader', () => {
-  const leading = leader()
+  const answeredBy = (server: Server, id: NodeId): Server =>
+    after(server, received(appendEntriesReply({ from: id, re: progress(server, id).inflight[0]!.seq })))
+  const leading = [n2, n3].reduce(answeredBy, leader())
   const hearing = (id: NodeId, heardAt: number): Server => ({
     ...leading,
     role: (leading.role as Leader).withProgress(progress(leading, id).with({ heardAt })),
@@ -180,6 +182,11 @@ describe('a leader', () => {
     expect(allowed(at(leading, [busy(n2), 0]))).toBe(0)
     expect(allowed(at(leading, [busy(n2), 0], [busy(n3, { ms: 300, recurringMs: 300 }), 0]))).toBe(300)
     expect(allowed(at(hearing(n2, 2_000), [busy(n2), 2_000]))).toBe(600)
+  })
+
+  it('takes no voter for calm that has never answered it', () => {
+    const allowedBy = (...ids: NodeId[]) => allowed(at(ids.reduce(answeredBy, leader()), [busy(n2), 0]))
+    expect([allowedBy(), allowedBy(n2), allowedBy(n3)]).toEqual([600, 600, 0])
   })
 
   it('tells that a stall has blocked a leader, although it has stepped down in that turn', () => {

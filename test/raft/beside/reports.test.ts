@@ -58,8 +58,8 @@ describe('a leader', () => {
     ['joins both kinds of reports', [behind(3), unwell], leader(), { unapplied: 3, rank: 2, stores: false }],
     ['goes by the last report of a kind', [behind(3), behind(1)], leader(), { unapplied: 1 }],
     ['keeps the followers apart', [behind(3, n3)], leader(), {}],
-    ['keeps a report for five heartbeats of answers', [behind(3)], answeredAt(500), { unapplied: 3 }],
-    ['and then takes the follower for fit', [behind(3)], answeredAt(501), {}],
+    ['keeps a report for five heartbeats of answers', [behind(3)], answeredAt(499), { unapplied: 3 }],
+    ['and then takes the follower for fit', [behind(3)], answeredAt(500), {}],
     ['forgets the reports of a former term', [behind(3)], leader({ T: 2 }), {}],
   ])('%s', (_, happenings, server, fitness) => {
     expect(reportedFitness(play(protocol, happenings)[0], n2, server, tuning)).toMatchObject({ ...fit, ...fitness })

@@ -60,11 +60,11 @@ describe('a follower tries its links', () => {
     ['to all other followers at once', stream(0, 4_000, after(following({ of: 4 }), readRequested(1))), ['LinkTried n3', 'LinkTried n4']],
     [
       'also if a prompt question lies between two late ones',
-      [...stream(0, 2_000), ...stream(2_250, 2_500, askingAnew(10)), ...stream(2_750, 4_750, askingAnew(20))],
+      [...stream(0, 2_250), ...stream(2_500, 2_750, askingAnew(10)), ...stream(3_000, 5_250, askingAnew(20))],
       ['LinkTried n3'],
     ],
     ['not earlier', stream(0, 3_750), []],
-    ['not if a long calm lies between two late ones', [...stream(0, 2_000), ...stream(8_000, 10_000, askingAnew(10))], []],
+    ['not if a long calm lies between two late ones', [...stream(0, 2_250), ...stream(8_000, 10_250, askingAnew(10))], []],
     ['not without a question', stream(0, 4_000, following()), []],
     ['not while the leader is blocked again and again', stream(0, 4_000, asking, 1_000), []],
     ['not amid a long message, whose bytes it cannot count', [...stream(0, 3_750), part], []],
@@ -114,12 +114,20 @@ describe('a follower takes over', () => {
   it('not if it would hand back', () => expect(outcomeOf(tookOver, 'WrongClock')).toEqual([]))
 })
 
+it('a lag gives each round of a trial more time, and as much more ballast', () => {
+  const lagging = after(asking, { _tag: 'LagChanged', lagMs: 125 })
+  const trying = stream(0, 4_000, lagging, 1_000)
+  const answeredAfter = (afterMs: number): Happenings => [...trying, [answer(n3, 0, 4_000)[0], lagging, 4_000 + afterMs]]
+  expect(ballastOf(trying)).toBe(4 * ballastOf(starving))
+  expect([outcomeOf(answeredAfter(1_000)), outcomeOf(answeredAfter(1_001))]).toEqual([['LinkTried n3'], []])
+})
+
 describe('another follower', () => {
   it.each<[string, Happenings, ReadonlyArray<ConditionTag>, boolean]>([
-    ['agrees if its own reads are late', [...stream(0, 2_000), asked(2_100)], [], true],
+    ['agrees if its own reads are late', [...stream(0, 2_250), asked(2_300)], [], true],
     ['not if they are prompt', [...stream(0, 1_750), asked(1_800)], [], false],
-    ['not if they were late long ago', [...stream(0, 2_000), asked(7_100)], [], false],
-    ['not if it cannot store its vote', [...stream(0, 2_000), asked(2_100)], ['DiskFull'], false],
+    ['not if they were late long ago', [...stream(0, 2_250), asked(7_300)], [], false],
+    ['not if it cannot store its vote', [...stream(0, 2_250), asked(2_300)], ['DiskFull'], false],
   ])('%s', (_, happenings, tags, wouldDesert) => {
     expect(played(happenings, ...tags)[1]).toEqual([tell(n3, { _tag: 'LinkAnswered', round: 0, sentAt: 7, wouldDesert })])
   })

@@ -116,7 +116,6 @@ describe('a follower with three questions', () => {
 
   it.each<[string, RaftEvent, NodeId | null]>([
     ['a refusal', reply(3, null), null],
-    ['a pause', { _tag: 'Paused', forMs: 900 }, null],
     ['a new leader', received(appendEntries({ from: n3, term: 2 })), n3],
   ])('refuses each after %s', (_, event, next) => {
     expect(on(asking, event).effects.slice(-3)).toEqual(upTo(3).map((request) => readRefused(request, next)))

@@ -19,8 +19,6 @@ import {
   out,
   progress,
   readIndex,
-  readIndexReply,
-  readRefused,
   readRequested,
   received,
   requestVote,
@@ -87,16 +85,27 @@ describe('a process that was paused', () => {
     expect(leaseIndex(at(again, 150, answered(again)), 150)).toBe(3)
   })
 
-  it('refuses its readers and those of followers, and its timers begin again', () => {
+  it('begins the timers again, and refuses no reader', () => {
+    const pause = { _tag: 'Paused', forMs: 900 } as const
     const asked = after(beating(), readRequested(7), received(readIndex({ from: n3, seq: 40, term: 2 })))
-    expect(on(asked, { _tag: 'Paused', forMs: 900 }).effects).toEqual([
-      armHeartbeat(asked.counters.heartbeat + 1),
-      readRefused(7, n1),
-      send(readIndexReply({ ...out, to: n3, re: 40, term: 2 })),
-    ])
+    expect(on(asked, pause).effects).toEqual([armHeartbeat(asked.counters.heartbeat + 1)])
     const asking = after(follower({ T: 2 }), received(appendEntries({ term: 2 })), readRequested(7))
-    expect(on(asking, { _tag: 'Paused', forMs: 900 }).effects).toEqual([armElectionTimer(3), readRefused(7, null)])
-    expect(on(candidate({ T: 2 }), { _tag: 'Paused', forMs: 900 }).effects).toEqual([armElectionTimer(3)])
+    expect(on(asking, pause).effects).toEqual([armElectionTimer(3)])
+    expect(on(candidate({ T: 2 }), pause).effects).toEqual([armElectionTimer(3)])
+  })
+
+  it('confirms a read in flight when a majority answers, without a lease', () => {
+    const asked = after(beating(), readRequested(7))
+    const paused = at(at(asked, 110, heartbeatDue(asked.counters.heartbeat)), 120, { _tag: 'Paused', forMs: 900 })
+    const { server, effects } = checkedStep(paused, answered(paused), 130)
+    expect([effects[0], leaseIndex(server, 130)]).toEqual([{ _tag: 'ReadConfirmed', request: 7, index: 3 }, null])
+  })
+
+  it('drops the lease despite a lag, but does not put off the heartbeat again and again', () => {
+    const beats = beating()
+    const lagging = at(at(beats, 110, answered(beats)), 115, { _tag: 'LagChanged', lagMs: 400 })
+    const { server, effects } = checkedStep(lagging, { _tag: 'Paused', forMs: 400 }, 120)
+    expect([leaseIndex(lagging, 120), leaseIndex(server, 120), effects]).toEqual([3, null, []])
   })
 })
 
