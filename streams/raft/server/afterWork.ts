@@ -3,10 +3,12 @@ import {
   concatMap,
   defer,
   EMPTY,
+  filter,
   ignoreElements,
   merge,
   type Observable,
   of,
+  switchMap,
   takeUntil,
   takeWhile,
   tap,
@@ -14,14 +16,14 @@ import {
   timer,
 } from 'rxjs'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
+import { losesVoteBy, targetOf } from '../../../src/raft/foresight.js'
 import { timeoutsOf } from '../../../src/raft/lag.js'
 import { outsideRequests } from '../../base/asyncContext.js'
 import { present } from '../../base/rx/present.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { LeadershipTransfer, type TransferEvent } from '../sinks/leadershipTransfer.js'
 import type { LeaderWork } from './leaderWork.js'
-import { losesVoteBy, targetOf } from './trials.js'
-import type { ServerContext, Transfer } from './wiring.js'
+import type { Leaving, ServerContext, Transfer } from './wiring.js'
 
 /*
  * The calls of a leader with work are bound to its term, so they would fail when it gives up the lead. Therefore the
@@ -35,6 +37,9 @@ import type { ServerContext, Transfer } from './wiring.js'
 
 interface Leader extends Pick<ServerContext, 'state$' | 'scheduler'> {
   readonly work: LeaderWork
+  /** It lets the other proposals end next. */
+  readonly leaving: Leaving | undefined
+  readonly transfer: Transfer
 }
 
 /** The longest wait for the bound calls. */
@@ -54,14 +59,14 @@ const hasFailed = ({ _tag }: TransferEvent): boolean => !['Started', 'Transferre
 
 /** A transfer that begins after the work. One that Raft would refuse does not disturb the work. */
 export const transferAfterWork =
-  (transfer: Transfer, leader: Leader): Transfer =>
+  (leader: Leader): Transfer =>
   (to) => {
-    const { work, state$, scheduler } = leader
+    const { work, leaving, transfer, state$, scheduler } = leader
     if (state$.current === null || targetOf(state$.current, to, scheduler.now()) === null) return transfer(to)
     const progress = new LeadershipTransfer()
     outsideRequests(() => {
       const resume = work.pause()
-      const transfer$ = defer(() => transfer(to))
+      const transfer$ = defer(() => leaving?.transfer(to, transfer) ?? transfer(to))
       concat(settled(leader), transfer$).subscribe((event) => {
         progress.tell(event)
         if (hasFailed(event)) resume()
@@ -78,11 +83,12 @@ export const resignAfterWork = (members: Sink, leader: Leader): Sink =>
       if (event._tag !== 'MembershipRequested' || !losesVoteBy(present(state$)!, event, leader.scheduler.now())) return of(event)
       resigning?.resume()
       resigning = { request: event.request, resume: leader.work.pause() }
-      return concat(settled(leader), of(event))
+      return concat(settled(leader), leader.leaving?.resign(event) ?? of(event))
     }
-    const resumeIfRefused$ = effect$.pipe(
-      tap(({ _tag, request }) => _tag === 'MembershipRefused' && request === resigning?.request && resigning.resume()),
-      ignoreElements(),
+    const afterRefusal$ = effect$.pipe(
+      filter(({ _tag, request }) => _tag === 'MembershipRefused' && request === resigning?.request),
+      tap(() => resigning?.resume()),
+      switchMap(() => leader.leaving?.afterRefusal(leader.transfer) ?? EMPTY),
     )
-    return merge(resumeIfRefused$, members(effect$, state$).pipe(concatMap(afterWork)))
+    return merge(afterRefusal$, members(effect$, state$).pipe(concatMap(afterWork)))
   })

@@ -8,7 +8,7 @@ import { resignAfterWork, transferAfterWork } from './afterWork.js'
 import type { ServerConfig } from './config.js'
 import { leasing } from './leasing.js'
 import type { Tuning } from './options.js'
-import type { Draining, HandOver, Transfer } from './wiring.js'
+import type { HandOver, Leaving, Transfer } from './wiring.js'
 
 /** The sinks of the four kinds of calls. Each keeps its calls until their outcomes are known. */
 export interface ClientSinks<R> {
@@ -17,7 +17,7 @@ export interface ClientSinks<R> {
   readonly reads: ReadsSink
   readonly membership: MembershipSink
   readonly transfers: TransfersSink
-  /** A transfer that ends the leader's work first. With a `draining`, the writes of all servers wait for it. */
+  /** A transfer that ends the leader's work first. With a `leaving`, the writes of all servers wait for it. */
   readonly plannedTransfer: Transfer
   /** The settings of leases, which must be equal at all servers. The network compares them. */
   readonly constants: Readonly<Record<string, number>>
@@ -25,16 +25,16 @@ export interface ClientSinks<R> {
 
 interface ClientParts<R> extends Pick<ProposalsOptions<R>, 'result$'> {
   readonly handOver: HandOver
-  readonly draining: Draining | undefined
+  readonly leaving: Leaving | undefined
 }
 
-export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOver, draining }: ClientParts<R>): ClientSinks<R> => {
+export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOver, leaving }: ClientParts<R>): ClientSinks<R> => {
   const { tuning, wiring, state$, leaderWaitMs, scheduler } = config
   const { work } = config.observed
   const { maxProposals, maxCommandBytes, maxReads, catchUpTimeoutMs, electionTimeoutMs } = tuning
   const proposalsOf = wiring.scan?.proposals ?? proposals
-  const mayPassOn = (): boolean => draining?.isTransferring?.() === true && !work.hasBoundCalls
-  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: draining?.isLeaderClosing, mayPassOn }
+  const mayPassOn = (): boolean => leaving?.isTransferring() === true && !work.hasBoundCalls
+  const forwarding = { forwards: forwardsOf(tuning), leaderWaitMs, isLeaderClosing: leaving?.holdsProposals, mayPassOn }
   const leases = leasing(tuning, scheduler)
   const calls = {
     proposals: proposalsOf<R>({ scheduler, maxProposals, maxCommandBytes, result$, termOfWork: work.termOfWork, ...forwarding }),
@@ -42,14 +42,12 @@ export const clientSinks = <C, R>(config: ServerConfig<C, R>, { result$, handOve
     membership: membership({ scheduler, catchUpTimeoutMs }),
     transfers: transfers({ scheduler, newLeaderWithinMs: electionTimeoutMs.max, successor: handOver.successor }),
   }
-  const { transfer } = calls.transfers
-  const leader = { work, state$, scheduler }
-  const plannedTransfer = transferAfterWork(draining?.aroundTransfers?.(transfer) ?? transfer, leader)
-  const members = resignAfterWork(calls.membership.sink, leader)
+  const leader = { work, leaving, transfer: calls.transfers.transfer, state$, scheduler }
+  const plannedTransfer = transferAfterWork(leader)
   const sinks = [
     wiring.standIn?.aroundProposals(calls.proposals.sink) ?? calls.proposals.sink,
     calls.reads.sink,
-    draining?.aroundMembers?.(members, transfer) ?? members,
+    resignAfterWork(calls.membership.sink, leader),
     ...leases.sinks,
     calls.transfers.sink,
     sinkOf([], () => handOver.run(plannedTransfer)),

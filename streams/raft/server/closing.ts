@@ -21,11 +21,11 @@ import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from './config.js'
 import type { LeaderWork } from './leaderWork.js'
 import type { Lifecycle } from './lifecycle.js'
-import type { Draining } from './wiring.js'
+import type { Leaving } from './wiring.js'
 
 export interface ClosingParts<R> {
   readonly clients: Pick<ClientSinks<R>, 'proposals' | 'reads' | 'transfers'>
-  readonly draining: Draining | undefined
+  readonly leaving: Leaving | undefined
   readonly lifecycle: Pick<Lifecycle, 'close'>
 }
 
@@ -88,13 +88,13 @@ export const settleAroundWork = (
  *   linger     ----------^--|      a voter stays for the last commands of others that close too
  *   storage    -------------^      the loop ends, the write in flight finishes, and the files close
  */
-export const closing = <C, R>(config: ServerConfig<C, R>, { clients, draining, lifecycle }: ClosingParts<R>): Closing => {
+export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaving, lifecycle }: ClosingParts<R>): Closing => {
   const { id, wiring, observed, state$, tuning, scheduler } = config
   const { work } = observed
   const { proposals, reads, transfers } = clients
   let phase: Phase = 'serving'
   const isLeader = (): boolean => state$.value !== null && leads(state$.value)
-  const isBusy = (): boolean => draining?.drainFollowers() === true || proposals.counts().pending + reads.counts().pending > 0
+  const isBusy = (): boolean => leaving?.holdsClose() === true || proposals.counts().pending + reads.counts().pending > 0
   const calmMs = tuning.electionTimeoutMs.max
   /** The end of a stage, of which this many are left. */
   const timeout = (stages: number): Observable<unknown> =>

@@ -1,10 +1,12 @@
 import type { Observable, SchedulerLike } from 'rxjs'
+import type { RaftEvent } from '../../../src/raft/event.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Signal } from '../../base/abort.js'
 import type { Protocol } from '../loop/router.js'
 import type { Sink } from '../loop/sink.js'
 import type { Rejected } from '../network/network.js'
+import type { TransferEvent } from '../sinks/leadershipTransfer.js'
 import type { Proposal } from '../sinks/proposal.js'
 import type { ProposalsOptions, ProposalsSink } from '../sinks/proposals.js'
 import type { TransfersSink } from '../sinks/transfer.js'
@@ -45,8 +47,8 @@ export interface SharedWiring {
 export interface Wiring extends SharedWiring {
   /** Default: Raft chooses each successor, and only a hung state machine makes a leader hand over by itself. */
   readonly handOver?: HandOverOf
-  /** Default: a closing leader does not wait for its followers. */
-  readonly draining?: DrainingOf
+  /** Default: a leader that leaves does not wait for the proposals of its followers. */
+  readonly leaving?: LeavingOf
   /** Default: a server that closes leaves at once. */
   readonly linger?: Linger | undefined
   /** A scan or a store makes it before its server, because its own parts need it. */
@@ -112,25 +114,23 @@ export interface HandOver {
 
 export type HandOverOf = (context: ServerContext, hung: HungMachineWatch) => HandOver
 
-/** How a leader that plans to leave lets the proposals of its followers end first. */
-export interface Draining extends Protocol {
-  /** Asks the followers to forward nothing more. True until all that they have forwarded has ended. */
-  readonly drainFollowers: () => boolean
-  /** Asks the followers to forward nothing for this time. Unlike a drain, such a pause can end within the term. */
-  readonly pauseFollowers: (ms: number) => void
-  /** True until all that the followers have forwarded before the last of those requests has ended. */
-  readonly areFollowersBusy: () => boolean
-  /** True if the leader of this term has asked for a drain or a pause. */
-  readonly isLeaderClosing: (term: number) => boolean
+/** How a leader that plans to leave lets the proposals in flight end first (src/raft/beside/leaving.ts). */
+export interface Leaving extends Protocol {
+  /** True while new proposals must wait, because the leader of this term plans to leave. */
+  readonly holdsProposals: (term: number) => boolean
   /** True from the request of a transfer until its outcome is known. */
-  readonly isTransferring?: () => boolean
-  /** Wraps the sink `membership`: see `withResigning`. */
-  readonly aroundMembers?: (members: Sink, transfer: Transfer) => Sink
-  /** Wraps each transfer that does not follow a drain: see `withPlannedTransfers`. */
-  readonly aroundTransfers?: (transfer: Transfer) => Transfer
+  readonly isTransferring: () => boolean
+  /** Says that this server closes. True while it must wait with that. */
+  readonly holdsClose: () => boolean
+  /** Calls `transfer` when the leader may leave. */
+  readonly transfer: (to: NodeId | null, transfer: Transfer) => Observable<TransferEvent>
+  /** Emits the change of members when the leader may leave. */
+  readonly resign: (change: RaftEvent) => Observable<RaftEvent>
+  /** Hands over if the change that Raft has just refused was such a one. */
+  readonly afterRefusal: (transfer: Transfer) => Observable<never>
 }
 
-export type DrainingOf = (context: ServerContext) => Draining
+export type LeavingOf = (context: ServerContext) => Leaving
 
 /** Completes when the others no longer need the vote of a server that closes. */
 export type Linger = (state$: { readonly value: Server | null }, heartbeatMs: number, scheduler: SchedulerLike) => Observable<unknown>

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, interval, last, mergeMap, NEVER, take } from 'rxjs'
 import type { ConditionTag } from '../../../src/raft/conditions.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
-import { drainingFollowers } from '../../../streams/raft/server/draining.js'
+import { leavingGently } from '../../../streams/raft/server/leaving.js'
 import { reporting, type ReportOptions } from '../../../streams/raft/server/reports.js'
 import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import type { Wiring } from '../../../streams/raft/server/wiring.js'
@@ -46,7 +46,7 @@ describe('close()', () => {
 
   it.each([1, 2, 3, 4, 5])('of a leader fails no proposal that its followers forward, with seed %i', (seed) => {
     const server = { forwardProposals: true, leaderWaitMs: 10_000 }
-    const wiring = { draining: drainingFollowers }
+    const wiring = { leaving: leavingGently }
     const { elect, run, scheduler } = cluster({ seed, server, wiring, network: { delayMs: { min: seed, max: seed } } })
     const { leader, followers } = elect()
     const end$ = interval(1, scheduler).pipe(

@@ -1,8 +1,6 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
 import { scanMachine, type ScanServer } from '../../../streams/index.js'
-import { drainingFollowers } from '../../../streams/raft/server/draining.js'
-import { withPlannedTransfers } from '../../../streams/raft/server/plannedTransfer.js'
-import { withResigning } from '../../../streams/raft/server/resigning.js'
+import { leavingGently } from '../../../streams/raft/server/leaving.js'
 import { cluster, now, seen } from './cluster.js'
 
 type Sum = ScanServer<number, number>
@@ -23,7 +21,7 @@ export const scanWithLeader = ({ seed = 1, size = 3, leaderWaitMs = 10_000, forw
     network: { delayMs: { min: delayMs, max: delayMs } },
     storage: { writeMs: 3 },
     server: { stateMachine: sum, codec: undefined, leaderWaitMs, forwardProposals } as never,
-    wiring: { draining: withPlannedTransfers(withResigning(drainingFollowers)) },
+    wiring: { leaving: leavingGently },
   })
   const servers = plain.servers as unknown as ReadonlyArray<Sum>
 

@@ -1,8 +1,8 @@
-import type { RaftEvent } from '../../../src/raft/event.js'
-import type { NodeId } from '../../../src/raft/ids.js'
-import { voterSets } from '../../../src/raft/state/configuration.js'
-import { leads, type Server } from '../../../src/raft/state/server.js'
-import { step } from '../../../src/raft/step.js'
+import type { RaftEvent } from './event.js'
+import type { NodeId } from './ids.js'
+import { voterSets } from './state/configuration.js'
+import { leads, type Server } from './state/server.js'
+import { step } from './step.js'
 
 /* A trial of the pure step shows what Raft would do with a request now. So a leader prepares no change in vain. */
 
