@@ -66,8 +66,8 @@ export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now
     .filter((successor) => causes.some((cause) => relieves(successor, cause)))
     // A leader that still serves is better than a voter that would refuse the commands of a slice.
     .filter(({ missingSlices }) => isUrgent || missingSlices <= fitnessOf(server.id).missingSlices)
-    // And one that serves all commands is better than a voter that is behind.
-    .filter(({ unapplied }) => rank > ranks.avoided || unapplied === 0)
+    // And one that serves all commands is better than a voter that is behind, or that another one cannot reach.
+    .filter(({ unapplied, reachesAll }) => rank > ranks.avoided || (unapplied === 0 && reachesAll))
     .sort((a, b) => turnOf(a, tried) - turnOf(b, tried))
   // A voter whose disk hangs is never silent, and never answers the first entry. So this wait has a limit.
   const mayHearBetter = awaitsAnswers(server) && now - since < timeoutsOf(server).min

@@ -12,17 +12,23 @@ import { leads, type Server } from './state/server.js'
 export interface Fitness extends Pick<Meaning, 'rank' | 'stores'> {
   /** The number of slices in the state that its code lacks. */
   readonly missingSlices: number
+  /** False if the leader knows of a cut between it and another voter, which could not follow it. */
+  readonly reachesAll: boolean
   /** The number of entries that were committed a heartbeat ago, and that it has not applied. */
   readonly unapplied: number
   readonly electionPriority: number
 }
 
 /** A follower that reports nothing counts as this. */
-export const fit: Fitness = { rank: ranks.wanted, stores: true, missingSlices: 0, unapplied: 0, electionPriority: 100 }
+export const fit: Fitness = { rank: ranks.wanted, stores: true, missingSlices: 0, reachesAll: true, unapplied: 0, electionPriority: 100 }
 
 /** Negative if `a` would be the better leader. */
 export const byFitness = (a: Fitness, b: Fitness): number =>
-  a.rank - b.rank || a.missingSlices - b.missingSlices || a.unapplied - b.unapplied || b.electionPriority - a.electionPriority
+  a.rank - b.rank ||
+  a.missingSlices - b.missingSlices ||
+  Number(b.reachesAll) - Number(a.reachesAll) ||
+  a.unapplied - b.unapplied ||
+  b.electionPriority - a.electionPriority
 
 const answering = (server: Server): ReadonlyArray<Progress> =>
   leads(server) ? server.role.followers.filter((follower) => answers(server, follower.id) && !follower.hasLost) : []

@@ -82,6 +82,12 @@ const reportsCut = (a: Voter, b: Voter): boolean =>
 
 const areCut = (a: Voter, b: Voter): boolean => reportsCut(a, b) || reportsCut(b, a)
 
+/** False if this leader knows of a cut between that voter and another one that it hears. */
+export const reachesAll = (state: AutopilotState, id: NodeId): boolean => {
+  const voters = votersAt(state)
+  return !voters.some((voter) => voter.id === id && voters.some((other) => areCut(voter, other)))
+}
+
 /** Voters that all reach each other. Of the two ends of a cut, the one with more cuts is left out. */
 const connectedAmong = (voters: ReadonlyArray<Voter>): ReadonlyArray<Voter> => {
   const cutsOf = (voter: Voter): number => voters.filter((other) => areCut(voter, other)).length

@@ -25,12 +25,12 @@ export const createHandOver =
   (options: HandOverOptions): HandOverOf =>
   (context, hung) => {
     const { conditions, observedRank = () => ranks.wanted, drainJobs } = options
-    const { state$, tuning, scheduler, warn } = context
+    const { state$, tuning, scheduler, warn, wiring } = context
     const reports = options.reports?.(context, conditions)
     const takeOver = options.takeOver?.(context, conditions)
     const fitnessOf = (id: NodeId): Fitness => {
       const reported = reports?.fitnessOf(id) ?? fit
-      return { ...reported, rank: Math.max(reported.rank, observedRank(id)) }
+      return { ...reported, rank: Math.max(reported.rank, observedRank(id)), reachesAll: wiring.reachesAll?.(id) ?? true }
     }
     // A voter that was only silent for a moment should cause no warning.
     const noSuccessor$ = timer(tuning.electionTimeoutMs.max, scheduler).pipe(

@@ -38,6 +38,8 @@ export interface SharedWiring {
   readonly standsAtOnce?: boolean
   /** While it returns true, the server stands neither at its start nor at an election timeout. */
   readonly holdsElection?: () => boolean
+  /** False if the leader knows that this voter is cut off from another one. Default: it knows of no cut. */
+  readonly reachesAll?: (id: NodeId) => boolean
 }
 
 /**
@@ -97,7 +99,7 @@ export interface ServerContext {
   readonly tuning: Tuning
   readonly scheduler: SchedulerLike
   readonly warn: Warn
-  readonly wiring: Pick<Wiring, 'electionWaiting'>
+  readonly wiring: Pick<Wiring, 'electionWaiting' | 'reachesAll'>
 }
 
 export type Transfer = TransfersSink['transfer']

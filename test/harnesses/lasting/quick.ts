@@ -17,6 +17,7 @@ export const quickScenes: ReadonlyArray<Scene> = [
   'scan unreadable@all',
   'scan refusingCodec@leader erasingCodec@lower',
   'scan cut@lower-higher',
+  'scan noRoomAfterCut',
   'store busyThreadPool',
   'scan syncsOf3s',
   'store largeCommands',

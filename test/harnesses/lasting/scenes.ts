@@ -43,6 +43,7 @@ const slownesses = [
   'flappingThinLink',
   'longCatchUp',
   'busyWithSnapshots',
+  'noRoomAfterCut',
   'thinUplink',
   'floodedUplink',
   'thinDownlink',

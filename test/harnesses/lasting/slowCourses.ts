@@ -138,6 +138,21 @@ const longRoundTrip: Course = async (stage) => {
   return { violations: [...violations, ...unless(readers.size === 3, 'reads', `Only ${readers.size} of the replicas answer a read.`)] }
 }
 
+/** Each successor would take the other follower out of service, so a leader that still serves stays. */
+const noRoomAfterCut: Course = async (stage) => {
+  const { cluster, hosts } = stage
+  hosts.leader.start({ snapshots: { everyEntries: 10 } })
+  await served(stage, 10_000)
+  await cluster.giveLeadTo(hosts.leader)
+  cluster.network.cut(hosts.lower.id, hosts.higher.id)
+  await stage.watch(20_000)
+  const since = cluster.now
+  hosts.leader.hasRoomForSnapshots = false
+  const violations = await undisturbed(stage, () => stage.watch(15_000).then(() => judgeCommits(stage, since)))
+  const isUnwell = hosts.leader.use(({ replica }) => replica.health().conditions.some(({ _tag }) => _tag === 'NoRoomForSnapshot'))
+  return { violations: [...violations, ...unless(isUnwell === true, 'names the cause', 'The leader reports no lack of room.')] }
+}
+
 export const slowCourses: Readonly<Record<Slowness, Course>> = {
   syncsOf350ms: slowWrites({ syncMs: 350, commitsInMs: 5_000 }),
   syncsOf3s: slowWrites({ syncMs: 3_000, commitsInMs: 60_000 }),
@@ -148,6 +163,7 @@ export const slowCourses: Readonly<Record<Slowness, Course>> = {
   thinSnapshot: neededSnapshot((host) => (host.megabitsPerSecond = 1)),
   slowSnapshot: neededSnapshot((host) => host.setSyncMs(1_000)),
   longRoundTrip,
+  noRoomAfterCut,
   resets: loseMessages({ isNoticed: true }),
   silentLosses: loseMessages({ isNoticed: false }),
   ...spareCourses,

@@ -47,3 +47,14 @@ it.each<[string, ReadonlyArray<HandOverEvent>, object, ReadonlyArray<NodeId>]>([
 it('a leader must stay beside voters that are as unwell', () => {
   expect(play(handsOver, ranks.unable).phase).toMatchObject({ _tag: 'Seeking', mustStay: true })
 })
+
+it.each([
+  ['NoRoomForSnapshot', [n2], { _tag: 'Transferring', to: n3 }],
+  ['NoRoomForSnapshot', [n2, n3], { _tag: 'Seeking', mustStay: true }],
+  ['WrongClock', [n2], { _tag: 'Transferring', to: n3 }],
+  ['WrongClock', [n2, n3], { _tag: 'Transferring', to: n2 }],
+] as const)('a leader with %s, beside voters of which %j do not reach all', (_tag, cutOff: ReadonlyArray<NodeId>, phase) => {
+  const around = { fitnessOf: (id: NodeId) => ({ ...fit, reachesAll: !cutOff.includes(id) }), now: 0 }
+  const events: HandOverEvent[] = [leads, { _tag: 'Conditions', conditions: [{ _tag, message: '' }] }, turn]
+  expect(events.reduce((state, event) => stepHandOver(state, event, around), noHandOver).phase).toMatchObject(phase)
+})
