@@ -40,10 +40,9 @@ export const meanings = {
   ThinLink:          { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   HungStateMachine:  { isReady: true,  reduces: true,  stores: true,  rank: unable },
   NoScanMachine:     { isReady: true,  reduces: true,  stores: true,  rank: unable },
+  Unwritable:        { isReady: true,  reduces: true,  stores: true,  rank: unable },
   WrongClock:        { isReady: true,  reduces: false, stores: true,  rank: unable },
   MissingSlices:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
-  RefusingCodec:     { isReady: true,  reduces: true,  stores: true,  rank: yielding },
-  ErasingCodec:      { isReady: true,  reduces: true,  stores: true,  rank: avoided },
   FormerFormat:      { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   BusyEventLoop:     { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   Overload:          { isReady: true,  reduces: true,  stores: true,  rank: wanted },
@@ -69,8 +68,6 @@ export interface Condition {
   readonly message: string
   /** The only voters to which a leader hands over because of this condition. Default: any voter of a better rank. */
   readonly successors?: ReadonlyArray<NodeId>
-  /** True while the leader's commands wait for the hand-over, which is then as urgent as for an unable leader. */
-  readonly holdsCommands?: boolean
 }
 
 /** The meaning of these conditions together: the worst of each column. A tag of a later release means nothing. */

@@ -59,7 +59,7 @@ export type HandOverDecision =
 export const decideHandOver = ({ server, causes, fitnessOf, attempts, since, now }: Situation): HandOverDecision => {
   if (!leads(server) || server.role.transfer !== null) return { _tag: 'Wait' }
   const { rank, stores } = meaningOf(causes)
-  const isUnable = rank === ranks.unable || causes.some(({ holdsCommands }) => holdsCommands === true)
+  const isUnable = rank === ranks.unable
   const isUrgent = isUnable || !stores
   const tried = triedLately(attempts, now)
   const [best] = successorsOf(server, fitnessOf)

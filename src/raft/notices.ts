@@ -17,19 +17,14 @@ type Is<T> = (value: unknown) => value is T
 
 const number: Is<number> = (value) => typeof value === 'number'
 const boolean: Is<boolean> = (value) => typeof value === 'boolean'
-const or =
-  <T, Other extends null | undefined>(is: Is<T>, other: Other): Is<T | Other> =>
-  (value): value is T | Other =>
-    value === other || is(value)
 
 /** The fields of each notice that travels as JSON. A new notice is a line here, and must fit into 1,024 bytes. */
 const taggedNotices = {
   /** The meaning of a follower's conditions. So a leader need not know the conditions of a later release. */
   Conditions: { rank: number, stores: boolean },
-  /** The leader of a scan asks how much a voter's codec would lose of the state at `index` or later. */
+  /** A scan's leader of 0.8.0 asks how much a voter's codec would lose of the state at `index` or later. */
   LossWanted: { index: number },
-  /** The voter's answer. Null: it has not applied that index yet. */
-  Loss: { loss: or(number, null) },
+  Loss: { loss: number },
   /** A leader that plans a transfer asks its followers to forward no proposals for this time. 0 ends the pause. */
   Pause: { ms: number },
   /** The sender's last stall has ended `agoMs` ago (stalls.ts). 0.8.0 needs `handOvers`, which is 0. */

@@ -1,3 +1,5 @@
+import type { Layout } from './layout.js'
+
 /** An error as the log keeps it. */
 export interface Failure {
   /** A line such as `RangeError: overdrawn`. */
@@ -27,6 +29,32 @@ export interface Reduced<S, R = unknown> {
   readonly result: R
   /** @internal The result is the reducer's `answer`, so only the log can bring it to another server. */
   readonly isAnswer?: true
+  /** @internal It is there if the run began with one. */
+  readonly checked?: Checked<S>
+}
+
+/** A state as the program has it, and as the log has it. */
+export interface Forms<S = unknown> {
+  readonly state: S
+  readonly stored: unknown
+}
+
+/** A state that has passed this server's codec. The codec need not see its unchanged rows again. */
+export interface Checked<S = unknown> extends Forms<S> {
+  /** True if it may carry stored fields that the codec does not know. No reader may get it then. */
+  readonly carries: boolean
+  /** Without it, the reducer gets a copy of each part that cannot be frozen. */
+  readonly dates?: DateWatch | undefined
+}
+
+/** Knows the right time of each `Date` in a state. */
+export interface DateWatch {
+  /** False if the state has other parts that cannot be frozen, such as bytes. */
+  readonly seesAll: boolean
+  /** Gives each `Date` its right time. True if one had another. */
+  readonly setBack: () => boolean
+  /** The watch for a later state, which has these further parts. */
+  readonly after: (state: unknown, added: ReadonlyArray<object>) => DateWatch
 }
 
 /** `reduce` throws this if the reducer has returned a state that the codec does not give back. */
@@ -49,8 +77,10 @@ export interface ReduceOptions<S> {
   readonly complete?: (returned: S) => S
   /** The command for a second run, because the first may have written to it. */
   readonly decodeAgain?: () => unknown
-  /** The state anew from the log and this seed, because a reader may have changed a `Date`. Null: the log lacks it. */
-  readonly unseen?: (seed: S) => S | null
+  /** The state as it has passed the codec. Without it, the whole next state passes the codec. */
+  readonly checked?: Checked<S>
+  /** True if the state is known to have only parts that can be frozen. */
+  readonly isPlain?: boolean
   /** True if the log lacks the outcome. Each server then reduces, and must come to the same end as former releases. */
   readonly isUnlogged?: true
 }
@@ -58,11 +88,21 @@ export interface ReduceOptions<S> {
 /** The user's code at one server. During a deployment, other servers have other code. */
 export interface Code<S = unknown> {
   readonly seed: S
+  /** The seed as it is stored. No reader can have changed a `Date` in it. */
+  readonly seedData: Uint8Array
   /** True if the state has no codec of its own. */
   readonly isJson: boolean
+  /** With a layout, the codec sees only the changed rows, and the log holds patches of its JSON. */
+  readonly layout: Layout
   readonly encode: (state: S) => Uint8Array
   readonly decode: (data: Uint8Array) => S
+  /** A decoded state for readers. A Standard Schema strips fields only in `encode`, so this hides them. */
+  readonly conceal: (state: S) => S
   readonly decodeCommand: (command: Uint8Array) => unknown
+  /** True if the commands' codec accepts an encoded command, and leaves it as it is. */
+  readonly isUnchangedCommand: (command: Uint8Array) => boolean
+  /** Throws if the commands' codec refuses an encoded command, or drops a field of it. */
+  readonly checkCommand: (command: Uint8Array) => void
   /** Throws if the command fails. */
   readonly reduce: (state: S, command: unknown, options?: ReduceOptions<S>) => Reduced<S>
   /** Throws if a value differs between a state and its copy from the codec. Fields may be added or missing. */

@@ -1,115 +1,113 @@
 import { either } from 'fp-ts'
-import { freeze } from 'immer'
-import type { Code } from './code.js'
-import { fieldsOf, isPlainRecord, jsonIn, lacks, partAt } from './fields.js'
-import { type LostKeys, lostKeys } from './lostKeys.js'
-import { areEqual, dataOf, type Replica } from './replica.js'
+import { isInstance } from '../thrown.js'
+import type { TimeSliced } from '../service/timeSlices.js'
+import { isBytes } from '../store/values/plain.js'
+import type { Checked, Code, Forms } from './code.js'
+import { isPlainRecord, jsonIn, lacks, partAt } from './fields.js'
+import { freezeState } from './freezing.js'
+import { lostPaths } from './lostPaths.js'
+import { areEqual, bytesOf, decodeState, type Replica } from './replica.js'
 import { shareParts } from './sharing.js'
-import { messageOf } from '../thrown.js'
+import { convertInSlices } from './slices.js'
+import { carryingUnknown, withCarried, withoutConverted } from './unknownFields.js'
 
-/** How the codec of one server fits a state that other code may have stored. `state` is for the next reducer. */
+/*
+ * Other code may have stored the state. So a new leader writes it back once, in memory, before it runs a reducer. It
+ * writes to the log only if its codec accepts the state, and no stored field gets lost.
+ */
+
+/** How the codec of one server fits a stored state. */
 export type CodecFit<S = unknown> =
-  /** `isShorter`: the encoding is not JSON and has shrunk, so fields may be lost unseen. */
-  | { readonly _tag: 'Keeps'; readonly state: S; readonly isShorter?: boolean }
-  /** `unstripped` is there if only `encode` strips the keys. A command that converts them needs that state. */
-  | { readonly _tag: 'Erases'; readonly state: S; readonly lost: LostKeys; readonly unstripped?: S }
-  /** `encode` throws or changes a value. Only a command that mends the state can succeed. */
-  | { readonly _tag: 'Refuses'; readonly state: S; readonly why: string }
-  /** It would lose the field of a later seed, which the leader cannot put back. All commands fail. */
-  | { readonly _tag: 'Drops'; readonly why: string }
-  | { readonly _tag: 'Unreadable'; readonly why: string }
+  | { readonly _tag: 'Fits'; readonly checked: Checked<S> }
+  /** `Unreadable`: `decode` throws. `Unwritable`: `encode` throws, changes a value, or would lose a field. */
+  | { readonly _tag: 'Unreadable' | 'Unwritable'; readonly why: string }
 
-export const lossOfRefusal = 1e12
+class LostFields extends Error {}
 
-/** A server with a lower loss is the better leader. Servers send each other these numbers, so they are a format. */
-export const lossOf = (fit: CodecFit): number =>
-  fit._tag === 'Erases' ? fit.lost.count : { Keeps: 0, Refuses: lossOfRefusal, Drops: 2e12, Unreadable: 3e12 }[fit._tag]
-
-/** Passes the stored state through this server's codec, unless this server has written it. */
-export const codecFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> => {
-  const { value } = replica
-  if (either.isLeft(value))
-    return { _tag: 'Unreadable', why: `The leader cannot decode the state: deploy a codec that can. ${code.describe(value.left).text}` }
-  if (code.isJson || isFromOwnCodec(replica)) return { _tag: 'Keeps', state: value.right }
+export function* codecFitOf<S>(code: Code<S>, replica: Replica<S>): TimeSliced<CodecFit<S>> {
+  if (either.isLeft(replica.value))
+    return {
+      _tag: 'Unreadable',
+      why: `The leader cannot decode the state: deploy a codec that can. ${code.describe(replica.value.left).text}`,
+    }
+  const state = replica.value.right
+  if (code.isJson) return { _tag: 'Fits', checked: { state, stored: state, carries: false } }
   try {
-    return rewrite(code, replica, value.right)
+    let carries = false
+    const forms = yield* convertInSlices(code.layout, { state, stored: storedToCheck(code, replica, state) }, (slice) => {
+      const rewritten = rewrite(code, replica, slice)
+      carries ||= rewritten.carries
+      return rewritten
+    })
+    return { _tag: 'Fits', checked: { ...(forms as Forms<S>), carries } }
   } catch (thrown) {
-    // An `encode` that throws for every state throws for the seed too.
-    const state = either.tryCatch(() => withoutLaterFields(code, replica, value.right), messageOf)
-    return { _tag: 'Refuses', state: either.isRight(state) ? state.right : value.right, why: code.describe(thrown).text }
+    const why = isInstance(thrown, LostFields)
+      ? `The leader's codec would drop stored fields (${thrown.message}): deploy a codec that knows or keeps them.`
+      : `The leader's codec refuses the stored state: deploy a codec that accepts it. ${code.describe(thrown).text}`
+    return { _tag: 'Unwritable', why }
   }
 }
 
-/** The same for a codec that may have begun or ceased to throw. It may refuse even a state that it has written. */
-export const recheckedFitOf = <S>(code: Code<S>, replica: Replica<S>): CodecFit<S> => {
-  const fit = codecFitOf(code, replica)
-  if (code.isJson || !isFromOwnCodec(replica) || fit._tag !== 'Keeps') return fit
-  try {
-    code.decode(code.encode(fit.state))
-    return fit
-  } catch (thrown) {
-    return { _tag: 'Refuses', state: fit.state, why: code.describe(thrown).text }
-  }
+/**
+ * The same check for an equal replica that the server has applied. The next state then has the parts of that one,
+ * because `distinctUntilChanged()` relies on their identity.
+ */
+export const fitBeside = <S>(fit: CodecFit<S>, { value, stored }: Replica<S>): CodecFit<S> => {
+  if (fit._tag !== 'Fits' || fit.checked.carries || either.isLeft(value)) return fit
+  const { checked } = fit
+  return { ...fit, checked: { ...checked, state: shareParts(value.right, checked.state), stored: shareParts(stored, checked.stored) } }
 }
 
-const isFromOwnCodec = ({ isOwn, origin }: Replica): boolean => isOwn === true || origin === 'Seed'
+/** The stored state in the form in which this codec writes it: as JSON if it has a layout, and else as bytes. */
+const storedToCheck = <S>(code: Code<S>, { origin, stored }: Replica<S>, state: S): unknown => {
+  const given = stored ?? (origin === 'Seed' ? code.seedData : encodeWhole(code, state))
+  if (code.layout === null) return bytesOf(given)
+  return isBytes(given) ? shareParts(state, freezeState(jsonIn(given))) : given
+}
 
-const rewrite = <S>(code: Code<S>, replica: Replica<S>, decoded: S): CodecFit<S> => {
-  const { added, later } = replica.fields
-  const stored = dataOf(code, replica)
+const encodeWhole = <S>(code: Code<S>, state: S): Uint8Array => {
+  const data = code.encode(state)
+  refuseLoss(lostPaths(state, code.decode(data), code.seed))
+  return data
+}
+
+const refuseLoss = (paths: ReadonlyArray<string>): void => {
+  if (paths.length > 0) throw new LostFields(paths.join(', '))
+}
+
+/** The readers' state `seen` only lends its unchanged parts, because a reader may have changed a `Date` in it. */
+const rewrite = <S>(code: Code<S>, replica: Replica<S>, { state: seen, stored }: Forms): Checked => {
+  const data = bytesOf(stored)
+  const decoded = decodeState(code, data, replica.fields)
   const written = code.encode(decoded)
-  if (replica.stored !== undefined && areEqual(stored, written)) return { _tag: 'Keeps', state: decoded }
+  if (areEqual(data, written)) return { state: shareParts(seen, decoded), stored, carries: false }
   const restored = code.decode(written)
   code.checkValues(decoded, restored)
-  const state = shareParts(decoded, restored)
-
-  const before = jsonIn(stored)
-  const after = jsonIn(written)
-  const rules = { seed: code.seed, exempt: [...added, ...later] }
-  const inEncode = lostKeys(decoded, restored, { ...rules, allowsRenames: false })
-  const inJson = lostKeys(before, after, { ...rules, allowsRenames: true })
-  const lost = inEncode.count > inJson.count ? inEncode : inJson
-  const isShorter = written.length < stored.length
-
-  const dropped = droppedFields(replica, state, { before, after, hasShrunk: isShorter || lost.count > 0 }).join(', ')
-  if (dropped !== '')
-    return {
-      _tag: 'Drops',
-      why: `The leader's codec would drop a field that a later seed has added (${dropped}): deploy code whose seed has it.`,
-    }
-  if (lost.count > 0)
-    return { _tag: 'Erases', state, lost, ...(inEncode.count > 0 && { unstripped: withoutLaterFields(code, replica, decoded) }) }
-  return { _tag: 'Keeps', state, isShorter: isShorter && (before === undefined || after === undefined) }
+  const [before, after] = [jsonIn(data), jsonIn(written)]
+  if (!isPlainRecord(before) || !isPlainRecord(after))
+    refuseLoss(droppedLaterFields(replica, restored, before, written.length < data.length))
+  if (before === undefined || after === undefined) {
+    refuseLoss(lostPaths(decoded, restored, code.seed))
+    if (written.length < data.length) code.warnOnce(shorterEncoding)
+    return { state: shareParts(seen, restored), stored: written, carries: false }
+  }
+  const kept = withoutConverted(before, after, (json) => jsonIn(code.encode(decodeState(code, bytesOf(json), replica.fields))))
+  const state = freezeState(carryingUnknown(shareParts(seen, restored), after, kept))
+  const json = freezeState(withCarried(after, state))
+  refuseLoss(lostPaths(kept, json, code.seed))
+  const carries = json !== after
+  if (code.layout !== null) return { state, stored: shareParts(stored, shareParts(state, json)), carries }
+  return { state, stored: carries ? bytesOf(json) : written, carries }
 }
 
-/** The stored and the rewritten encoding. Each is undefined unless it is JSON. */
-interface Encodings {
-  readonly before: unknown
-  readonly after: unknown
-  readonly hasShrunk: boolean
-}
-
-/** The leader can put the field of a later seed back only at the top level of JSON. */
-const droppedFields = (
+/** Where the encoding shows no fields, only the history of the seeds tells that one is missing. */
+const droppedLaterFields = (
   { fields, deleted = [] }: Replica,
   state: unknown,
-  { before, after, hasShrunk }: Encodings,
-): ReadonlyArray<string> => {
-  const known = new Set([...fieldsOf(state), ...(fields.history ?? []).flat()])
-  const isFlat = isPlainRecord(before) && fieldsOf(before).every((field) => known.has(field))
-  const isDropped = (field: string): boolean => {
-    const isAtTop = partAt(before, field) !== undefined
-    if (isAtTop && lacks(after, field)) return false
-    return isFlat ? isAtTop && !isPlainRecord(after) : hasShrunk && !deleted.includes(field)
-  }
-  return fields.later.filter((field) => lacks(state, field) && isDropped(field))
-}
+  before: unknown,
+  hasShrunk: boolean,
+): ReadonlyArray<string> =>
+  fields.later.filter((field) => lacks(state, field) && (partAt(before, field) !== undefined || (hasShrunk && !deleted.includes(field))))
 
-/** A schema may strip these fields, which would fail the command. The leader puts them back afterwards. */
-const withoutLaterFields = <S>(code: Code<S>, replica: Replica<S>, state: S): S => {
-  const { stored, fields } = replica
-  if (stored === undefined || fields.later.length === 0 || !isPlainRecord(state) || !isPlainRecord(jsonIn(code.encode(code.seed))))
-    return state
-  const hidden = fieldsOf(jsonIn(dataOf(code, replica))).filter((field) => fields.later.includes(field))
-  return freeze(Object.fromEntries(Object.entries(state).filter(([field]) => !hidden.includes(field)))) as S
-}
+const shorterEncoding =
+  "The leader's codec writes the stored state in fewer bytes. They are not JSON, so if its `decode` leaves out fields, rxraft cannot keep them."

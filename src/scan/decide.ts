@@ -5,16 +5,16 @@ import * as Kind from '../raft/annotatedKinds.js'
 import { deltaOf } from '../store/values/delta.js'
 import { isRecord } from '../store/values/state.js'
 import { type Annotation, type KeyChange, type Verdict, writeJson } from './annotation.js'
-import { type Code, InvalidState } from './code.js'
+import type { Checked, Code } from './code.js'
 import type { CodecFit } from './codecFit.js'
-import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withEncodedFields, withFields } from './fields.js'
+import { compareSeed, fieldsOf, historyWith, isPlainRecord, lacks, withFields } from './fields.js'
 import type { Followed } from './follow.js'
 import { refusalWithKey } from './keys/refusal.js'
 import { isOversized } from './oversized.js'
-import { dataOf, noPieces, readState, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
+import { noPieces, type Replica, unchanged, verdictOf } from './replica.js'
 import { logResult } from './result.js'
 import { gapsInPlace } from './sharing.js'
-import { isInstance } from '../thrown.js'
+import { carriesField, carryingLike } from './unknownFields.js'
 
 /*
  * Only the leader reduces, on the state at the end of its own log. If its entry commits, so have all entries before it
@@ -24,6 +24,8 @@ import { isInstance } from '../thrown.js'
 /** An entry for the log, and what applying it gives. */
 export interface Decided<S> extends Followed<S> {
   readonly entry: Uint8Array
+  /** The state for the next command. It is there if the entry has written one. */
+  readonly checked?: Checked<S>
 }
 
 /** The deltas keep this format of a store's log, even when the store gets a newer one. */
@@ -34,6 +36,8 @@ export interface Offered {
   readonly command: Uint8Array
   /** It goes into the annotation. */
   readonly re: number | undefined
+  /** True if another server has proposed it, whose codec accepts it unchanged. */
+  readonly isMarked?: boolean
   /** It is there if the command has an idempotency key. */
   readonly keys?: KeyChange | undefined
 }
@@ -41,43 +45,31 @@ export interface Offered {
 /** Reduces a command. Whatever the user's code throws becomes its outcome. */
 export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offered: Offered): Decided<S> => {
   const { command, re, keys } = offered
-  if (fit._tag === 'Erases' && fit.unstripped !== undefined) {
-    // This run succeeds only if the command itself converts or deletes all that `encode` would strip.
-    const converted = decide(code, tip, { _tag: 'Keeps', state: fit.unstripped }, offered)
-    // The reducer's own refusal stands, because it may depend on those fields.
-    if (!isInstance(converted.thrown, InvalidState)) return converted
-  }
   let hasReachedReducer = false
   try {
-    if (!('state' in fit)) throw new Error(fit.why)
-    const previous = fit.state
+    if (fit._tag !== 'Fits') throw new Error(fit.why)
+    const previous = fit.checked.state
+    if (offered.isMarked === true) code.checkCommand(command)
     let decoded = code.decodeCommand(command)
     hasReachedReducer = true
-    const { state, result, isAnswer } = code.reduce(previous, decoded, {
-      complete: (returned) => keepLaterFields(code, tip, previous, returned),
-      unseen: (seed) => unseenState({ ...code, seed }, tip),
+    const { state, result, isAnswer, checked } = code.reduce(previous, decoded, {
+      checked: fit.checked,
+      complete: (returned) => carryingLike(keepLaterFields(code, tip, previous, returned), previous),
       decodeAgain: () => (decoded = code.decodeCommand(command)),
     })
-    const [change, replica] = record(code, tip, previous, state, tip.origin !== 'Log')
+    const [change, replica] = record(code, tip, previous, checked!, tip.origin !== 'Log')
     const computed = { value: result }
     const run = { previous, state, command, reduced: decoded, result, hasKey: keys !== undefined }
     const logged = isAnswer ? { answer: computed } : logResult(code, run)
     const annotation = writeJson({ ...change, ...logged, re, keys })
-    warnOfLoss(code, fit)
     // The first change of a leader may rewrite the whole state for a good reason, such as a new encoding.
-    if (tip.isOwn === true && isOversized(annotation.length, [previous], [state, logged.answer?.value ?? logged.edit]))
+    if (fit.checked.stored === tip.stored && isOversized(annotation.length, [previous], [state, logged.answer?.value ?? logged.edit]))
       code.warnOnce(oversizedChange(annotation.length), 'oversized')
-    return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { ...logged, keys }, computed }
+    return { entry: annotate(Kind.Applied, command, annotation), replica, verdict: { ...logged, keys }, computed, checked: checked! }
   } catch (thrown) {
     const verdict = refusalWithKey(verdictOf(code, thrown, hasReachedReducer), keys)
     return { entry: annotate(Kind.Failed, command, writeJson({ ...verdict, re })), replica: unchanged(tip), verdict, thrown }
   }
-}
-
-const unseenState = <S>(code: Code<S>, { origin, stored, fields }: Replica<S>): S | null => {
-  if (origin === 'Seed') return code.seed
-  const read = stored === undefined ? null : readState(code, stored, fields)
-  return read !== null && either.isRight(read) ? read.right : null
 }
 
 /** The entry for a verdict that the table of idempotency keys has given. */
@@ -87,20 +79,17 @@ export const decideByKeys = <S>(tip: Replica<S>, verdict: Verdict, re?: number):
   verdict,
 })
 
-/** The leader's whole state as an entry. Throws if the codec refuses the state. */
-export const decideWholeState = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>): Decided<S> => {
-  if ('why' in fit) throw new Error(fit.why)
-  const [annotation, replica] = record(code, tip, fit.state, fit.state, true)
-  warnOfLoss(code, fit)
+/** The leader's whole state as an entry. */
+export const decideWholeState = <S>(code: Code<S>, tip: Replica<S>, checked: Checked<S>): Decided<S> => {
+  const [annotation, replica] = record(code, tip, checked.state, checked, true)
   return { entry: annotate(Kind.State, noBytes, writeJson(annotation)), replica, verdict: {} }
 }
 
-const record = <S>(code: Code<S>, tip: Replica<S>, previous: S, state: S, isWhole: boolean): readonly [Annotation, Replica<S>] => {
-  const written = storedOf(code, state)
-  const stored = keepHiddenFields(code, tip, previous, written)
+const record = <S>(code: Code<S>, tip: Replica<S>, previous: S, next: Checked<S>, isWhole: boolean): readonly [Annotation, Replica<S>] => {
+  const { state, stored } = next
   const seeds = historyWith(code.seed, tip.fields)
   const hasNewSeed = seeds !== tip.fields.history
-  const deleted = code.isJson || stored !== written ? tip.deleted : seeds.flat().filter((field) => lacks(state, field))
+  const deleted = code.isJson ? tip.deleted : seeds.flat().filter((field) => lacks(state, field) && !carriesField(state, field))
   if (tip.fields.history === null) warnOfMissingField(code, previous)
   const annotation: Annotation = {
     ...(isWhole ? { state: stored } : deltaOf(tip.stored, stored, deltaRules, false, gapsInPlace)[0]),
@@ -109,10 +98,7 @@ const record = <S>(code: Code<S>, tip: Replica<S>, previous: S, state: S, isWhol
     ...(deleted !== undefined && !hasSameItems(deleted, tip.deleted ?? []) && { deleted }),
   }
   const fields = hasNewSeed ? compareSeed(code.seed, seeds) : tip.fields
-  return [
-    annotation,
-    { origin: 'Log', stored, value: either.right(state), fields, deleted, pieces: noPieces, isAnnotated: true, isOwn: true },
-  ]
+  return [annotation, { origin: 'Log', stored, value: either.right(state), fields, deleted, pieces: noPieces, isAnnotated: true }]
 }
 
 /** An older reducer such as `({ n }) => ({ n: n + 1 })` would drop them. A `delete` on the draft counts. */
@@ -124,27 +110,6 @@ const keepLaterFields = <S>(code: Code<S>, { fields }: Replica<S>, previous: S, 
       'kept',
     )
   return state
-}
-
-/** An older codec such as `t.strict` hides them from the reducer. */
-const keepHiddenFields = <S>(code: Code<S>, tip: Replica<S>, previous: S, stored: unknown): unknown => {
-  const hidden = code.isJson ? [] : tip.fields.later.filter((field) => lacks(previous, field))
-  return hidden.length === 0 ? stored : (withEncodedFields(stored as Uint8Array, dataOf(code, tip), hidden) ?? stored)
-}
-
-const warnOfLoss = <S>({ warnOnce }: Code<S>, fit: CodecFit<S>): void => {
-  if (fit._tag === 'Erases')
-    warnOnce(
-      `The leader erases stored fields that its codec does not know (${fit.lost.paths.join(', ')}), because no voter that keeps them can take over. To keep unknown fields, use t.type or z.looseObject.`,
-    )
-  if (fit._tag === 'Refuses')
-    warnOnce(
-      "A command has succeeded on a state that the leader's codec had refused. If that codec leaves out fields that it does not know, they are erased now.",
-    )
-  if (fit._tag === 'Keeps' && fit.isShorter === true)
-    warnOnce(
-      "The leader's codec writes the stored state in fewer bytes. If it has left out fields that it does not know, they are erased now.",
-    )
 }
 
 const oversizedChange = (bytes: number): string =>

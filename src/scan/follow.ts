@@ -3,10 +3,12 @@ import { annotationIn, contentIn, hasKey, kindIn, lacksOutcome } from '../raft/a
 import * as Kind from '../raft/annotatedKinds.js'
 import { concatBytes } from '../store/rows/byteLines.js'
 import { applyDelta } from '../store/values/delta.js'
+import { isBytes } from '../store/values/plain.js'
 import { type Annotation, readAnnotation, type Verdict } from './annotation.js'
 import type { Code } from './code.js'
+import { excerptOf } from './excerpt.js'
 import { compareSeed } from './fields.js'
-import { noPieces, readState, type Replica, storedOf, unchanged, verdictOf } from './replica.js'
+import { noPieces, readState, type Replica, unchanged, verdictOf } from './replica.js'
 import { shareParts, sharePatch } from './sharing.js'
 
 /** A replica after an entry, and the outcome of that entry's command. */
@@ -44,9 +46,10 @@ const applyChange = <S>(code: Code<S>, before: Replica<S>, annotation: Annotatio
   const stored = isWhole ? annotation.state : applyDeltaTo(code, before, annotation)
   const fields = annotation.seeds === undefined ? before.fields : compareSeed(code.seed, annotation.seeds)
   const isUnchanged = stored === before.stored && fields === before.fields
-  const read = stored === undefined || (isUnchanged && !isNew) ? before.value : readState(code, stored, fields)
+  const grafted = isWhole || isUnchanged || fields !== before.fields ? null : readChange(code, before, stored)
+  const read = stored === undefined || (isUnchanged && !isNew) ? before.value : (grafted ?? readState(code, stored, fields))
   // The patches of a JSON value keep its unchanged parts by themselves.
-  const isPatched = code.isJson && !isWhole && !isUnchanged && isNew
+  const isPatched = (code.isJson || grafted !== null) && !isWhole && !isUnchanged && isNew
   const value =
     isPatched || either.isLeft(read) || either.isLeft(before.value) ? read : either.right(shareParts(before.value.right, read.right, isNew))
   // Later patches must begin with the shared parts.
@@ -55,9 +58,17 @@ const applyChange = <S>(code: Code<S>, before: Replica<S>, annotation: Annotatio
   return { origin: isWhole ? 'Log' : before.origin, stored: shared, value, fields, deleted, pieces: noPieces, isAnnotated: true }
 }
 
-/** A delta follows a state that is not stored only after the snapshot of a plain state machine. */
+/** Decodes only the changed rows. Null if the codec must see the whole state, also for the words of its error. */
+const readChange = <S>(code: Code<S>, { stored: previous, value, fields }: Replica<S>, stored: unknown): Replica<S>['value'] | null => {
+  if (code.layout === null || either.isLeft(value) || previous === undefined || isBytes(previous) || isBytes(stored)) return null
+  const excerpt = excerptOf(code.layout, stored, previous)
+  const read = readState(code, excerpt.value, fields)
+  return either.isRight(read) ? either.right(excerpt.graft(read.right, value.right, shareParts) as S) : null
+}
+
+/** A delta follows a state that is not stored only after the snapshot of a plain state machine, which 0.8.0 may send. */
 const applyDeltaTo = <S>(code: Code<S>, { stored, value }: Replica<S>, { patches = [], splices = [] }: Annotation): unknown => {
-  const base = stored === undefined && either.isRight(value) ? storedOf(code, value.right) : stored
+  const base = stored === undefined && either.isRight(value) ? (code.isJson ? value.right : code.encode(value.right)) : stored
   return base === undefined ? undefined : applyDelta(base, { patches: patches.map((patch) => sharePatch(base, patch)), splices })[0]
 }
 

@@ -1,4 +1,5 @@
 import { freeze, isDraftable } from 'immer'
+import { knownItemChanges, knownKeyChanges } from '../store/values/changedParts.js'
 import { isRecord } from '../store/values/state.js'
 
 /**
@@ -13,10 +14,10 @@ export const freezeState = <S>(state: S, previous?: S): S => {
     if (Array.isArray(value)) {
       const items: ReadonlyArray<unknown> = Array.isArray(former) ? former : []
       // A queue moves all of its items by one place.
-      for (const [i, item] of value.entries()) if (item !== items[i + 1]) visit(item, items[i])
+      for (const i of knownItemChanges(value, items)?.changed ?? value.keys()) if (value[i] !== items[i + 1]) visit(value[i], items[i])
     } else if (isRecord(value)) {
       const fields = isRecord(former) ? former : {}
-      for (const key of Object.keys(value)) visit(value[key], fields[key])
+      for (const key of knownKeyChanges(value, fields)?.changed ?? Object.keys(value)) visit(value[key], fields[key])
     } else (value as Partial<ReadonlySet<unknown>>).forEach?.((part) => visit(part))
     ancestors.delete(value)
   }

@@ -6,6 +6,7 @@ import type { Verdict } from './annotation.js'
 import { isBytes } from '../store/values/plain.js'
 import { compareSeed, type Fields, withEncodedFields, withFields } from './fields.js'
 import { isInstance } from '../thrown.js'
+import { shareParts } from './sharing.js'
 import { unsharedBytes } from './unshared.js'
 
 /** The state of a `scanMachine` at one server, after one entry. */
@@ -25,8 +26,6 @@ export interface Replica<S = unknown> {
   readonly fields: Fields
   /** The fields of seeds that commands have deleted. An encoding that is not JSON does not show that. */
   readonly deleted?: ReadonlyArray<string> | undefined
-  /** True if this server's own code has made the state, so its codec is known to fit. */
-  readonly isOwn?: true
   /** The pieces of the next annotation. */
   readonly pieces: ReadonlyArray<Uint8Array>
   /** False while 0.5.0 can read the log, and must therefore be able to read the snapshots. */
@@ -51,33 +50,44 @@ export const unchanged = <S>(replica: Replica<S>): Replica<S> => ({ ...replica, 
 export const bytesBeyond = (older: Replica, newer: Replica): number =>
   unsharedBytes([older.stored, older.value, older.pieces], [newer.stored, newer.value, newer.pieces])
 
-export const storedOf = <S>({ isJson, encode }: Code<S>, state: S): unknown => (isJson ? state : encode(state))
-
-const bytesOf = (stored: unknown): Uint8Array => (isBytes(stored) ? stored : encodeUtf8(JSON.stringify(stored)))
+export const bytesOf = (stored: unknown): Uint8Array => (isBytes(stored) ? stored : encodeUtf8(JSON.stringify(stored)))
 
 /** The state as the bytes of its codec. */
 export const dataOf = <S>(code: Code<S>, { stored, value }: Replica<S>): Uint8Array =>
   stored === undefined && either.isRight(value) ? code.encode(value.right) : bytesOf(stored)
 
-/** Decodes a stored state, and adds the new fields of this server's seed. */
-export const readState = <S>(code: Code<S>, stored: unknown, { added }: Fields): either.Either<unknown, S> => {
-  if (code.isJson && !isBytes(stored)) return either.right(withFields(freeze(stored as S, true), code.seed, added))
-  const decode = (data: Uint8Array): either.Either<unknown, S> =>
-    either.tryCatch(
-      () => withFields(code.decode(data), code.seed, added),
-      (thrown) => thrown,
-    )
-  const decoded = decode(bytesOf(stored))
-  // The codec may require the new fields.
-  const completed = either.isLeft(decoded) && added.length > 0 ? withEncodedFields(bytesOf(stored), code.encode(code.seed), added) : null
-  return completed === null ? decoded : decode(completed)
+/** Decodes the bytes of a state, and adds the new fields of this server's seed. Throws if the codec refuses them. */
+export const decodeState = <S>(code: Code<S>, data: Uint8Array, { added }: Fields): S => {
+  try {
+    return withFields(code.decode(data), code.seed, added)
+  } catch (thrown) {
+    // The codec may require the new fields.
+    const completed = added.length > 0 ? withEncodedFields(data, code.seedData, added) : null
+    if (completed === null) throw thrown
+    return withFields(code.decode(completed), code.seed, added)
+  }
 }
+
+/** A stored state, or an excerpt of one, for readers. It shares the parts of a JSON value that the codec leaves alone. */
+export const readState = <S>(code: Code<S>, stored: unknown, fields: Fields): either.Either<unknown, S> => {
+  if (code.isJson && !isBytes(stored)) return either.right(withFields(freeze(stored as S, true), code.seed, fields.added))
+  return either.tryCatch(
+    () => {
+      const state = code.conceal(decodeState(code, bytesOf(stored), fields))
+      return isBytes(stored) ? state : shareParts(freeze(stored, true), state)
+    },
+    (thrown) => thrown,
+  )
+}
+
+/** True if the state is the very JSON that the log holds. It has no `Date`s then, and nothing that the codec hides. */
+export const isStoredAsItIs = ({ stored, value }: Replica): boolean => either.isRight(value) && value.right === stored
 
 /** The bytes of a state for readers. They gain the new fields of this server's seed, as the state in `value$` does. */
 export const withNewFields = <S>(code: Code<S>, data: Uint8Array, { added }: Fields): Uint8Array => {
   if (added.length === 0) return data
   try {
-    const completed = withEncodedFields(data, code.encode(code.seed), added) ?? data
+    const completed = withEncodedFields(data, code.seedData, added) ?? data
     if (completed !== data) return completed
     const decoded = code.decode(data)
     const state = withFields(decoded, code.seed, added)

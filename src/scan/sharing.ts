@@ -1,5 +1,6 @@
 import { freeze, type Patch } from 'immer'
 import { classOf } from '../options/kind.js'
+import { changedItems, manyParts } from '../store/values/changedParts.js'
 import { gapsBetween } from '../store/values/gaps.js'
 import { isObjectLiteral, partAt } from './fields.js'
 
@@ -47,12 +48,27 @@ export const sharePatch = (base: unknown, patch: Patch): Patch => {
   return { ...patch, value: shareParts(patch.path.reduce(partAt, base), freeze(patch.value, true)) }
 }
 
+const fewItems = 64
+
+/** A long list in which a few items have changed in place, or have come at its end, needs no alignment. */
+export const quickGaps: typeof gapsBetween = (before, after) => {
+  const changes = after.length >= manyParts && after.length >= before.length ? changedItems(after, before) : null
+  if (changes === null || changes.changed.length > fewItems) return gapsBetween(before, after)
+  const { changed, tailAt } = changes
+  const displaced = new Set(changed.map((at) => before[at]))
+  const hasMoved =
+    (tailAt < after.length && after.length > before.length) || changed.some((at) => isObject(after[at]) && displaced.has(after[at]))
+  return hasMoved
+    ? gapsBetween(before, after)
+    : changed.map((at) => ({ at, removed: at < before.length ? [before[at]!] : [], added: [after[at]!] }))
+}
+
 /**
  * An item that has changed in place may now equal its former neighbour. `gapsBetween` takes that for a move, and
  * followers would then give the item the untouched parts of that neighbour.
  */
 export const gapsInPlace: typeof gapsBetween = (before, after) => {
-  const gaps = gapsBetween(before, after)
+  const gaps = quickGaps(before, after)
   const shift = gaps.find(({ removed, added }) => removed.length !== added.length)
   if (shift === undefined) return gaps
   const { at, removed, added } = shift

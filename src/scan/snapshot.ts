@@ -12,6 +12,7 @@ import { compareSeed, type SeedHistory } from './fields.js'
 import { type Outline, outlineOf, readTable, writeLines } from './keys/stored.js'
 import { bytesOf, type KeyTable, noKeys } from './keys/table.js'
 import { dataOf, firstReplica, readState, type Replica, withNewFields } from './replica.js'
+import { isLongJson, jsonInSlices } from './slices.js'
 
 /** The annotation of a snapshot, which stands beside the state. */
 interface SnapshotAnnotation extends Pick<Replica, 'origin' | 'pieces' | 'deleted'> {
@@ -26,16 +27,19 @@ interface SnapshotAnnotation extends Pick<Replica, 'origin' | 'pieces' | 'delete
 export const canSnapshot = ({ stored, value }: Replica): boolean => stored !== undefined || either.isRight(value)
 
 /** A snapshot without idempotency keys. */
-export const snapshotOf = <S>(code: Code<S>, replica: Replica<S>): Uint8Array => {
-  const data = dataOf(code, replica)
-  return replica.isAnnotated ? annotate(Kind.Snapshot, data, writeJson(describe(replica))) : escapeMark(data)
-}
+export const snapshotOf = <S>(code: Code<S>, replica: Replica<S>, data = dataOf(code, replica)): Uint8Array =>
+  replica.isAnnotated ? annotate(Kind.Snapshot, data, writeJson(describe(replica))) : escapeMark(data)
 
-/** A snapshot with idempotency keys, which may be far larger than the state. */
-export function* snapshotWithKeys<S>(code: Code<S>, replica: Replica<S>, keys: KeyTable): TimeSliced<Uint8Array> {
+/** True if the state is long, or has idempotency keys, which may be far larger than the state. */
+export const needsSlices = ({ stored }: Replica, keys: KeyTable): boolean => keys !== noKeys || isLongJson(stored)
+
+/** A snapshot that does not block its server. */
+export function* snapshotInSlices<S>(code: Code<S>, replica: Replica<S>, keys: KeyTable): TimeSliced<Uint8Array> {
+  const data = isLongJson(replica.stored) ? yield* jsonInSlices(replica.stored) : dataOf(code, replica)
+  if (keys === noKeys) return snapshotOf(code, replica, data)
   const json = writeJson({ ...describe(replica), keys: outlineOf(keys) })
   const room = 1 + bytesOf(keys)
-  const snapshot = annotate(Kind.Snapshot, dataOf(code, replica), json, json.length + room)
+  const snapshot = annotate(Kind.Snapshot, data, json, json.length + room)
   snapshot[snapshot.length - room] = lineFeed
   yield* writeLines(keys, partsOf(snapshot).lines)
   return snapshot
@@ -67,7 +71,9 @@ export const withoutKeys = (start: Uint8Array, annotationStart: number): Uint8Ar
 export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<S> => {
   const first = firstReplica(code)
   const data = contentIn(snapshot)
-  if (kindIn(snapshot) !== Kind.Snapshot) return { ...first, origin: 'Reducer', value: readState(code, data, first.fields) }
+  // Only `value` has such a state, so a field that it hid would be lost.
+  const unconcealed: Code<S> = { ...code, conceal: (state) => state }
+  if (kindIn(snapshot) !== Kind.Snapshot) return { ...first, origin: 'Reducer', value: readState(unconcealed, data, first.fields) }
   const { origin, pieces, deleted, seeds, isJson } = annotationOf(snapshot)
   if (origin === 'Seed') return { ...first, pieces, isAnnotated: true }
   const fields = compareSeed(code.seed, seeds)
@@ -75,7 +81,7 @@ export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<
   return {
     origin,
     stored: origin === 'Log' ? stored : undefined,
-    value: readState(code, stored, fields),
+    value: readState(origin === 'Log' ? code : unconcealed, stored, fields),
     fields,
     deleted,
     pieces,
@@ -86,7 +92,7 @@ export const restoreReplica = <S>(code: Code<S>, snapshot: Uint8Array): Replica<
 /** The state in a snapshot, as bytes for readers. */
 export const stateIn = <S>(code: Code<S>, snapshot: Uint8Array): Uint8Array => {
   const { origin, seeds = null } = kindIn(snapshot) === Kind.Snapshot ? annotationOf(snapshot) : {}
-  return origin === 'Seed' ? code.encode(code.seed) : withNewFields(code, contentIn(snapshot), compareSeed(code.seed, seeds))
+  return origin === 'Seed' ? code.seedData.slice() : withNewFields(code, contentIn(snapshot), compareSeed(code.seed, seeds))
 }
 
 const annotationOf = (snapshot: Uint8Array): SnapshotAnnotation => readJson(partsOf(snapshot).json) as SnapshotAnnotation

@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import { parseJson } from '../escapedKeys.js'
 import { decodeUtf8 } from '../platform.js'
+import { noBytes } from '../raft/annotated.js'
 import { isBytes } from '../store/values/plain.js'
 import type { Code } from './code.js'
 import { follow } from './follow.js'
@@ -25,10 +26,15 @@ const absent = (): never => {
 /** A server follows the log even if its code can read nothing of it. This is the code of such a server. */
 const noCode: Code = {
   seed: undefined,
+  seedData: noBytes,
   isJson: true,
+  layout: null,
   encode: absent,
   decode: absent,
+  conceal: absent,
   decodeCommand: () => undefined,
+  isUnchangedCommand: absent,
+  checkCommand: absent,
   reduce: absent,
   checkValues: absent,
   result: undefined,

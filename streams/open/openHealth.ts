@@ -15,8 +15,7 @@ const details = 'The log of the replica has the details.'
 /** The conditions whose own sentences quote an error or a path. */
 const fixedSentences: Partial<Record<ConditionTag, string>> = {
   Unreadable: 'The codec of this server cannot decode the state, so it answers no read and does not lead.',
-  RefusingCodec: 'The codec of this server cannot write the stored state back, so it leads only if no other voter can.',
-  ErasingCodec: 'The codec of this server would erase stored fields, so it leads only if no voter keeps more of them.',
+  Unwritable: 'The codec of this server cannot write the stored state back without a loss, so it runs no command and hands over.',
 }
 
 /** The health of the replica `id` for a route without a login. */

@@ -54,8 +54,7 @@ const codecOf = (row: z.ZodType) => json(z.object({ users: z.record(z.string(), 
 const plain = json<Users>()
 
 it.each<[string, Codec<Users>]>([
-  ['RefusingCodec', codecOf(z.looseObject({ name: z.string().trim() }))],
-  ['ErasingCodec', codecOf(z.looseObject({ friends: z.object({}) }))],
+  ['Unwritable', codecOf(z.looseObject({ name: z.string().trim() }))],
   ['Unreadable', { ...plain, decode: (data) => (utf8.decode(data).includes(key) ? quoting() : plain.decode(data)) }],
 ])('the condition %s', async (_tag, later) => {
   const reducer = ({ users }: Users, name: string) => void (users[name] = { name: ' ', friends: { [name]: true } })

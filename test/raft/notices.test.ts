@@ -28,7 +28,6 @@ it.each<Notice>([
   { _tag: 'Desert', bytesPerMs: 1 },
   { _tag: 'Replaced', bytesPerMs: 1 },
   { _tag: 'Loss', loss: 0 },
-  { _tag: 'Loss', loss: null },
 ])('%j is longer than any notice without a tag', (notice) => {
   expect(encodeNotice(notice).length).toBeGreaterThanOrEqual(32)
   expect(decodeNotice(encodeNotice(notice))).toEqual(notice)

@@ -1,4 +1,5 @@
 import type { Patch } from 'immer'
+import { knownKeyChanges } from './changedParts.js'
 import { isBytes, minJsonLength } from './plain.js'
 import { type Gap, gapsBetween } from './gaps.js'
 import { type AnyTable, internals, isTable } from './tableInternals.js'
@@ -100,6 +101,9 @@ const countSurePatches = ({ removed, added }: Gap<unknown>): number =>
  * A key is added at the end. So from the first key that is out of the former order on, each is removed and added again.
  */
 export const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['path'], gapsOf = gapsBetween): ReadonlyArray<Patch> => {
+  const known = knownKeyChanges(after, before)
+  if (known?.isInOrder === true)
+    return [...known.removed, ...known.changed].flatMap((key) => diff(ownAt(before, key), ownAt(after, key), [...path, key], gapsOf))
   const former = Object.keys(before)
   const removed = former.filter((key) => !Object.hasOwn(after, key)).map((key): Patch => ({ op: 'remove', path: [...path, key] }))
   let next = 0
@@ -109,12 +113,14 @@ export const diffObjects = (before: AnyRecord, after: AnyRecord, path: Patch['pa
     return next++ < former.length
   }
   const changed = Object.keys(after).flatMap((key) => {
-    const was = Object.hasOwn(before, key) ? before[key] : undefined
+    const was = ownAt(before, key)
     if (keepsPosition(key)) return was === after[key] ? [] : diff(was, after[key], [...path, key], gapsOf)
     return [...diff(was, undefined, [...path, key]), ...diff(undefined, after[key], [...path, key])]
   })
   return [...removed, ...changed]
 }
+
+const ownAt = (record: AnyRecord, key: string): unknown => (Object.hasOwn(record, key) ? record[key] : undefined)
 
 /** An object sorts such keys by itself. */
 const isInteger = (key: string): boolean => /^(0|[1-9]\d{0,9})$/.test(key) && Number(key) < 2 ** 32 - 1

@@ -1,19 +1,20 @@
 import { filter, Observable, Subject, type Subscriber, type Subscription } from 'rxjs'
-import { askingForOutcomes, hasKey } from '../../../src/raft/annotated.js'
+import { hasKey } from '../../../src/raft/annotated.js'
 import { isMember } from '../../../src/raft/beside/senders.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes } from '../../../src/scan/lead.js'
+import { withMarks } from '../../../src/scan/marks.js'
 import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendEvent, stepResend } from '../../../src/scan/resend.js'
 import { isWorkDone } from '../../../src/scan/slowWork.js'
 import type { Arrived, Protocol, Screens } from '../loop/router.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { ElectionWaiting } from '../server/electionWaiting.js'
-import { CodecWatch } from './codecWatch.js'
 import { expiryDue } from './keyUpkeep.js'
 import { Leading, type LeadingOptions, type LeadingPorts } from './leading.js'
+import { lossAnswers } from './lossAnswers.js'
 import { SlowNotices } from './slowNotices.js'
 
 /**
@@ -29,7 +30,6 @@ export class Gate implements Protocol {
   /** This gate, and the protocols behind it. */
   readonly protocols: ReadonlyArray<Protocol>
   readonly electionWaiting: ElectionWaiting
-  readonly codecWatch: CodecWatch
   /** Null unless the server runs. */
   server: Server | null = null
   private readonly answer$ = new Subject<ClientAnswer>()
@@ -50,9 +50,8 @@ export class Gate implements Protocol {
     const send = (message: Message): void => this.message$.next(message)
     this.electionWaiting = new ElectionWaiting(server, options.scheduler)
     this.notices = new SlowNotices({ server, scheduler: options.scheduler }, this.electionWaiting)
-    this.codecWatch = new CodecWatch(options, { server, wake })
-    this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices, this.codecWatch)
-    this.protocols = [this, this.codecWatch, this.notices]
+    this.leading = new Leading(options, { server, send, submit, wake, giveBack }, this.notices)
+    this.protocols = [this, this.notices, lossAnswers(options.scan, server)]
   }
 
   /** The sink of the clients, behind this gate. */
@@ -64,7 +63,6 @@ export class Gate implements Protocol {
           this.out = subscriber
           subscriber.add(() => this.stop())
           subscriber.add(state$.subscribe((server) => this.moved(server)))
-          subscriber.add(this.codecWatch.run())
           const { scan, keyLimits, scheduler } = this.options
           subscriber.add(expiryDue(scan, keyLimits, scheduler).subscribe(() => this.attempt(() => this.leading.expireKeys())))
           subscriber.add(effect$.subscribe((answer) => this.answered(answer)))
@@ -95,7 +93,7 @@ export class Gate implements Protocol {
     if (batch.isResent === true) this.noteSuspect(batch)
     if (this.leading.isInOffice) return this.leading.offer(batch)
     const sent = batch.isResent === true ? firstMessageOf(batch, server) : batch
-    this.submit(askingForOutcomes(sent))
+    this.submit(withMarks(sent, this.options.code.isUnchangedCommand))
     if (hasOutcomes(server)) this.stepResend({ _tag: 'Forwarded', batch })
   }
 
@@ -176,7 +174,7 @@ export class Gate implements Protocol {
 
   private beat(server: Server): void {
     const copy = this.electionWaiting.isInGrace() ? null : copyOfResent(this.resend, server)
-    if (copy !== null) this.message$.next(askingForOutcomes(copy))
+    if (copy !== null) this.message$.next(withMarks(copy, this.options.code.isUnchangedCommand))
     this.notices.dispatch({ _tag: 'HeartbeatDue' })
     this.leading.beat(server)
     this.wake()

@@ -1,144 +1,131 @@
 import { either } from 'fp-ts'
-import { contentIn, hasKey, lacksOutcome } from '../../../src/raft/annotated.js'
-import { after, type LogIndex } from '../../../src/raft/ids.js'
+import { contentIn, hasKey } from '../../../src/raft/annotated.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
 import { type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.js'
-import { type Code, InvalidState } from '../../../src/scan/code.js'
-import { codecFitOf } from '../../../src/scan/codecFit.js'
+import type { Code } from '../../../src/scan/code.js'
 import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClass } from '../../../src/scan/decide.js'
-import { type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
+import { tableAfter } from '../../../src/scan/keys/table.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
+import { markedAmong } from '../../../src/scan/marks.js'
 import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
-import type { Replica } from '../../../src/scan/replica.js'
-import type { CodecWatch } from './codecWatch.js'
 import { LeaderKeys } from './leaderKeys.js'
+import { LeaderTip, type NotYet, type Tip } from './leaderTip.js'
 import type { RunningScan } from './runningScan.js'
 import type { ScanConfig } from './scanConfig.js'
-import { isInstance } from '../../../src/thrown.js'
-
-/** The state after an entry of the leader's log. */
-interface Tip {
-  readonly index: LogIndex
-  readonly replica: Replica
-  readonly keys: KeyTable
-}
 
 /** Performs the effect `Reduce` for the leader of one term, on the state at the end of its log. */
 export class LeaderReducer {
   finding: Finding = 'Unseen'
-  private tip: Tip | null = null
-  /** The last entry that was reduced, until Raft has had it. */
-  private last: (Pick<Decided<unknown>, 'entry'> & Omit<Tip, 'index'>) | null = null
+  private readonly tip: LeaderTip
+  /** The state after each entry of the last run, until Raft has had them. It may refuse the last ones. */
+  private readonly reduced = new Map<Uint8Array, Tip>()
   private readonly leaderKeys: LeaderKeys
+  /** True if the lead has come back to a server that could not write, and no other voter has written meanwhile. */
+  private readonly hasComeBack: boolean
 
   constructor(
     private readonly scan: RunningScan,
-    private readonly codecWatch: CodecWatch,
     private readonly options: ScanConfig,
   ) {
+    this.tip = new LeaderTip(scan, options)
     this.leaderKeys = new LeaderKeys(scan, options)
+    this.hasComeBack = scan.unfit$.value !== null
   }
 
-  /** `Busy`: the turn is used up, so call again. `Waiting`: call again when the server has moved. */
-  reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | 'Busy' | 'Waiting' {
-    const { now, heartbeatMs, conditions } = this.options
+  reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | NotYet {
+    const { now, conditions } = this.options
     const begunAt = now()
-    const deadline = begunAt + heartbeatMs / 4
-    const tip = this.followLog(server, deadline)
+    const deadline = this.deadlineFrom(begunAt)
+    const tip = this.tip.find(server, deadline)
     if (typeof tip === 'string') return tip
+    this.reduced.clear()
     if (batch === expiry) return { _tag: 'Reduced', run: this.runOf(this.expireKeys(tip)), tookMs: 0 }
-    const { replica } = tip
-    if (this.look(replica) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
-    // Another voter gets the lead soon. If there is none, each command fails with a sentence.
-    if (this.finding === 'Unreadable' && nextVoter(server) !== null && conditions?.has('NoSuccessor') !== true) return 'Waiting'
-    if (!this.codecWatch.holdsCommands(server)) this.codecWatch.dispatch({ _tag: 'WriteDue', replica })
-    if (this.codecWatch.holdsCommands(server)) return 'Waiting'
-    const entries = batch === upkeep ? this.reduceUpkeep(tip) : this.reduceCommands(server, tip, batch, roomBytes, deadline)
+    if (this.judge(tip) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
+    // Another voter gets the lead soon. If none can write, each command fails with a sentence.
+    const mayHandOver = nextVoter(server) !== null && (conditions === undefined ? !this.hasComeBack : !conditions.has('NoSuccessor'))
+    if (this.finding === 'Unfit' && mayHandOver) return 'Waiting'
+    const entries = batch === upkeep ? this.reduceUpkeep(tip) : this.reduceCommands(tip, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
   }
 
   /** Looks at the state at the end of the log. */
-  look(replica: Replica): Finding {
-    if (either.isRight(replica.value)) warnOfFieldOfClass(this.scan.code, replica.value.right)
-    this.codecWatch.look(replica)
-    this.finding = nextFinding(this.finding, replica, this.options.hasUpkeep)
-    return this.finding
+  look(server: Server): Finding | NotYet {
+    const tip = this.tip.find(server, this.deadlineFrom(this.options.now()))
+    return typeof tip === 'string' ? tip : this.judge(tip)
   }
 
-  /** Raft has had entries. If it has refused any, the next batch finds its state by following the log. */
+  /** Raft has had entries. */
   submitted({ log }: Server): void {
-    if (this.last === null || log.at(log.lastIndex)?.command !== this.last.entry) return
-    this.tip = { index: log.lastIndex, replica: this.last.replica, keys: this.last.keys }
-    this.last = null
+    const last = log.at(log.lastIndex)?.command
+    const tip = last && this.reduced.get(last)
+    if (tip === undefined) return
+    this.tip.moveTo(log.lastIndex, tip)
+    this.reduced.clear()
   }
 
-  private followLog({ log }: Server, deadline: number): Tip | 'Busy' | 'Waiting' {
-    const { scan, options } = this
-    if (this.tip === null || this.tip.index <= scan.index) {
-      this.tip = { index: scan.index, replica: scan.replica, keys: scan.keys }
-      scan.decisions.reset()
-    }
-    if (this.tip.index < log.base.index) return 'Waiting' // The snapshot is being read.
-    for (let index = after(this.tip.index); index <= log.lastIndex; index = after(index)) {
-      const { kind, command } = log.at(index)!
-      if (kind !== 'command') continue
-      // Such a command may be slow. It must not block the leader before it is committed.
-      if (options.hasUpkeep && lacksOutcome(command)) return 'Waiting'
-      const { replica, verdict } = scan.follow(this.tip.replica, index, command)
-      this.tip = { index, replica, keys: tableAfter(this.tip.keys, verdict) }
-      if (options.now() >= deadline) return 'Busy'
-    }
-    return this.tip
+  private deadlineFrom(time: number): number {
+    return time + this.options.heartbeatMs / 4
   }
 
-  private expireKeys({ replica, keys }: Tip): ReadonlyArray<Uint8Array> {
-    const verdict = { keys: { at: this.leaderKeys.logTime(keys) } }
-    this.last = { ...decideByKeys(replica, verdict), keys: tableAfter(keys, verdict) }
-    return [this.last.entry]
+  private judge({ replica, fit }: Tip): Finding {
+    if (either.isRight(replica.value)) warnOfFieldOfClass(this.scan.code, replica.value.right)
+    return (this.finding = nextFinding(this.finding, replica, fit, this.options.hasUpkeep))
   }
 
-  private reduceUpkeep({ replica, keys }: Tip): ReadonlyArray<Uint8Array> {
+  /** Notes the state after an entry. */
+  private after(tip: Tip, { entry, replica, verdict, checked }: Decided<unknown>): Tip {
+    const next: Tip = { replica, keys: tableAfter(tip.keys, verdict), fit: checked === undefined ? tip.fit : { _tag: 'Fits', checked } }
+    this.reduced.set(entry, next)
+    return next
+  }
+
+  private expireKeys(tip: Tip): ReadonlyArray<Uint8Array> {
+    const decided = decideByKeys(tip.replica, { keys: { at: this.leaderKeys.logTime(tip.keys) } })
+    this.after(tip, decided)
+    return [decided.entry]
+  }
+
+  private reduceUpkeep(tip: Tip): ReadonlyArray<Uint8Array> {
     const { code } = this.scan
     try {
-      this.last = { ...decideWholeState(code, replica, this.codecWatch.look(replica)), keys }
-      return [this.last.entry]
+      if (tip.fit._tag !== 'Fits') return []
+      const decided = decideWholeState(code, tip.replica, tip.fit.checked)
+      this.after(tip, decided)
+      return [decided.entry]
     } catch (thrown) {
-      code.warnOnce(`The leader cannot write its state to the log: deploy a codec that accepts it. ${code.describe(thrown).text}`, 'upkeep')
+      code.warnOnce(`The leader cannot write its whole state to the log. ${code.describe(thrown).text}`, 'upkeep')
       return []
     }
   }
 
-  private reduceCommands(server: Server, tip: Tip, batch: Batch, roomBytes: number, deadline: number): ReadonlyArray<Uint8Array> {
+  private reduceCommands(first: Tip, batch: Batch, roomBytes: number, deadline: number): ReadonlyArray<Uint8Array> {
     const { now, heartbeatMs, maxEntryBytes } = this.options
     const { code, decisions } = this.scan
     const entries: Uint8Array[] = []
-    const first = tip.replica
-    let { replica, keys } = tip
+    const isMarked = markedAmong(batch._tag === 'Received' ? batch.message.commands : [])
+    let tip = first
     let room = roomBytes
     let time = now()
     for (const command of commandsOf(batch)) {
+      const { replica, keys, fit } = tip
       const begunAt = time
       const re = batch._tag === 'Received' && entries.length === 0 ? batch.message.seq : undefined
-      const fit = replica.value === first.value ? this.codecWatch.look(first) : codecFitOf(code, replica)
       const admission = hasKey(command) ? this.leaderKeys.admit(keys, command) : undefined
       const decided =
         admission?._tag === 'Answered'
           ? decideByKeys(replica, admission.verdict, re)
-          : decide(code, replica, fit, { command: contentIn(command), re, keys: admission?.keys })
+          : decide(code, replica, fit, { command: contentIn(command), re, keys: admission?.keys, isMarked: isMarked(entries.length) })
       const { entry } = decided
       time = now()
       if (time - begunAt > heartbeatMs) code.warnOnce(slowCommand(time - begunAt, heartbeatMs, code), 'slow')
       // Only the first entry of a run can wait for room or have pieces. So this command is reduced again as a first.
       if (entries.length > 0 && entry.length > Math.min(room, maxEntryBytes)) break
-      keys = tableAfter(keys, decided.verdict)
-      // With the fields of a later seed, the reducer's state may lack what `decode` gives to readers.
-      if (code.isJson || replica.fields.later.length === 0)
-        decisions.keep(entry, { before: replica, followed: decided, keys, tookMs: Math.max(0, time - begunAt) })
-      if (isInstance(decided.thrown, InvalidState)) this.codecWatch.dispatch({ _tag: 'ResultRefused', replica })
+      tip = this.after(tip, decided)
+      // No reader gets a state that carries fields. The leader then applies its entry as a follower does.
+      if (fit._tag !== 'Fits' || !fit.checked.carries)
+        decisions.keep(entry, { before: replica, followed: decided, keys: tip.keys, tookMs: Math.max(0, time - begunAt) })
       entries.push(entry)
-      this.last = { entry, replica: decided.replica, keys }
-      replica = decided.replica
       room -= entry.length
       if (time >= deadline || entry.length > Math.min(room, maxEntryBytes)) break
     }
@@ -149,15 +136,15 @@ export class LeaderReducer {
     const [first] = entries
     if (first === undefined || first.length <= this.options.maxEntryBytes) return { pieces: [], entries }
     const [pieces, entry] = cutIntoPieces(first, this.options.maxEntryBytes)
-    this.last = { ...this.last!, entry }
+    this.reduced.set(entry, this.reduced.get(first)!)
     return { pieces, entries: [entry] }
   }
 }
 
-const slowCommand = (tookMs: number, heartbeatMs: number, { isJson }: Code): string =>
+const slowCommand = (tookMs: number, heartbeatMs: number, { isJson, layout }: Code): string =>
   `A command has blocked the leader for ${Math.round(tookMs)} ms, which is longer than a heartbeat (${heartbeatMs} ms). ` +
   'If the reducer does long work, do that work before you propose, or split it into several commands. ' +
-  (isJson
+  (isJson || layout !== null
     ? 'A command also copies each object and array that it changes, so spread a large one over several small ones (docs/scan.md). '
-    : 'The codec also encodes and decodes the whole state for each command, so keep a large state in the tables of a store. ') +
+    : 'This codec also sees the whole state for each command, so describe a large state by arrays and records of io-ts or zod (docs/scan.md). ') +
   'Repeats are not logged.'

@@ -8,7 +8,6 @@ import { type Batch, expiry, isResent, type Proposed, upkeep } from '../../../sr
 import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../../src/scan/lead.js'
 import { nextVoter } from '../../../src/scan/newLeader.js'
 import { expectsSlowWork, graceMsOf } from '../../../src/scan/slowWork.js'
-import type { CodecWatch } from './codecWatch.js'
 import { LeaderReducer } from './leaderReducer.js'
 import type { RunningScan } from './runningScan.js'
 import type { ScanConfig } from './scanConfig.js'
@@ -57,7 +56,6 @@ export class Leading {
     private readonly options: LeadingOptions,
     private readonly ports: LeadingPorts,
     private readonly notices: SlowNotices,
-    private readonly codecWatch: CodecWatch,
   ) {}
 
   /** True while commands must pass the reducer before Raft gets them. */
@@ -67,7 +65,7 @@ export class Leading {
 
   /** True while it needs `woken` after each step of the server, and `beat` with each heartbeat. */
   get isBusy(): boolean {
-    return this.lead.batches.length > 0 || this.office?.reducer.finding === 'Unreadable' || this.isLookDue
+    return this.lead.batches.length > 0 || this.office?.reducer.finding === 'Unfit' || this.isLookDue
   }
 
   /** A new leader looks at its state as soon as that is current, even if no command comes. */
@@ -80,7 +78,7 @@ export class Leading {
     const { scan, scheduler } = this.options
     if (!leads(server)) this.office = null
     else if (this.office?.term !== server.currentTerm) {
-      const reducer = new LeaderReducer(scan, this.codecWatch, this.options)
+      const reducer = new LeaderReducer(scan, this.options)
       this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server) }
     }
   }
@@ -96,17 +94,19 @@ export class Leading {
 
   woken(): void {
     this.dispatch({ _tag: 'Woken' })
-    if (!this.isLookDue || this.lead.batches.length > 0) return
-    if (this.office?.reducer.look(this.options.scan.replica) === 'UpkeepDue') this.dispatch({ _tag: 'UpkeepDue' })
+    const server = this.ports.server()
+    if (server === null || !this.isLookDue || this.lead.batches.length > 0) return
+    const finding = this.office?.reducer.look(server)
+    if (finding === 'Busy') this.ports.wake()
+    if (finding === 'UpkeepDue') this.dispatch({ _tag: 'UpkeepDue' })
   }
 
   beat(server: Server): void {
     const { office } = this
     if (office === null) return
     this.reassureFollowers(server)
-    if (this.lead.batches.length > 0 && this.codecWatch.holdsCommands(server)) this.codecWatch.dispatch({ _tag: 'Held' })
     // A replica hands over by its conditions. A server of `createRaft` has none, and passes the lead around a ring.
-    if (office.reducer.finding !== 'Unreadable' || this.options.conditions?.has('Unreadable') === true) return
+    if (office.reducer.finding !== 'Unfit' || this.options.conditions !== undefined) return
     // The pause grows, which bounds the rate of elections while no voter can decode the state.
     const pauseMs = server.settings.electionTimeoutMs.min * 2 ** Math.min(this.handOvers, maxDoublings)
     const to = this.options.scheduler.now() - office.begunAt >= pauseMs ? nextVoter(server) : null

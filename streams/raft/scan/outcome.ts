@@ -6,7 +6,7 @@ import type { KeyRefusal, Verdict } from '../../../src/scan/annotation.js'
 import type { Code, Failure } from '../../../src/scan/code.js'
 import { editedCommand } from '../../../src/scan/edit.js'
 import type { Followed } from '../../../src/scan/follow.js'
-import type { Replica } from '../../../src/scan/replica.js'
+import { isStoredAsItIs, type Replica } from '../../../src/scan/replica.js'
 import type { AppliedEarlier } from '../server/scanRaft.js'
 import { plainErrorOf } from './failure.js'
 
@@ -76,11 +76,14 @@ const stateOf = <S>({ value }: Replica<S>): S => {
  * The log has only the words of an error. So the proposer's server runs the reducer again, for an error with its class
  * and its fields. If other code gives other words, the log decides.
  */
-const errorOf = <S>(code: Code<S>, entry: Uint8Array, { value }: Replica<S>, failure: Failure, thrown: unknown): (() => unknown) =>
+const errorOf = <S>(code: Code<S>, entry: Uint8Array, before: Replica<S>, failure: Failure, thrown: unknown): (() => unknown) =>
   lazy(() => {
     if (thrown !== undefined) return thrown
     try {
-      if (either.isRight(value)) code.reduce(value.right, code.decodeCommand(contentIn(entry)))
+      const command = code.decodeCommand(contentIn(entry))
+      // The codec would see the whole state here, so that bad input could block this server.
+      const isLeftToLog = failure.isOfCodec === true && code.layout !== null
+      if (!isLeftToLog) code.reduce(stateOf(before), command, { isPlain: isStoredAsItIs(before) })
     } catch (again) {
       if (code.describe(again).text === failure.text) return again
     }

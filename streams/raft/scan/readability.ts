@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import { auditTime, distinctUntilChanged, map, type Observable, type SchedulerLike, skip, startWith, type Subscription } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
+import { printable } from '../../base/text/printable.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { Warn } from '../server/warnings.js'
 import { ReadError } from '../sinks/reading.js'
@@ -19,6 +20,14 @@ export const unreadableCondition = (scan: RunningScan): Observable<Condition | n
   scan.isReadable$.pipe(
     map(() => whyUnreadable(scan)),
     map((message) => (message === null ? null : { _tag: 'Unreadable', message })),
+  )
+
+export const unwritableCondition = (scan: RunningScan): Observable<Condition | null> =>
+  scan.unfit$.pipe(
+    map(
+      (unfit) =>
+        unfit && { _tag: 'Unwritable', message: printable(`This server runs no command, and hands over if it leads. ${unfit.why}`) },
+    ),
   )
 
 /** The state for a reader. Throws a `ReadError` that sends the reader to another server. */

@@ -4,10 +4,11 @@ import { hasCommand, kindIn, lacksOutcome } from '../../../src/raft/annotated.js
 import * as Kind from '../../../src/raft/annotatedKinds.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import { type Code, culpritOf, type Failure } from '../../../src/scan/code.js'
+import type { CodecFit } from '../../../src/scan/codecFit.js'
 import { follow, type Followed } from '../../../src/scan/follow.js'
 import { noKeys, type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import { areEqual, dataOf, firstReplica, type Replica, withNewFields } from '../../../src/scan/replica.js'
-import { canSnapshot, restoreKeys, restoreReplica, snapshotOf, snapshotWithKeys } from '../../../src/scan/snapshot.js'
+import { canSnapshot, needsSlices, restoreKeys, restoreReplica, snapshotInSlices, snapshotOf } from '../../../src/scan/snapshot.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { ScanChanges } from '../server/changes.js'
 import { statePosition } from '../server/position.js'
@@ -44,6 +45,8 @@ export class RunningScan<S = unknown> {
   /** Each new state that this server can decode. Replays the last. */
   readonly value$ = new ReplaySubject<S>(1)
   readonly isReadable$ = new BehaviorSubject(true)
+  /** Why this server, as a leader, could not write the state at `index`. It holds until that state changes. */
+  readonly unfit$ = new BehaviorSubject<{ readonly index: LogIndex; readonly why: string } | null>(null)
   readonly hasKeys$ = new BehaviorSubject(false)
   /** Each command with an idempotency key that has reached the reducer. */
   readonly keyed$ = new Subject<KeyedEntry>()
@@ -86,8 +89,9 @@ export class RunningScan<S = unknown> {
       const { code, index, replica, keys } = this
       if (!canSnapshot(replica)) return EMPTY
       this.history?.checkpoints.noteSnapshot({ index, replica })
-      const data$ =
-        keys === noKeys ? of(snapshotOf(code, replica)) : inTimeSlices(this.scheduler, () => snapshotWithKeys(code, replica, keys))
+      const data$ = needsSlices(replica, keys)
+        ? inTimeSlices(this.scheduler, () => snapshotInSlices(code, replica, keys))
+        : of(snapshotOf(code, replica))
       return data$.pipe(map((data) => ({ index, data })))
     })
 
@@ -100,6 +104,13 @@ export class RunningScan<S = unknown> {
     const data = this.wholeStates.get(command)?.slice()
     if (data !== undefined) return { value: { _tag: 'State', position: statePosition(index, term), index, data } }
     return this.failedEntries.has(command) ? 'skipped' : undefined
+  }
+
+  /** This server leads, and has checked the state after the entry at `index`. */
+  noteFit(fit: CodecFit, index: LogIndex): void {
+    if (fit._tag === 'Unwritable') this.code.warnOnce(fit.why, 'unwritable')
+    if (fit._tag === 'Unwritable' || this.unfit$.value !== null)
+      this.unfit$.next(fit._tag === 'Unwritable' ? { index, why: fit.why } : null)
   }
 
   /** Applies an entry to any replica. An error stops the server. */
@@ -120,9 +131,14 @@ export class RunningScan<S = unknown> {
   private restore({ index, data }: Snapshot): void {
     this.index = index
     this.replica = restoreReplica(this.code, data)
+    this.forgetUnfit()
     this.setKeys(restoreKeys(data))
     this.history?.checkpoints.noteSnapshot({ index, replica: this.replica })
     this.applied$.next({ index, data })
+  }
+
+  private forgetUnfit(): void {
+    if (this.index > (this.unfit$.value?.index ?? Infinity)) this.unfit$.next(null)
   }
 
   private setKeys(keys: KeyTable): void {
@@ -141,6 +157,7 @@ export class RunningScan<S = unknown> {
     this.replayMs += own?.tookMs ?? Math.max(0, this.now() - begunAt)
     this.index = index
     this.replica = replica
+    if (replica.stored !== before.stored) this.forgetUnfit()
     this.history?.applied(index, before, followed)
     if (this.applied$.observed) this.applied$.next({ index, term, entry, before, followed })
     if ('thrown' in followed) this.failedEntries.add(entry)

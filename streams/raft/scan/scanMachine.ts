@@ -4,24 +4,22 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { classOf } from '../../../src/options/kind.js'
 import { isStandardSchema } from '../../../src/options/standardSchema.js'
 import { checkNames } from '../../../src/options/names.js'
-import { freezeState } from '../../../src/scan/freezing.js'
 import type { Answer, Decline, ReasonOf } from '../../../src/store/reduce/reply.js'
-import { describeThrown } from '../../base/text/thrown.js'
 import type { ScanServerFactory } from '../server/scanRaft.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
-import { type Codec, commandBytes, json } from '../wire/codec.js'
+import type { Codec } from '../wire/codec.js'
 import type { ScanInternals } from './internals.js'
-import { copyMutableParts } from './mutableParts.js'
-import { type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
-import { notAsync, runReducer } from './runReducer.js'
+import { nextState } from './nextState.js'
+import { notAsync } from './runReducer.js'
 import { createScanServer } from './scanServer.js'
+import { storingOf } from './storing.js'
 
 /** The options of `scanMachine`. */
 type ScanOptions<C, S, R> = {
   /**
-   * Turns the state into a snapshot and back: a `Codec`, or a codec of io-ts. It runs on the whole state after each
-   * command. Default: JSON, which checks only what has changed.
+   * Turns the state into a snapshot and back: a `Codec`, or a codec of io-ts. It checks the state after each
+   * command. Arrays and records of io-ts or zod are checked only in their changed rows. Default: JSON.
    */
   readonly codec?: Codec<S> | IoTsCodec<S>
   /** Selects what the proposer of a command gets, unless the reducer answers. Default: the state after the command. */
@@ -152,26 +150,22 @@ export function scanMachine<S, C>(
 ): ScanMachine<C, S, unknown> & ScanInternals<C, S, unknown> & ScanServerFactory {
   checkArguments(reducer, options)
   const { result } = options
-  const isJson = options.codec === undefined
-  const codec = codecOf(options.codec)
-  const roundTrip = isJson ? throughJson : throughCodec(codec)
-  const seedBytes = encodeSeed(seed, codec, roundTrip)
-  const defined = { reducer, seed: codec.decode(seedBytes) }
-  if (!isJson) enableMapSet()
+  const storing = storingOf(options.codec, seed)
+  const { encode, decode, conceal, seedData } = storing
+  const definition = { reducer, seed: decode(seedData), storing }
+  if (!storing.isJson) enableMapSet()
 
   const reduce: ScanInternals<C, S, unknown>['reduce'] = (previous, command, run = {}) => {
-    const copy = (): S => run.unseen?.(codec.decode(seedBytes)) ?? codec.decode(codec.encode(previous))
-    const { next, answer, reduced } = runReducer(defined, isJson ? previous : copyMutableParts(previous, copy), command, run)
-    const state = freezeState(roundTrip(next, previous), previous)
-    if (answer !== undefined) return { state, result: answer.value, isAnswer: true }
-    return { state, result: result === undefined ? state : result(state, reduced, previous) }
+    const { next: state, answer, reduced, checked } = nextState(definition, previous, command, run)
+    if (answer !== undefined) return { state, result: answer.value, isAnswer: true, ...(checked && { checked }) }
+    return { state, result: result === undefined ? state : result(state, reduced, previous), ...(checked && { checked }) }
   }
   return {
     _tag: 'ScanMachine',
-    seed: () => codec.decode(seedBytes),
+    seed: () => decode(seedData),
     reduce,
-    codec,
-    isJson,
+    codec: { encode, decode: (data) => conceal(decode(data)) },
+    storing,
     result,
     createServer: createScanServer,
   }
@@ -184,20 +178,4 @@ const checkArguments = <C, S>(reducer: unknown, options: ScanOptions<C, S, unkno
   optional(fn)('result', options.result)
   if (isStandardSchema(options.codec)) throw new InvalidOption('codec', 'is a schema: write json(schema)')
   optional(having('encode', 'decode'))('codec', options.codec)
-}
-
-const isIoTs = <S>(codec: Codec<S> | IoTsCodec<S>): codec is IoTsCodec<S> => 'validate' in codec
-
-/** The states that it decodes are frozen, and share no bytes. */
-const codecOf = <S>(given: Codec<S> | IoTsCodec<S> = json<S>()): Codec<S> => {
-  const codec = isIoTs(given) ? json(given) : given
-  return { encode: (state) => commandBytes(codec, state), decode: (data) => freezeState(codec.decode(new Uint8Array(data))) }
-}
-
-const encodeSeed = <S>(seed: S, codec: Codec<S>, roundTrip: RoundTrip): Uint8Array => {
-  try {
-    return codec.encode(roundTrip(seed))
-  } catch (error) {
-    throw new InvalidOption('seed', `cannot be stored in a snapshot (${describeThrown(error).replace(/\.$/, '')})`)
-  }
 }

@@ -2,7 +2,6 @@ import { isOfScan } from '../../../src/dataKind.js'
 import { stateIn } from '../../../src/scan/snapshot.js'
 import { completeSafely } from '../../base/rx/watcher.js'
 import type { DataOwner } from '../server/foreignData.js'
-import { handOverFor } from '../server/handOver.js'
 import { LeaderWork } from '../server/leaderWork.js'
 import type { RaftOptions } from '../server/options.js'
 import type { Raft } from '../server/raftServer.js'
@@ -16,7 +15,7 @@ import { KeyedCalls } from './keyedCalls.js'
 import { keyMetricsOf } from './keyUpkeep.js'
 import type { Outcome } from './outcome.js'
 import { outcomesOf } from './outcomes.js'
-import { logReadability, unreadableCondition } from './readability.js'
+import { logReadability, unreadableCondition, unwritableCondition } from './readability.js'
 import { readWithoutKeys } from './readWithoutKeys.js'
 import { type Judged, RunningScan } from './runningScan.js'
 import { PendingProposals, scanClients } from './scanClients.js'
@@ -76,7 +75,6 @@ const raftWiringOf = (wiring: Wiring, { code, keyLimits }: ScanConfig, { pending
   ...wiring,
   work,
   dataOwner,
-  handOver: wiring.handOver ?? handOverFor(gate.codecWatch.condition$),
   protocols: gate.protocols,
   electionWaiting: gate.electionWaiting,
   scan: {
@@ -93,12 +91,11 @@ const raftWiringOf = (wiring: Wiring, { code, keyLimits }: ScanConfig, { pending
   },
 })
 
-/** Lets the parts report their conditions, ask the server for a read, and end when it stops. */
-const connect = (raft: Pick<Raft, 'role$' | 'readIndex'>, config: ScanConfig, { scan, gate, keyedCalls }: ScanParts): void => {
+/** Lets the parts report their conditions, and end when the server stops. */
+const connect = (raft: Pick<Raft, 'role$'>, config: ScanConfig, { scan, keyedCalls }: ScanParts): void => {
   const { conditions, warn, heartbeatMs, scheduler } = config
   conditions?.follow(unreadableCondition(scan))
-  conditions?.follow(gate.codecWatch.condition$)
-  gate.codecWatch.readWanted$.subscribe(() => void raft.readIndex())
+  conditions?.follow(unwritableCondition(scan))
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   // A subscriber of `stopped$` would count as the user's, and so would silence the warning about a failure.
   raft.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)

@@ -3,17 +3,17 @@ import { printable } from '../../base/text/printable.js'
 import type { Warn } from '../server/warnings.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import { type Codec, json } from '../wire/codec.js'
+import { commandCheckOf } from './commandCheck.js'
 import { failureOf } from './failure.js'
 import type { ScanInternals } from './internals.js'
 import { checkValues, compareValues } from './roundTrip.js'
-import { strippedCommand, strippedFields } from './strippedCommands.js'
 
 export const userCodeOf = <C, S>(
   machine: ScanMachine<never, S, unknown, unknown>,
   commandCodec: Codec<C> | undefined,
   warn: Warn,
 ): Code<S> => {
-  const { isJson, reduce, result } = machine as unknown as ScanInternals<unknown, S, unknown>
+  const { storing, reduce, result } = machine as unknown as ScanInternals<unknown, S, unknown>
   const commands = commandCodec ?? json<C>()
   const logged = new Set<string>()
   const warnOnce: Code['warnOnce'] = (message, key = message) => {
@@ -21,19 +21,14 @@ export const userCodeOf = <C, S>(
     logged.add(key)
   }
   return {
-    ...machine.codec,
+    ...storing,
+    ...commandCheckOf(commands),
     seed: machine.seed(),
-    isJson,
     reduce,
     result,
     checkValues,
     compare: compareValues,
-    decodeCommand: (proposed) => {
-      const command = commands.decode(proposed)
-      const stripped = commandCodec === undefined || logged.has('stripped') ? [] : strippedFields(commandCodec, proposed, command)
-      if (stripped.length > 0) warnOnce(strippedCommand(stripped), 'stripped')
-      return command
-    },
+    decodeCommand: (proposed) => commands.decode(proposed),
     describe: failureOf,
     warnOnce,
   }

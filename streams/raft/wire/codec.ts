@@ -1,7 +1,7 @@
 import { parseJson } from '../../../src/escapedKeys.js'
 import { isBytes, kindOf } from '../../../src/options/kind.js'
 import type { StandardSchema } from '../../../src/options/standardSchema.js'
-import { checkedJson, type IoTsCodec } from './checkedJson.js'
+import { type CheckedJson, checkedJson, type IoTsCodec } from './checkedJson.js'
 import { jsonOf } from './json.js'
 import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 
@@ -55,7 +55,7 @@ export const utf8: Codec<string> = {
  */
 export function json<C>(): Codec<C>
 /**
- * JSON that a Standard Schema (zod, valibot, arktype) describes. The schema runs once, in `propose`, which throws a
+ * JSON that a Standard Schema (zod, valibot, arktype) describes. The schema runs in `propose`, which throws a
  * `TypeError` if the value does not fit. Its output is replicated, so defaults and transforms may use the clock. That
  * output must be plain JSON: a `Date` is a `TypeError`.
  *
@@ -75,10 +75,22 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Code
 // eslint-disable-next-line @typescript-eslint/unified-signatures -- a Standard Schema must be tried before this one
 export function json<C>(codec: IoTsCodec<C>): Codec<C>
 export function json(schema?: StandardSchema | IoTsCodec<unknown>): Codec<unknown> {
-  if (schema === undefined) return { encode: encodeJson, decode: (command) => parseJson(decodeUtf8(command)) }
-  const { write, read } = checkedJson(schema)
-  return { encode: (value) => encodeUtf8(write(value)), decode: (command) => read(decodeUtf8(command)) }
+  const codec = schema === undefined ? plainJson() : jsonBy(checkedJson(schema))
+  schemas.set(codec, schema ?? null)
+  return codec
 }
+
+const plainJson = (): Codec<unknown> => ({ encode: encodeJson, decode: (command) => parseJson(decodeUtf8(command)) })
+
+const jsonBy = ({ write, read }: CheckedJson): Codec<unknown> => ({
+  encode: (value) => encodeUtf8(write(value)),
+  decode: (command) => read(decodeUtf8(command)),
+})
+
+const schemas = /* @__PURE__ */ new WeakMap<object, unknown>()
+
+/** The schema of a codec that `json` has made, or null if it has none. A copy may do more, so its schema is undefined. */
+export const schemaOf = (codec: object): unknown => schemas.get(codec)
 
 const encodeJson = (value: unknown): Uint8Array => encodeUtf8(jsonOf(value))
 

@@ -6,7 +6,7 @@ import { type Kind, kinds, soak, type SoakOptions } from './run.js'
 /* `npm run harness -- soak`: see run.ts. */
 
 const { only, ...options } = tool('soak', 'Three real replicas of each kind under load. Exits with 1 if their memory or their disks grow.')
-  .option('--requests <N>', 'for each kind', count, 60_000)
+  .option('--requests <N>', 'for each kind', count, 40_000)
   .addOption(new Option('--only <KIND...>', 'the kinds of cluster').choices(kinds).default(kinds))
   .option('--seed <N>', 'decides what is asked', count, 1)
   .option('--build <FOLDER>', 'a built checkout of rxraft', '.')

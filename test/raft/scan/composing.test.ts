@@ -4,6 +4,7 @@ import { map, take } from 'rxjs'
 import { json, scanMachine } from 'rxraft'
 import { answer, decline } from 'rxraft/store'
 import { codecFitOf } from '../../../src/scan/codecFit.js'
+import { atOnce } from '../../../src/service/timeSlices.js'
 import { decide } from '../../../src/scan/decide.js'
 import { follow } from '../../../src/scan/follow.js'
 import { firstReplica } from '../../../src/scan/replica.js'
@@ -103,7 +104,7 @@ it.each([{}, { codec: json() }])('a follower and a snapshot get exactly the stat
       let leader = firstReplica(code)
       let follower = leader
       for (const state of states) {
-        const decided = decide(code, leader, codecFitOf(code, leader), { command: json().encode(state), re: undefined })
+        const decided = decide(code, leader, atOnce(codecFitOf(code, leader)), { command: json().encode(state), re: undefined })
         leader = decided.replica
         const { replica } = follow(code, follower, decided.entry)
         follower = restoreReplica(code, snapshotOf(code, replica))

@@ -1,18 +1,23 @@
 import { expect, it } from '@jest/globals'
 import { runCodecOracle } from './codecOracle.js'
+import { runExcerptOracle } from './excerptOracle.js'
 import { runKeyOutage } from './keyOutage.js'
 import { runReducerOracle } from './reducerOracle.js'
 
-const seeds = [1, 2, 3]
+const upTo = (length: number) => Array.from({ length }, (_, i) => i + 1)
 
-it.each(seeds)('no codec erases a field that a reachable voter keeps (seed %d)', (seed) => {
+it.each(upTo(12))('no server ever lacks an acknowledged field, whatever codecs are deployed (seed %d)', (seed) => {
   expect(runCodecOracle(seed)).toEqual([])
 })
 
-it.each(Array.from({ length: 20 }, (_, i) => i + 1))('a short outage of a key erases no field, and writes go on (seed %d)', (seed) => {
+it.each(upTo(60))('a codec that sees only the changed rows gives the same outcomes and states (seed %d)', (seed) => {
+  expect(runExcerptOracle(seed)).toEqual([])
+})
+
+it.each(upTo(20))('a short outage of a key erases no field, and writes go on (seed %d)', (seed) => {
   expect(runKeyOutage(seed)).toEqual([])
 })
 
-it.each(seeds)('each server has the values, results and identities of scan with immer (seed %d)', (seed) => {
+it.each(upTo(3))('each server has the values, results and identities of scan with immer (seed %d)', (seed) => {
   expect(runReducerOracle(seed)).toEqual([])
 })

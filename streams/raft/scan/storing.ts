@@ -1,0 +1,53 @@
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { isStandardSchema, validated } from '../../../src/options/standardSchema.js'
+import type { Code } from '../../../src/scan/code.js'
+import { freezeState } from '../../../src/scan/freezing.js'
+import { layoutOf } from '../../../src/scan/layout.js'
+import { withoutStripped } from '../../../src/scan/unknownFields.js'
+import { describeThrown } from '../../base/text/thrown.js'
+import type { IoTsCodec } from '../wire/checkedJson.js'
+import { type Codec, commandBytes, json, schemaOf } from '../wire/codec.js'
+import { type RoundTrip, throughCodec, throughJson } from './roundTrip.js'
+
+/** How a scan stores its state. The states that it decodes are frozen, and share no bytes. */
+export interface Storing<S> extends Pick<Code<S>, 'isJson' | 'layout' | 'encode' | 'decode' | 'conceal' | 'seedData'> {
+  readonly roundTrip: RoundTrip
+}
+
+/** Reads the option `codec` of `scanMachine`. Throws `InvalidOption` if the codec refuses the seed. */
+export const storingOf = <S>(option: Codec<S> | IoTsCodec<S> | undefined, seed: S): Storing<S> => {
+  const given = option === undefined ? json<S>() : isIoTs(option) ? json(option) : option
+  const codec: Codec<S> = {
+    encode: (state) => commandBytes(given, state),
+    decode: (data) => freezeState(given.decode(new Uint8Array(data))),
+  }
+  const isJson = option === undefined
+  const roundTrip = isJson ? throughJson : throughCodec(codec)
+  const schema = schemaOf(given)
+  return {
+    ...codec,
+    isJson,
+    roundTrip,
+    layout: layoutOf(schema),
+    conceal: concealing(schema),
+    seedData: encodeSeed(seed, codec, roundTrip),
+  }
+}
+
+const isIoTs = <S>(codec: Codec<S> | IoTsCodec<S>): codec is IoTsCodec<S> => 'validate' in codec
+
+/** A state that the schema refuses stays as it is, so that its server still answers reads. */
+const concealing =
+  (schema: unknown) =>
+  <S>(state: S): S => {
+    const output = isStandardSchema(schema) ? validated(schema, state, 'state') : undefined
+    return output?._tag === 'Right' ? freezeState(withoutStripped(state, output.right) as S, state) : state
+  }
+
+const encodeSeed = <S>(seed: S, codec: Codec<S>, roundTrip: RoundTrip): Uint8Array => {
+  try {
+    return codec.encode(roundTrip(seed))
+  } catch (error) {
+    throw new InvalidOption('seed', `cannot be stored in a snapshot (${describeThrown(error).replace(/\.$/, '')})`)
+  }
+}
