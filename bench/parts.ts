@@ -12,6 +12,7 @@ import { peers } from './peers.js'
 import { durable, http, memoryFiles } from './processes.js'
 import { reads } from './reads.js'
 import { say, table } from './report.js'
+import { scanCost } from './scanCost.js'
 import { usPerPut } from './shards.js'
 import { simulation } from './simulate.js'
 import { emptied, grown, type SizeRow } from './size.js'
@@ -47,6 +48,7 @@ export const parts = {
   store: storeSpeed,
   large: largeState,
   cost: commandCost,
+  scan: scanCost,
   archive: archiveCosts,
   due: dueSpeed,
   queries: async (options) => ({ ...(await roomsSpeed(options)), ...(await crowdSpeed(options)) }),

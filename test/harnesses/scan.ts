@@ -1,5 +1,5 @@
 /**
- * `npm run harness -- scan [--oracle model|codecs|keys|reducers] [--minutes 1] [--first-seed N] [--from 0.5.0]`
+ * `npm run harness -- scan [--oracle model|codecs|excerpts|keys|reducers] [--minutes 1] [--first-seed N] [--from 0.5.0]`
  * runs an oracle with fresh seeds. With `--from`, the upgrades of the model begin on that build of 0.5.0. `--control`
  * runs the build of `--from` alone, which must fail.
  */
@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util'
 import { buildOf } from './upgrade/builds.js'
 import type { Library } from '../raft/scan/cluster.js'
 import { runCodecOracle } from '../raft/scan/codecOracle.js'
+import { runExcerptOracle } from '../raft/scan/excerptOracle.js'
 import { runKeyOutage } from '../raft/scan/keyOutage.js'
 import { runModel } from '../raft/scan/model.js'
 import { runReducerOracle } from '../raft/scan/reducerOracle.js'
@@ -34,8 +35,10 @@ const load = async (commit: string) => {
 
 const former = values.from === undefined ? undefined : await load(values.from)
 const model = (seed: number, build?: Library) => runModel(seed, former, build)
-const runOracle = { model, codecs: runCodecOracle, keys: runKeyOutage, reducers: runReducerOracle }[values.oracle]
-if (runOracle === undefined) throw new Error('--oracle must be model, codecs, keys or reducers.')
+const runOracle = { model, codecs: runCodecOracle, excerpts: runExcerptOracle, keys: runKeyOutage, reducers: runReducerOracle }[
+  values.oracle
+]
+if (runOracle === undefined) throw new Error('--oracle must be model, codecs, excerpts, keys or reducers.')
 const first = Number(values['first-seed'])
 const until = Date.now() + Number(values.minutes) * 60_000
 let seed = first

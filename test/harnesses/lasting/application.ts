@@ -35,7 +35,7 @@ export interface Release {
   readonly snapshots?: { readonly everyEntries: number }
   readonly leases?: { readonly maxClockDrift: number }
   readonly lacksSlice?: boolean
-  readonly codec?: 'unreadable' | 'refusing' | 'erasing'
+  readonly codec?: 'unreadable' | 'erasing'
 }
 
 /** An open replica of the shop. */

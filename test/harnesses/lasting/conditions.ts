@@ -37,6 +37,8 @@ export interface Condition {
   readonly isNoticed?: (host: Host) => boolean
   readonly begin?: (host: Host, around: Around) => void
   readonly end?: (host: Host, around: Around) => void
+  /** True if a replica learns of it only when it leads, so that the failure tolerance may count on that replica. */
+  readonly showsOnlyAtLeader?: boolean
   /** True if the replica is gone, and the operator starts it at the end. */
   readonly stops?: boolean
   /** True if a write does not return. The replica cannot close before it does, because it must keep its lock. */
@@ -126,8 +128,7 @@ export const conditions: Readonly<Record<string, Condition>> = {
   },
   outvoted: { ...damagedMemory, leaves: 'storage' },
   unreadable: { only: 'scan', leaves: 'storage', release: { codec: 'unreadable' } },
-  refusingCodec: { only: 'scan', leaves: 'storage', release: { codec: 'refusing' } },
-  erasingCodec: { only: 'scan', leaves: 'work', release: { codec: 'erasing' } },
+  unwritable: { only: 'scan', leaves: 'storage', release: { codec: 'erasing' }, showsOnlyAtLeader: true },
   missingSlices: { only: 'store', leaves: 'storage', release: { lacksSlice: true } },
   busy: {
     leaves: 'work',

@@ -31,7 +31,7 @@ export const runScene = async (name: string, { seed = 1, onStory }: SceneOptions
     violations.push(...closes.violations)
     onStory?.(closes.lines.slice(closes.lines.findIndex((line) => line.includes('closes '))))
   }
-  if (promise !== undefined)
+  if (promise !== undefined && !scene.faults.some(({ condition }) => condition.showsOnlyAtLeader === true))
     for (const victim of positions) {
       const kill = await runCourse(scene, seed, (stage) => testPromise(stage, promise, victim))
       violations.push(...kill.violations.filter(({ why }) => !violations.some((known) => known.why === why)))

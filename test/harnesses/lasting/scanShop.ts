@@ -33,7 +33,6 @@ const onlySeed = (tickets: Tickets): Tickets => {
 const codecs = {
   usual,
   unreadable: { ...usual, decode: (data) => onlySeed(usual.decode(data)) },
-  refusing: { ...usual, encode: (tickets) => usual.encode(onlySeed(tickets)) },
   erasing: { ...usual, encode: (tickets) => stored.encode({ tickets }) },
 } satisfies Record<string, Codec<Tickets>>
 

@@ -55,10 +55,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="MissingSlices"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n1",condition="RefusingCodec"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n1",condition="ErasingCodec"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="BusyThreadPool"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="SlowDisk"}'
@@ -151,10 +147,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="MissingSlices"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n2",condition="RefusingCodec"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n2",condition="ErasingCodec"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="BusyThreadPool"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="SlowDisk"}'
@@ -238,10 +230,6 @@ tests:
       - series: 'rxraft_condition{job="app",instance="n3",condition="WrongClock"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="MissingSlices"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n3",condition="RefusingCodec"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n3",condition="ErasingCodec"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="BusyThreadPool"}'
         values: 0x144 0 0 0 0+0x144

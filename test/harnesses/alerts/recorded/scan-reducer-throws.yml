@@ -65,10 +65,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="MissingSlices"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n1",condition="RefusingCodec"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n1",condition="ErasingCodec"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="BusyThreadPool"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n1",condition="SlowDisk"}'
@@ -145,10 +141,6 @@ tests:
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="MissingSlices"}'
         values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n2",condition="RefusingCodec"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n2",condition="ErasingCodec"}'
-        values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="BusyThreadPool"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n2",condition="SlowDisk"}'
@@ -216,10 +208,6 @@ tests:
       - series: 'rxraft_condition{job="app",instance="n3",condition="WrongClock"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="MissingSlices"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n3",condition="RefusingCodec"}'
-        values: 0x144 0 0 0 0+0x144
-      - series: 'rxraft_condition{job="app",instance="n3",condition="ErasingCodec"}'
         values: 0x144 0 0 0 0+0x144
       - series: 'rxraft_condition{job="app",instance="n3",condition="BusyThreadPool"}'
         values: 0x144 0 0 0 0+0x144

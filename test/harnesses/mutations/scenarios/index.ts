@@ -40,7 +40,7 @@ import { reducers } from './reducers.js'
 import { removals } from './removals.js'
 import { overlappingWork } from './overlappingWork.js'
 import { plannedChanges } from './plannedChanges.js'
-import { deployedScan, replicatedScan, scanCodecs, scanKeys, scanReducers } from './replicatedScan.js'
+import { deployedScan, replicatedScan, scanCodecs, scanExcerpts, scanKeys, scanReducers } from './replicatedScan.js'
 import { tieBreaker } from './tieBreaker.js'
 import { retention } from './retention.js'
 import type { Scenario } from './scenario.js'
@@ -110,6 +110,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   deployedScan,
   tieBreaker,
   scanCodecs,
+  scanExcerpts,
   scanKeys,
   scanReducers,
   differingReplica,
