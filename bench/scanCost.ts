@@ -3,6 +3,7 @@ import * as t from 'io-ts'
 import { scan, Subject } from 'rxjs'
 import { z } from 'zod'
 import { type Codec, createRaft, json, memoryNetwork, memoryStorage, scanMachine, VirtualScheduler } from '../streams/index.js'
+import { median } from './measure.js'
 import { say } from './report.js'
 
 /* The processor time of a command at a scan's leader, beside the same reducer in a local `scan` with immer. */
@@ -146,8 +147,6 @@ const costOf = (shape: Shape, kit: Kit | null, count: number): Cost => {
   server.kill()
   return { local: Math.min(...turns.map(({ local }) => local)), leader: Math.min(...turns.map(({ leader }) => leader)) }
 }
-
-const median = (values: number[]): number => values.sort((a, b) => a - b)[values.length >> 1]!
 
 /** Each figure is the median of three runs. */
 export const scanCost = (): Record<string, Cost> => {
