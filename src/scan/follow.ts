@@ -66,7 +66,7 @@ const readChange = <S>(code: Code<S>, { stored: previous, value, fields }: Repli
   return either.isRight(read) ? either.right(excerpt.graft(read.right, value.right, shareParts) as S) : null
 }
 
-/** A delta follows a state that is not stored only after the snapshot of a plain state machine, which 0.8.0 may send. */
+/** A delta follows a state that is not stored only after a plain state machine of 0.8.0 has sent its snapshot. */
 const applyDeltaTo = <S>(code: Code<S>, { stored, value }: Replica<S>, { patches = [], splices = [] }: Annotation): unknown => {
   const base = stored === undefined && either.isRight(value) ? (code.isJson ? value.right : code.encode(value.right)) : stored
   return base === undefined ? undefined : applyDelta(base, { patches: patches.map((patch) => sharePatch(base, patch)), splices })[0]

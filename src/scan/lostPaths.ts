@@ -7,7 +7,7 @@ const fieldName = /^[\p{L}_$][\p{L}\d_$-]{0,31}$/u
 
 /**
  * The first few keys of `before` that `after` lacks at the same place, as paths such as `users.*.phone`. The items that
- * an array loses count too. A path shows only the lost field and the keys of the seed, since users may choose the others.
+ * an array loses count too. A path shows only the lost field and the seed's keys, as users may choose the others.
  */
 export const lostPaths = (before: unknown, after: unknown, seed?: unknown): ReadonlyArray<string> => {
   const paths = new Set<string>()

@@ -68,7 +68,7 @@ export const decodeState = <S>(code: Code<S>, data: Uint8Array, { added }: Field
   }
 }
 
-/** A stored state, or an excerpt of one, for readers. It shares the parts of a JSON value that the codec leaves alone. */
+/** A stored state, or an excerpt of one, for readers. It shares those parts of the JSON that the codec keeps. */
 export const readState = <S>(code: Code<S>, stored: unknown, fields: Fields): either.Either<unknown, S> => {
   if (code.isJson && !isBytes(stored)) return either.right(withFields(freeze(stored as S, true), code.seed, fields.added))
   return either.tryCatch(

@@ -1,7 +1,8 @@
 import { freeze, type Patch } from 'immer'
 import { classOf } from '../options/kind.js'
-import { changedItems, manyParts } from '../store/values/changedParts.js'
+import { changedItems, changedKeys, manyParts } from '../store/values/changedParts.js'
 import { gapsBetween } from '../store/values/gaps.js'
+import type { State } from '../store/values/state.js'
 import { isObjectLiteral, partAt } from './fields.js'
 
 /*
@@ -46,6 +47,12 @@ export const sharePatch = (base: unknown, patch: Patch): Patch => {
   const isInserted = patch.op === 'add' && typeof patch.path.at(-1) === 'number'
   if (isInserted || !isObject(patch.value)) return patch
   return { ...patch, value: shareParts(patch.path.reduce(partAt, base), freeze(patch.value, true)) }
+}
+
+/** The keys or indexes at which a container may differ from the one that stood at its place. */
+export const changedPartsOf = (value: State, before: State): Iterable<string | number> => {
+  if (!Array.isArray(value)) return changedKeys(value, before).changed
+  return (Array.isArray(before) ? changedItems(value, before)?.changed : undefined) ?? value.keys()
 }
 
 const fewItems = 64

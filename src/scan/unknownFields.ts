@@ -93,8 +93,9 @@ export const carriesField = (state: unknown, field: string): boolean => carriedB
 const maxTriedNames = 16
 
 /**
- * `stored` without the fields that the codec converts, as in a rename. A missing field counts as converted if its object
- * has gained something, and if the codec writes something else without it. `rewrite` decodes and encodes, and may throw.
+ * `stored` without the fields that the codec converts, as in a rename. A missing field counts as converted if its
+ * object has gained something, and if the codec writes something else without it. `rewrite` decodes and encodes, and
+ * may throw.
  */
 export const withoutConverted = (stored: unknown, written: unknown, rewrite: (json: unknown) => unknown): unknown => {
   const omit = (isOmitted: (name: string) => boolean): unknown =>

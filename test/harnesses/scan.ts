@@ -1,5 +1,5 @@
 /**
- * `npm run harness -- scan [--oracle model|codecs|excerpts|keys|reducers] [--minutes 1] [--first-seed N] [--from 0.5.0]`
+ * `npm run harness -- scan [--oracle NAME] [--minutes 1] [--first-seed N] [--from 0.5.0]`
  * runs an oracle with fresh seeds. With `--from`, the upgrades of the model begin on that build of 0.5.0. `--control`
  * runs the build of `--from` alone, which must fail.
  */

@@ -60,7 +60,8 @@ export const knownItemChanges = (next: List, previous: List): ItemChanges | unde
 export const changedKeys = (next: State, previous: State): KeyChanges => {
   const known = knownKeyChanges(next, previous)
   if (known !== undefined) return known
-  const [keys, former] = [keysOf(next), keysOf(previous)]
+  const keys = keysOf(next)
+  const former = keysOf(previous)
   const changes = compareKeys(next, keys, previous, former)
   if (keys.length >= manyParts) keep(next, keys, previous, former, changes)
   return changes

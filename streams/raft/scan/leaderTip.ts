@@ -22,7 +22,7 @@ export type NotYet = 'Busy' | 'Waiting'
 /** An `encode` that has thrown may recover. So a command causes a new check after this many heartbeats. */
 const heartbeatsPerCheck = 40
 
-/** Finds the state at the end of the log for the leader of one term, and checks it unless that leader has written it. */
+/** Finds the state at the end of the log for the leader of one term, and checks it if another leader wrote it. */
 export class LeaderTip {
   #followed: (Omit<Tip, 'fit'> & { readonly index: LogIndex }) | null = null
   /** The result of the check for that state, or the check while it runs. */

@@ -89,7 +89,7 @@ const jsonBy = ({ write, read }: CheckedJson): Codec<unknown> => ({
 
 const schemas = /* @__PURE__ */ new WeakMap<object, unknown>()
 
-/** The schema of a codec that `json` has made, or null if it has none. A copy may do more, so its schema is undefined. */
+/** The schema of a codec that `json` has made, or null if it has none. A copy may do more, so it gives undefined. */
 export const schemaOf = (codec: object): unknown => schemas.get(codec)
 
 const encodeJson = (value: unknown): Uint8Array => encodeUtf8(jsonOf(value))

@@ -44,7 +44,7 @@ const codecOf = ({ width, style, isRefined }: Release): unknown => {
   return isRefined ? t.union([state, t.null]) : state
 }
 
-/** Adds a row, and changes the older ones in each way that keeps their fields. Answers the field that it has deleted. */
+/** Adds a row, and changes the older ones in each way that keeps their fields. Returns the deleted field. */
 const reduce = (state: State, id: number, width: number): readonly [id: number, field: string] | null => {
   const row = { id, ...fieldsOf(width, id), visits: 0 }
   const { rows, byId } = state
@@ -98,8 +98,9 @@ export const runCodecOracle = (seed: number, build: Library = library): Readonly
   const compare = (i: number) => {
     const changes = seen(servers[i]!.changes({ fromNow: true }).pipe(take(1)))
     run(300)
-    if (changes[0]?._tag !== 'State') return
-    const rows = new Map(rowsOf(library.json<State>().decode(changes[0].data)).map((row) => [row['id'], row]))
+    const [first] = changes
+    if (typeof first !== 'object' || first._tag !== 'State') return
+    const rows = new Map(rowsOf(library.json<State>().decode(first.data)).map((row) => [row['id'], row]))
     for (const [id, fields] of acknowledged)
       for (const field of optionalFields) {
         const value = rows.get(id)?.[field]

@@ -9,7 +9,7 @@ const stateMachine = scanMachine((count: number) => count + 1, 0)
 const order = { type: 'order', pieces: 2, gift: true }
 
 /** How commands end that n2 proposes with the newer codec, while n1 leads with the older one. */
-const endsWith = (older: unknown, newer: unknown, commands: ReadonlyArray<unknown> = [order], how?: { idempotencyKey: string }) => {
+const endsWith = (older: unknown, newer: unknown, commands: ReadonlyArray<unknown> = [order], how: object = {}) => {
   const { deploy, servers, run } = scanCluster()
   deploy((i) => ({ stateMachine, codec: i === 0 ? older : newer }))
   const proposals = commands.map((command) => servers[1]!.propose(command, how))
