@@ -1,14 +1,24 @@
+import { either } from 'fp-ts'
 import type { Patch } from 'immer'
 import { diff } from '../store/values/diff.js'
 import type { Code } from './code.js'
 import { partAt } from './fields.js'
+import { isStoredAsItIs, type Replica } from './replica.js'
+import { quickGaps } from './sharing.js'
 import { isShortJson } from './shortJson.js'
 
-/** A diff would see no change inside a `Map` or a `Date`, so a reader gets such a state as one patch of the root. */
-export const patchesBetween = <S>({ isJson }: Pick<Code<S>, 'isJson'>, previous: S, state: S): ReadonlyArray<Patch> => {
+/**
+ * The change between two states, for readers. Undefined if the codec refuses either. A diff would see no change inside
+ * a `Map` or a `Date`, so such a state is one patch of the root.
+ */
+export const patchesBetween = ({ isJson }: Pick<Code, 'isJson'>, before: Replica, after: Replica): ReadonlyArray<Patch> | undefined => {
+  if (either.isLeft(before.value) || either.isLeft(after.value)) return undefined
+  const previous = before.value.right
+  const state = after.value.right
   if (Object.is(previous, state)) return []
-  const canDiff = isJson || (isShortJson(previous, Infinity) && isShortJson(state, Infinity))
-  return canDiff ? forImmer(diff(previous, state, []), state) : [{ op: 'replace', path: [], value: state }]
+  const canDiff =
+    isJson || [before, after].every((replica) => isStoredAsItIs(replica) || isShortJson(either.toUnion(replica.value), Infinity))
+  return canDiff ? forImmer(diff(previous, state, [], quickGaps), state) : [{ op: 'replace', path: [], value: state }]
 }
 
 /** Immer takes a patch of the field `__proto__` for a change of the prototype. So its object is replaced. */

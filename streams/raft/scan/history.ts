@@ -1,4 +1,3 @@
-import { either } from 'fp-ts'
 import { freeze, type Patch } from 'immer'
 import { lazy } from '../../../src/lazy.js'
 import { type LogIndex, logIndex } from '../../../src/raft/ids.js'
@@ -124,8 +123,7 @@ const outcomeIn = ({ answer, declined, threw }: Verdict): Application['verdict']
 })
 
 const applicationOf = (code: Code, before: Replica, { replica: after, verdict }: Followed<unknown>): Application => {
-  const patches = (): ReadonlyArray<Patch> =>
-    either.isRight(before.value) && either.isRight(after.value) ? patchesBetween(code, before.value.right, after.value.right) : []
+  const patches = (): ReadonlyArray<Patch> => patchesBetween(code, before, after) ?? []
   return {
     before,
     after,

@@ -56,10 +56,7 @@ const changeOf = (code: Code, { index, term, entry, before, followed: { replica,
     command: commandIn(code, contentIn(entry)),
     verdict,
     bytes: before.pieces.reduce((sum, { length }) => sum + length, entry.length),
-    patches: () =>
-      either.isRight(before.value) && either.isRight(replica.value)
-        ? patchesBetween(code, before.value.right, replica.value.right)
-        : undefined,
+    patches: () => patchesBetween(code, before, replica),
   }
 }
 
