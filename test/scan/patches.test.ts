@@ -1,7 +1,11 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
+import { either } from 'fp-ts'
 import { applyPatches, enablePatches, freeze } from 'immer'
 import { patchesBetween } from '../../src/scan/patches.js'
+import type { Replica } from '../../src/scan/replica.js'
+
+const replicaOf = (state: unknown) => ({ value: either.right(freeze(state, true)) }) as Replica
 
 enablePatches()
 
@@ -18,7 +22,7 @@ const { value } = fc.letrec((tie) => ({
 it('immer makes a state from the former one and the patches, whatever their fields are named', () => {
   fc.assert(
     fc.property(value, value, (previous, state) => {
-      const patches = patchesBetween({ isJson: true }, freeze(previous, true), freeze(state, true))
+      const patches = patchesBetween({ isJson: true }, replicaOf(previous), replicaOf(state))!
       expect(JSON.stringify(applyPatches(previous as object, [...patches]))).toBe(JSON.stringify(state))
     }),
     { numRuns: 5_000 },
