@@ -119,7 +119,10 @@ const costOf = (shape: Shape, kit: Kit | null, count: number): Cost => {
 
   const command$ = new Subject<number>()
   command$.pipe(scan((state, i) => produce(state, (draft) => change(draft, i)), freeze(filled(count), true))).subscribe()
-  const runLocal = (): number => (command$.next(nextRow()), 1)
+  const runLocal = (): number => {
+    command$.next(nextRow())
+    return 1
+  }
 
   const options = kit === null ? {} : { codec: kit.state(shape.schema(kit) as never) as Codec<State> }
   const stateMachine = scanMachine((state: State, i: number) => (i < 0 ? filled(count) : change(state, i)), filled(0), options)

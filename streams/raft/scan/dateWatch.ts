@@ -10,9 +10,14 @@ import { mutablePartsOf } from './mutableParts.js'
 /** The watch for a state whose `Date`s no reader has had yet. */
 export const watchDates = ({ state, stored }: Checked): DateWatch => new Dates(state === stored ? [] : mutablePartsOf(state))
 
+interface Timed {
+  readonly getTime: () => number
+  readonly setTime: (time: number) => void
+}
+
 /** The states of one leader share it, so it may also have the `Date`s of earlier ones. */
 class Dates implements DateWatch {
-  readonly #dates: Date[] = []
+  readonly #dates: Timed[] = []
   readonly #times: number[] = []
   /** It is made anew when this many more parts have come. */
   #room: number
@@ -42,7 +47,7 @@ class Dates implements DateWatch {
   #add(parts: ReadonlyArray<object>): void {
     for (const part of parts) {
       this.seesAll &&= classOf(part) === 'Date' && part.constructor.name === 'Date'
-      if (this.seesAll) this.#times[this.#dates.push(part as Date) - 1] = (part as Date).getTime()
+      if (this.seesAll) this.#times[this.#dates.push(part as Timed) - 1] = (part as Timed).getTime()
     }
   }
 }

@@ -149,7 +149,7 @@ it('a `Date` that a reader changes enters no log, whichever row a command change
 
 it('a long state is written in slices, with the bytes of `JSON.stringify`', () => {
   const rows = Array.from({ length: 30_000 }, (_, i) => ({ $id: i, 'a"\n': [null, '😀\ud83d'] }))
-  const state = { none: [], rows, byId: { ...[rows, 'x'.repeat(300_000)] }, ...(JSON.parse('{"__proto__":1}') as object) }
+  const state = { none: [], rows, byId: { 1: rows, long: 'x'.repeat(300_000) }, ...(JSON.parse('{"__proto__":1}') as object) }
   const work = jsonInSlices(state)
   let slices = 0
   let step = work.next()

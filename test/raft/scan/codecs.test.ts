@@ -7,7 +7,7 @@ import { besideIn, messageTo } from '../../../src/raft/beside/messages.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
-import { now, seen } from '../server/cluster.js'
+import { now } from '../server/cluster.js'
 import { asReplica, scanCluster, thisRelease } from './cluster.js'
 
 type Users = Record<string, Record<string, unknown>>
@@ -149,7 +149,7 @@ describe('the fields that a codec does not know', () => {
 })
 
 const asPairs = release({
-  encode: ({ users }: { users: Users }) => json().encode({ users: users instanceof Map ? Object.fromEntries(users) : users }),
+  encode: ({ users }: { users: Users }) => json().encode({ users: users instanceof Map ? Object.fromEntries<unknown>(users) : users }),
   decode: (data: Uint8Array) => {
     const users = Object.entries(json<{ users: Users }>().decode(data).users)
     return { users: users.length === 0 ? {} : new Map(users.map(([name, { plan }]) => [name, { plan }])) }

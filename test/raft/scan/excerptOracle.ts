@@ -113,7 +113,7 @@ const shapeOf = (below: Below, isZod: boolean, depth: number, kind = pick(below,
 
 const changeRows = (rows: Parts | unknown[], fresh: unknown, below: Below): unknown => {
   const keys = Object.keys(rows)
-  const [key = '0', other = '0'] = [pick(below, keys), pick(below, keys)]
+  const [key, other] = keys.length === 0 ? ['0', '0'] : [pick(below, keys), pick(below, keys)]
   const named = rows as Parts
   const swap = () => keys.length > 0 && ([named[key], named[other]] = [named[other], named[key]])
   if (!Array.isArray(rows)) {
