@@ -53,7 +53,8 @@ const reduce = (state: State, id: number, width: number): readonly [id: number, 
   else rows.reverse().push(row)
   if (first === undefined) return null
   if (id % 2 === 0) first['visits']!++
-  if (id % 4 === 1) rows[0] = { ...rows[0], visits: id }
+  // A codec gives back a copy of a row with -0.
+  if (id % 4 === 1) rows[0] = { ...rows[0], visits: id % 8 === 1 ? id : -0 }
   if (id % 5 === 0) byId[`moved${id}`] = rows.shift()!
   const field = optionalFields[width - 1]
   return id % 7 === 0 && field !== undefined && Reflect.deleteProperty(first, field) ? [first['id']!, field] : null

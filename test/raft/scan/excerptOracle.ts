@@ -127,7 +127,7 @@ const changeRows = (rows: Parts | unknown[], fresh: unknown, below: Below): unkn
     ])()
   }
   const at = Number(key)
-  const rare = [() => (rows[rows.length + 1] = fresh), () => (named['name'] = fresh), () => (rows.length = 0)]
+  const rare = [() => (rows[rows.length + 1] = fresh), () => (rows.length = 0)]
   const usual = [
     swap,
     () => rows.push(fresh),
@@ -146,6 +146,7 @@ const change = ({ kind, parts, make }: Shape, parent: Parts, key: string, below:
   if (typeof part === 'number' && below(2) === 0) return (parent[key] = -part)
   if (part instanceof Date && below(2) === 0) return part.setTime(part.getTime() + 1)
   if (kind === 'leaf' || typeof part !== 'object' || part === null) return (parent[key] = made(make))
+  if (Array.isArray(part) && below(20) === 0) return (parent[key] = Object.assign([...(part as unknown[])], { name: 1 }))
   const own = part as Parts
   if (kind === 'object') {
     const i = pick(below, [0, 0, 1])
