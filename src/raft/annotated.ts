@@ -16,7 +16,8 @@ export const noBytes: Uint8Array = new Uint8Array(0)
 const isMarked = (bytes: Uint8Array): boolean => bytes[0] === mark[0] && mark.every((byte, i) => bytes[i] === byte)
 
 /** The length that a header announces. */
-export const annotationBytesIn = ({ buffer, byteOffset }: Uint8Array): number => new DataView(buffer, byteOffset).getUint32(9)
+export const annotationBytesIn = (bytes: Uint8Array): number =>
+  ((bytes[9]! << 24) | (bytes[10]! << 16) | (bytes[11]! << 8) | bytes[12]!) >>> 0
 
 const contentEnd = (bytes: Uint8Array): number => bytes.length - annotationBytesIn(bytes)
 
