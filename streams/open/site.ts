@@ -45,7 +45,8 @@ export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
   const admitAdmin: AdmitAdmin = (socket, mayBe) => admin$.value!(socket, mayBe)
   const state$ = new ServerStates()
   const warn = events.notice
-  const lags = new LagWatch({ id, server: () => state$.current, scheduler: clockOf(scheduler), warn })
+  const absentVoters = (): ReadonlyArray<NodeId> => runtime.autopilot.absentVoters()
+  const lags = new LagWatch({ id, server: () => state$.current, absentVoters, scheduler: clockOf(scheduler), warn })
   const hooks = { admitAdmin, slackMs: lags.slackMs }
   const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, ...hooks })
   platform.takeFound?.(() => runtime.autopilot.found())

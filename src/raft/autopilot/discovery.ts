@@ -117,6 +117,12 @@ const failuresOfCut = 3
 export const unreachedVoters = (state: AutopilotState): ReadonlyArray<NodeId> =>
   state.probes.filter(({ failures }) => failures >= failuresOfCut).flatMap((last) => voterAt(state, last)?.id ?? [])
 
+/** The voters that could not help this replica in an election, because it does not reach them or they store no vote. */
+export const absentVoters = (state: AutopilotState): ReadonlyArray<NodeId> => [
+  ...unreachedVoters(state),
+  ...heardInCluster(state, keptMs).flatMap(({ id, stores }) => (stores ? [] : id)),
+]
+
 export const probeOf = ({ probes }: AutopilotState, address: Address): Probe | undefined =>
   probes.find((last) => isSameAddress(last.address, address))
 

@@ -16,6 +16,7 @@ interface LagContext {
   readonly id: NodeId
   /** The present state of Raft. Null unless the server runs. */
   readonly server: () => Server | null
+  readonly absentVoters: () => ReadonlyArray<NodeId>
   readonly scheduler: SchedulerLike
   readonly warn: Warn
 }
@@ -49,7 +50,9 @@ export class LagWatch {
 
   constructor(private readonly context: LagContext) {
     this.#loop = loopWatchOf(context.scheduler)
-    this.#running = runProtocol(lagProtocol, context, ({ lagMs }: Allow) => this.#event$.next({ _tag: 'LagChanged', lagMs }))
+    this.#running = runProtocol(lagProtocol(context.absentVoters), context, ({ lagMs }: Allow) =>
+      this.#event$.next({ _tag: 'LagChanged', lagMs }),
+    )
     this.protocol = {
       ...this.#running,
       watch: (arrived) => (arrived._tag === 'Ended' ? this.#running.dispatch(arrived) : this.look()),

@@ -8,6 +8,7 @@ import { from, type Happening, play } from './cases.js'
 
 type Happenings = ReadonlyArray<Happening<LagEvent>>
 
+const protocol = lagProtocol(() => [])
 const following: Server = { ...follower({ T: 1 }), role: new Follower(n2) }
 const leaderless = follower({ T: 1 })
 const turned = (stallMs: number): LagEvent => ({ _tag: 'Turned', stallMs, freeMs: 50 })
@@ -18,18 +19,21 @@ const at = (server: Server, ...events: ReadonlyArray<readonly [LagEvent, number]
   events.map(([event, now]) => [event, server, now])
 
 /** The lag that the server allows for after the last event. */
-const allowed = (happenings: Happenings): number =>
-  play(lagProtocol, happenings)[1].flatMap((effect) => (effect._tag === 'Allow' ? effect.lagMs : []))[0] ?? 0
+const allowed = (happenings: Happenings, ...absent: NodeId[]): number =>
+  play(
+    lagProtocol(() => absent),
+    happenings,
+  )[1].flatMap((effect) => (effect._tag === 'Allow' ? effect.lagMs : []))[0] ?? 0
 
 describe('a replica', () => {
   it('sends nothing while it is calm, and is calm again when its stalls have faded', () => {
-    expect(play(lagProtocol, at(following, [turned(49), 100]))).toEqual([calm, []])
-    expect(play(lagProtocol, at(following, [turned(80), 100], [turned(80), 230], [turned(0), 1_000]))).toEqual([calm, []])
+    expect(play(protocol, at(following, [turned(49), 100]))).toEqual([calm, []])
+    expect(play(protocol, at(following, [turned(80), 100], [turned(80), 230], [turned(0), 1_000]))).toEqual([calm, []])
   })
 
   it('tells its stall to each member, and repeats that after 200 ms', () => {
     const notices = (now: number, server = following) =>
-      play(lagProtocol, at(server, [turned(600), 1_000], [turned(0), now]))[1].filter(({ _tag }) => _tag === 'Tell')
+      play(protocol, at(server, [turned(600), 1_000], [turned(0), now]))[1].filter(({ _tag }) => _tag === 'Tell')
     const content = { _tag: 'Lag', ms: 600, agoMs: 200, hasLed: false, recurringMs: 0, handOvers: 0 }
     expect(notices(1_200)).toEqual([n2, n3].map((to) => ({ _tag: 'Tell', to, content })))
     expect(notices(1_199)).toEqual([])
@@ -87,7 +91,7 @@ describe('a replica', () => {
 
   it('is busy after stalls of a second in all, of which one counts as 900 ms at most', () => {
     const stallMs = (...stalls: number[]) =>
-      play(lagProtocol, at(following, ...stalls.map((ms) => [turned(ms), 0] as const)))[0].busyness.stallMs
+      play(protocol, at(following, ...stalls.map((ms) => [turned(ms), 0] as const)))[0].busyness.stallMs
     const free = (looks: number) => Array<number>(looks).fill(0)
     expect([stallMs(9_000), stallMs(300, 300, 300), stallMs(300, 300, 300, 310)]).toEqual([null, null, 303])
     expect([stallMs(600, 600, ...free(199)), stallMs(600, 600, ...free(200))]).toEqual([600, null])
@@ -95,7 +99,7 @@ describe('a replica', () => {
   })
 
   it('gives a connection the highest lag, up to a limit, and forgets a process that has ended', () => {
-    const highest = (...events: LagEvent[]) => highestLag(play(lagProtocol, at(following, ...events.map((one) => [one, 0] as const)))[0], 0)
+    const highest = (...events: LagEvent[]) => highestLag(play(protocol, at(following, ...events.map((one) => [one, 0] as const)))[0], 0)
     expect([highest(busy(n3)), highest(busy(n3, { recurringMs: 1e99 })), highest(busy(n3), { _tag: 'Ended', peer: n3 })]).toEqual([
       600, 5_000, 0,
     ])
@@ -161,6 +165,10 @@ describe('a calm follower allows for', () => {
     expect(allowed(at(following, ...events))).toBe(lagMs)
   })
 
+  it('a leader that blocks alone, if no majority could replace it', () => {
+    expect(allowed(at(following, [busy(n2, led), 0]), n3)).toBe(600)
+  })
+
   it('the calmest majority when it has no leader, without the one that it has given up', () => {
     const afterLoss = (id: NodeId) => allowed([...at(following, [busy(id), 0]), ...at(leaderless, [turned(0), 0])])
     expect([afterLoss(n3), afterLoss(n2)]).toEqual([600, 0])
@@ -190,10 +198,7 @@ describe('a leader', () => {
   })
 
   it('tells that a stall has blocked a leader, although it has stepped down in that turn', () => {
-    const [{ replicas }] = play(lagProtocol, [
-      ...at(leading, [{ _tag: 'Stalling', stallMs: 400 }, 400]),
-      ...at(following, [turned(401), 401]),
-    ])
+    const [{ replicas }] = play(protocol, [...at(leading, [{ _tag: 'Stalling', stallMs: 400 }, 400]), ...at(following, [turned(401), 401])])
     expect(replicas.get(n1)?.last.hasLed).toBe(true)
   })
 })
