@@ -1,7 +1,3 @@
-import type { NodeId } from '../raft/ids.js'
-import { answers } from '../raft/rules/checkQuorum.js'
-import { voterSets } from '../raft/state/configuration.js'
-import { leads, type Server } from '../raft/state/server.js'
 import type { CodecFit } from './codecFit.js'
 import type { Replica } from './replica.js'
 
@@ -15,17 +11,4 @@ export const nextFinding = (finding: Finding, { origin, fields }: Replica, fit: 
   if (fit._tag !== 'Fits') return 'Unfit'
   if (finding === 'UpkeepDue' || finding === 'UpkeepTried') return 'UpkeepTried'
   return hasUpkeep && (origin === 'Reducer' || fields.added.length > 0) ? 'UpkeepDue' : 'Fit'
-}
-
-/**
- * The voter after the leader, among those that answer. Leaders whose codec is unfit pass the lead around this
- * ring, so it reaches a voter that can. Null if there is no other.
- */
-export const nextVoter = (server: Server): NodeId | null => {
-  if (!leads(server)) return null
-  const others = voterSets(server.log.configuration)
-    .flat()
-    .filter((id) => id !== server.id && answers(server, id))
-    .sort()
-  return others.find((id) => id > server.id) ?? others[0] ?? null
 }

@@ -1,12 +1,11 @@
 import type { Observable } from 'rxjs'
 import { ranks } from '../../src/raft/conditions.js'
 import { Conditions } from '../raft/server/conditions.js'
-import { createHandOver, type HandOverOptions } from '../raft/server/handOver.js'
 import { linger } from '../raft/server/lingering.js'
 import { ServerStates } from '../raft/server/milestones.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
-import type { MakeRaft, Wiring } from '../raft/server/wiring.js'
+import type { HandOverParts, MakeRaft, Wiring } from '../raft/server/wiring.js'
 import type { HashChecks } from './hashCheck/hashChecks.js'
 import { rankByHash, type Verdicts, withholdingSnapshots } from './hashCheck/outvoted.js'
 import { shrinking } from './shrinking.js'
@@ -20,7 +19,7 @@ export interface ReplicatedService<Result, Checks = HashChecks> {
 }
 
 /** The parts in which the store and the key/value service differ. */
-export interface ServiceParts<Result, Checks> extends Omit<HandOverOptions, 'conditions'>, Omit<Verdicts, 'state$'> {
+export interface ServiceParts<Result, Checks> extends HandOverParts, Omit<Verdicts, 'state$'> {
   readonly makeRaft: MakeRaft<Uint8Array, Result>
   readonly snapshot: Parameters<typeof shrinking>[1]
   readonly checksOf: (service: Omit<ReplicatedService<Result>, 'checks'>) => Checks
@@ -38,7 +37,7 @@ export const replicatedService = <Result, Checks extends HashChecks>(
   const { makeRaft, store$, snapshot, checksOf, observedRank = () => ranks.wanted } = parts
   const verdicts = { store$, state$ }
   const protocols = [...(wiring.protocols ?? []), withholdingSnapshots(verdicts, () => checks.isStopped$.value)]
-  const handOver = createHandOver({ ...parts, conditions, observedRank: (id) => Math.max(rankByHash(verdicts, id), observedRank(id)) })
+  const handOver: HandOverParts = { ...parts, observedRank: (id) => Math.max(rankByHash(verdicts, id), observedRank(id)) }
   const raft = makeRaft(
     { ...options, forwardProposals: true },
     // The groups of a host come and go by its plan, which must not wait for one that lingers.

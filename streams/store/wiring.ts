@@ -1,7 +1,7 @@
 import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
 import type { Protocol } from '../raft/loop/router.js'
 import type { reporting } from '../raft/server/reports.js'
-import type { TakeOverOf } from '../raft/server/takeOver.js'
+import type { takingOver } from '../raft/server/takeOver.js'
 import type { QueueWatch, SharedWiring } from '../raft/server/wiring.js'
 import type { Snapshot } from '../raft/storage/storage.js'
 import type { createStoreMachine } from './log/machine.js'
@@ -14,7 +14,7 @@ export interface StoreWiring {
   /** Default: followers report nothing to their leader. */
   readonly reporting?: typeof reporting
   /** Default: a leader keeps the lead, however thin its link is. */
-  readonly takeOver?: TakeOverOf
+  readonly takeOver?: typeof takingOver
   /** Further protocols beside Raft. */
   readonly protocols?: ReadonlyArray<Protocol>
   readonly createMachine?: typeof createStoreMachine

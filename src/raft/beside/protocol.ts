@@ -4,8 +4,6 @@ import type { Server } from '../state/server.js'
 import type { Moment } from '../waits.js'
 import type { BesideTag, Content } from './messages.js'
 
-export type { Moment }
-
 /** The effect that all protocols share: a message to another server. */
 export interface Tell {
   readonly _tag: 'Tell'

@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import { contentIn, hasKey } from '../../../src/raft/annotated.js'
-import type { Server } from '../../../src/raft/state/server.js'
+import { mostUpToDate } from '../../../src/raft/rules/transfer.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
 import { cutIntoPieces } from '../../../src/scan/annotation.js'
 import { type Batch, commandsOf, expiry, upkeep } from '../../../src/scan/batch.js'
 import type { Code } from '../../../src/scan/code.js'
@@ -8,7 +9,7 @@ import { decide, decideByKeys, type Decided, decideWholeState, warnOfFieldOfClas
 import { tableAfter } from '../../../src/scan/keys/table.js'
 import type { LeadEvent, Run } from '../../../src/scan/lead.js'
 import { markedAmong } from '../../../src/scan/marks.js'
-import { type Finding, nextFinding, nextVoter } from '../../../src/scan/newLeader.js'
+import { type Finding, nextFinding } from '../../../src/scan/newLeader.js'
 import { LeaderKeys } from './leaderKeys.js'
 import { LeaderTip, type NotYet, type Tip } from './leaderTip.js'
 import type { RunningScan } from './runningScan.js'
@@ -34,7 +35,7 @@ export class LeaderReducer {
   }
 
   reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | NotYet {
-    const { now, conditions } = this.options
+    const { now } = this.options
     const begunAt = now()
     const deadline = this.deadlineFrom(begunAt)
     const tip = this.tip.find(server, deadline)
@@ -43,8 +44,7 @@ export class LeaderReducer {
     if (batch === expiry) return { _tag: 'Reduced', run: this.runOf(this.expireKeys(tip)), tookMs: 0 }
     if (this.judge(tip) === 'UpkeepDue') return { _tag: 'UpkeepDue' }
     // Another voter gets the lead soon. If none can write, each command fails with a sentence.
-    const mayHandOver = nextVoter(server) !== null && (conditions === undefined ? !this.hasComeBack : !conditions.has('NoSuccessor'))
-    if (this.finding === 'Unfit' && mayHandOver) return 'Waiting'
+    if (this.finding === 'Unfit' && this.hasSuccessor(server)) return 'Waiting'
     const entries = batch === upkeep ? this.reduceUpkeep(tip) : this.reduceCommands(tip, batch, roomBytes, deadline)
     return { _tag: 'Reduced', run: this.runOf(entries), tookMs: now() - begunAt }
   }
@@ -62,6 +62,13 @@ export class LeaderReducer {
     if (tip === undefined) return
     this.tip.moveTo(log.lastIndex, tip)
     this.reduced.clear()
+  }
+
+  /** Without reports each voter seems fit, so only the return of the lead shows that none is. */
+  private hasSuccessor(server: Server): boolean {
+    const { conditions, hasReports } = this.options
+    const isAnswered = leads(server) && mostUpToDate(server) !== null
+    return isAnswered && !conditions.has('NoSuccessor') && (hasReports || !this.hasComeBack)
   }
 
   private deadlineFrom(time: number): number {

@@ -6,7 +6,6 @@ import { endOfPast } from '../../../src/raft/state/past.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { type Batch, expiry, isResent, type Proposed, upkeep } from '../../../src/scan/batch.js'
 import { hasOutcomes, type LeadEffect, type LeadEvent, noLead, stepLead } from '../../../src/scan/lead.js'
-import { nextVoter } from '../../../src/scan/newLeader.js'
 import { expectsSlowWork, graceMsOf } from '../../../src/scan/slowWork.js'
 import { LeaderReducer } from './leaderReducer.js'
 import type { RunningScan } from './runningScan.js'
@@ -33,13 +32,10 @@ export interface LeadingPorts {
 /** The first leader may still be blocked, so no server knows how long a resent command takes. */
 const resentGraceMs = 30_000
 
-const maxDoublings = 4
-
 /** One term in which this server leads. */
 interface Office {
   readonly term: number
   readonly reducer: LeaderReducer
-  readonly begunAt: number
   /** The state is current when this index is applied. */
   readonly endOfPast: number
 }
@@ -48,8 +44,6 @@ interface Office {
 export class Leading {
   private lead = noLead
   private office: Office | null = null
-  /** How often this server has passed the lead on, because it could not decode the state. */
-  private handOvers = 0
   private readonly events: LeadEvent[] = []
 
   constructor(
@@ -75,11 +69,11 @@ export class Leading {
 
   /** Takes each state of the server. */
   moved(server: Server): void {
-    const { scan, scheduler } = this.options
+    const { scan } = this.options
     if (!leads(server)) this.office = null
     else if (this.office?.term !== server.currentTerm) {
       const reducer = new LeaderReducer(scan, this.options)
-      this.office = { term: server.currentTerm, reducer, begunAt: scheduler.now(), endOfPast: endOfPast(server) }
+      this.office = { term: server.currentTerm, reducer, endOfPast: endOfPast(server) }
     }
   }
 
@@ -102,17 +96,7 @@ export class Leading {
   }
 
   beat(server: Server): void {
-    const { office } = this
-    if (office === null) return
-    this.reassureFollowers(server)
-    // A replica hands over by its conditions. A server of `createRaft` has none, and passes the lead around a ring.
-    if (office.reducer.finding !== 'Unfit' || this.options.conditions !== undefined) return
-    // The pause grows, which bounds the rate of elections while no voter can decode the state.
-    const pauseMs = server.settings.electionTimeoutMs.min * 2 ** Math.min(this.handOvers, maxDoublings)
-    const to = this.options.scheduler.now() - office.begunAt >= pauseMs ? nextVoter(server) : null
-    if (to === null) return
-    this.handOvers++
-    this.ports.submit({ _tag: 'TransferRequested', request: 0, to })
+    if (this.isInOffice) this.reassureFollowers(server)
   }
 
   /** An event that an effect causes waits until all effects of the step are performed. */
@@ -164,7 +148,7 @@ export class Leading {
         return ports.submit({ _tag: 'HeartbeatDue', generation: server.counters.heartbeat })
       case 'Excuse': {
         notices.dispatch({ _tag: 'Blocked', forMs: effect.forMs })
-        // A pause refuses the reads in flight, so Raft hears only of one that would end the lead.
+        // A pause ends the lease and excuses the followers, so Raft hears only of one that would end the lead.
         const endsLead = effect.forMs >= server.settings.electionTimeoutMs.max - 2 * options.heartbeatMs
         return endsLead ? ports.submit({ _tag: 'Paused', forMs: Math.round(effect.forMs), isAnnounced: true }) : undefined
       }

@@ -3,7 +3,7 @@ import type { Code } from '../../../src/scan/code.js'
 import type { KeyLimits } from '../../../src/scan/keys/admit.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
-import type { Conditions } from '../server/conditions.js'
+import { Conditions } from '../server/conditions.js'
 import { tuningIn, type Tuning } from '../server/options.js'
 import type { ScanRaftOptions, ScanTestWiring } from '../server/scanRaft.js'
 import { consoleOf, type Warn } from '../server/warnings.js'
@@ -27,13 +27,14 @@ export interface ScanConfig {
   /** A clock that also moves within a turn. */
   readonly now: () => number
   readonly warn: Warn
-  /** Only a replica of `openRaft` has them. */
-  readonly conditions: Conditions | undefined
+  readonly conditions: Conditions
+  /** True if the followers tell their leader that they are unwell, as those of `openRaft` do. */
+  readonly hasReports: boolean
 }
 
 /** Throws `InvalidOption`. */
 export const scanConfigOf = <C, S, R>(options: ScanRaftOptions<C, S, R, C, unknown>, wiring: Wiring & ScanTestWiring): ScanConfig => {
-  const { conditions, warn = consoleOf(options.id), keepsIndexes = false } = wiring
+  const { conditions = new Conditions(), warn = consoleOf(options.id), keepsIndexes = false } = wiring
   const tuning = tuningIn(options)
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   return {
@@ -47,6 +48,7 @@ export const scanConfigOf = <C, S, R>(options: ScanRaftOptions<C, S, R, C, unkno
     now: wallNowOf(scheduler),
     warn,
     conditions,
+    hasReports: wiring.handOver?.reporting !== undefined,
   }
 }
 

@@ -71,8 +71,13 @@ const dataOwner: DataOwner = { kind: 'Scan', isOwn: isOfScan, takesOver: (other)
 /** The change of a large state may take milliseconds, so a turn ends after this time. */
 const maxApplyMsPerTurn = 8
 
-const raftWiringOf = (wiring: Wiring, { code, keyLimits }: ScanConfig, { pending, work, scan, gate, keyedCalls }: ScanParts): Wiring => ({
+const raftWiringOf = (
+  wiring: Wiring,
+  { code, conditions, keyLimits }: ScanConfig,
+  { pending, work, scan, gate, keyedCalls }: ScanParts,
+): Wiring => ({
   ...wiring,
+  conditions,
   work,
   dataOwner,
   protocols: gate.protocols,
@@ -94,8 +99,8 @@ const raftWiringOf = (wiring: Wiring, { code, keyLimits }: ScanConfig, { pending
 /** Lets the parts report their conditions, and end when the server stops. */
 const connect = (raft: Pick<Raft, 'role$'>, config: ScanConfig, { scan, keyedCalls }: ScanParts): void => {
   const { conditions, warn, heartbeatMs, scheduler } = config
-  conditions?.follow(unreadableCondition(scan))
-  conditions?.follow(unwritableCondition(scan))
+  conditions.follow(unreadableCondition(scan))
+  conditions.follow(unwritableCondition(scan))
   const logging = logReadability(scan, warn, heartbeatMs, scheduler)
   // A subscriber of `stopped$` would count as the user's, and so would silence the warning about a failure.
   raft.role$.subscribe({ complete: () => completeSafely(scan.value$) }).add(logging)

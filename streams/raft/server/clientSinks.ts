@@ -6,9 +6,10 @@ import { reads, type ReadsSink } from '../sinks/reads.js'
 import { transfers, type TransfersSink } from '../sinks/transfer.js'
 import { resignAfterWork, transferAfterWork } from './afterWork.js'
 import type { ServerConfig } from './config.js'
+import type { HandOver } from './handOver.js'
 import { leasing } from './leasing.js'
 import type { Tuning } from './options.js'
-import type { HandOver, Leaving, Transfer } from './wiring.js'
+import type { Leaving, Transfer } from './wiring.js'
 
 /** The sinks of the four kinds of calls. Each keeps its calls until their outcomes are known. */
 export interface ClientSinks<R> {

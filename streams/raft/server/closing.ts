@@ -89,7 +89,7 @@ export const settleAroundWork = (
  *   storage    -------------^      the loop ends, the write in flight finishes, and the files close
  */
 export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaving, lifecycle }: ClosingParts<R>): Closing => {
-  const { id, wiring, observed, state$, tuning, scheduler } = config
+  const { id, wiring, conditions, observed, state$, tuning, scheduler } = config
   const { work } = observed
   const { proposals, reads, transfers } = clients
   let phase: Phase = 'serving'
@@ -108,7 +108,7 @@ export const closing = <C, R>(config: ServerConfig<C, R>, { clients, leaving, li
       return begin()
     })
   const finish$ = enter('finishing', () => {
-    wiring.conditions?.follow(closingCondition(id))
+    conditions.follow(closingCondition(id))
     work.finish(scheduler.now() + finishMs)
     return settle(work.isAwaited, scheduler).pipe(takeUntil(timer(finishMs, scheduler)))
   })

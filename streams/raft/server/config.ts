@@ -3,6 +3,7 @@ import { checkedStep } from '../../../src/raft/invariants.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import { bytes, type Codec } from '../wire/codec.js'
+import { Conditions } from './conditions.js'
 import { Observed } from './observed.js'
 import { checkedId, checkParts, type RaftOptions, tuningIn } from './options.js'
 import { consoleOf } from './warnings.js'
@@ -40,6 +41,7 @@ export const configOf = <C, R>(options: RaftOptions<C, R> & { readonly leaderWai
     snapshots: options.snapshots,
     leaderWaitMs: options.leaderWaitMs,
     wiring,
+    conditions: wiring.conditions ?? new Conditions(),
     warn,
     observed,
     state$: observed.state$,

@@ -1,68 +1,43 @@
-import { ignoreElements, map, merge, Observable, of, switchMap, tap, timer } from 'rxjs'
-import { type Condition, meanings, ranks } from '../../../src/raft/conditions.js'
+import { map, Observable, of, switchMap, tap, timer } from 'rxjs'
+import { type Condition, ranks } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { fit, type Fitness, successorsOf } from '../../../src/raft/successors.js'
-import type { Conditions } from './conditions.js'
+import type { Protocol } from '../loop/router.js'
 import { handingOver } from './handingOver.js'
-import type { HandOverOf, Transfer } from './wiring.js'
-import type { ReportsOf } from './reports.js'
-import type { TakeOverOf } from './takeOver.js'
+import type { ServerContext, Transfer } from './wiring.js'
 
-export interface HandOverOptions {
-  readonly conditions: Conditions
-  /** Default: the members tell each other nothing. */
-  readonly reports?: ReportsOf | undefined
-  /** Default: a leader keeps the lead, however thin its link is. */
-  readonly takeOver?: TakeOverOf | undefined
-  /** The rank of a follower as far as this server sees it. It also counts where the members send no reports. */
-  readonly observedRank?: (id: NodeId) => number
-  /** Calls `transfer` when the runs of jobs have ended. */
-  readonly drainJobs?: (transfer: () => Observable<unknown>) => Observable<unknown>
+/** When a leader hands over by itself, and to which voter. */
+export interface HandOver {
+  readonly protocols: ReadonlyArray<Protocol | undefined>
+  /** The voter that should lead next. Null leaves the choice to Raft. */
+  readonly successor: () => NodeId | null
+  /** Hands over whenever that is due, for as long as it is subscribed. */
+  readonly run: (transfer: Transfer) => Observable<never>
 }
 
-/** Lets a leader choose a successor that can serve, and hand over by itself while it is unwell. */
-export const createHandOver =
-  (options: HandOverOptions): HandOverOf =>
-  (context, hung) => {
-    const { conditions, observedRank = () => ranks.wanted, drainJobs } = options
-    const { state$, tuning, scheduler, warn, wiring } = context
-    const reports = options.reports?.(context, conditions)
-    const takeOver = options.takeOver?.(context, conditions)
-    const fitnessOf = (id: NodeId): Fitness => {
-      const reported = reports?.fitnessOf(id) ?? fit
-      return { ...reported, rank: Math.max(reported.rank, observedRank(id)), reachesAll: wiring.reachesAll?.(id) ?? true }
-    }
-    // A voter that was only silent for a moment should cause no warning.
-    const noSuccessor$ = timer(tuning.electionTimeoutMs.max, scheduler).pipe(
-      map(() => noSuccessor),
-      tap(({ message }) => warn(message)),
-    )
-    // Without reports a leader cannot see whether a voter would serve as well, so one that is only avoided stays.
-    const counts = ({ _tag }: Condition): boolean => reports !== undefined || meanings[_tag].rank > ranks.avoided
-    const conditions$ = conditions.all$.pipe(map((all) => all.filter(counts)))
-    const run = (transferNow: Transfer): Observable<never> => {
-      const transfer = (to: NodeId, drainsJobs: boolean): Observable<unknown> =>
-        drainsJobs && drainJobs !== undefined ? drainJobs(() => transferNow(to)) : transferNow(to)
-      const mustStay$ = conditions$.pipe(handingOver({ state$, milestone$: state$.milestone$, fitnessOf, transfer, scheduler }))
-      return new Observable(() => conditions.follow(mustStay$.pipe(switchMap((mustStay) => (mustStay ? noSuccessor$ : of(null))))))
-    }
-    conditions.follow(hung.condition$)
-    return { reports, takeOver, run, successor: () => state$.value && (successorsOf(state$.value, fitnessOf)[0]?.id ?? null) }
+/** Lets a leader choose a successor that can serve, and hand over by itself while it is unwell. Every server has it. */
+export const handOverOf = (context: ServerContext): HandOver => {
+  const { state$, conditions, tuning, scheduler, warn, wiring } = context
+  const { reporting, takeOver, observedRank = () => ranks.wanted, drainJobs } = wiring.handOver ?? {}
+  const reports = reporting?.(context)
+  const fitnessOf = (id: NodeId): Fitness => {
+    const reported = reports?.fitnessOf(id) ?? fit
+    return { ...reported, rank: Math.max(reported.rank, observedRank(id)), reachesAll: wiring.reachesAll?.(id) ?? true }
   }
-
-/** For a server of `createRaft`, which has no reports. Each voter counts as fit, unless the condition names some. */
-export const handOverFor =
-  (condition$: Observable<Condition | null>): HandOverOf =>
-  ({ state$, scheduler }, hung) => ({
-    run: (transfer) =>
-      merge(
-        hung.successor$.pipe(tap((to) => void transfer(to))),
-        condition$.pipe(
-          map((condition) => (condition === null ? [] : [condition])),
-          handingOver({ state$, milestone$: state$.milestone$, fitnessOf: () => fit, transfer: (to) => transfer(to), scheduler }),
-        ),
-      ).pipe(ignoreElements()),
-  })
+  // A voter that was only silent for a moment should cause no warning. A plain server has warned of the cause itself.
+  const noSuccessor$ = timer(tuning.electionTimeoutMs.max, scheduler).pipe(
+    map(() => noSuccessor),
+    tap(({ message }) => wiring.handOver && warn(message)),
+  )
+  const run = (transferNow: Transfer): Observable<never> => {
+    const transfer = (to: NodeId, drainsJobs: boolean): Observable<unknown> =>
+      drainsJobs && drainJobs !== undefined ? drainJobs(() => transferNow(to)) : transferNow(to)
+    const mustStay$ = conditions.all$.pipe(handingOver({ state$, milestone$: state$.milestone$, fitnessOf, transfer, scheduler }))
+    return new Observable(() => conditions.follow(mustStay$.pipe(switchMap((mustStay) => (mustStay ? noSuccessor$ : of(null))))))
+  }
+  const successor = (): NodeId | null => state$.value && (successorsOf(state$.value, fitnessOf)[0]?.id ?? null)
+  return { protocols: [reports, takeOver?.(context)], run, successor }
+}
 
 const noSuccessor: Condition = {
   _tag: 'NoSuccessor',

@@ -1,17 +1,7 @@
 import { isLookDue, reportedFitness, reportProtocol } from '../../../src/raft/beside/reports.js'
-import type { NodeId } from '../../../src/raft/ids.js'
-import { fit, type Fitness } from '../../../src/raft/successors.js'
-import type { Protocol } from '../loop/router.js'
-import type { Conditions } from './conditions.js'
+import { fit } from '../../../src/raft/successors.js'
 import { runProtocol } from './runProtocol.js'
-import type { ServerContext } from './wiring.js'
-
-export interface Reports extends Protocol {
-  readonly fitnessOf: (id: NodeId) => Fitness
-}
-
-/** Makes the `Reports` of a server. Pages do without them, and so do not bundle them. */
-export type ReportsOf = (context: ServerContext, conditions: Conditions) => Reports
+import type { Reports, ServerContext } from './wiring.js'
 
 export interface ReportOptions {
   /** True while the state machine reads a snapshot, which Raft counts as applied already. */
@@ -19,11 +9,11 @@ export interface ReportOptions {
   readonly countMissingSlices?: () => number
 }
 
-/** Sends this server's reports, and keeps the reports of its followers. */
+/** Sends this server's reports, and keeps the reports of its followers. Pages do not bundle it. */
 export const reporting =
-  ({ isRestoring = () => false, countMissingSlices = () => 0 }: ReportOptions = {}): ReportsOf =>
-  (context, conditions) => {
-    const { state$, tuning, scheduler } = context
+  ({ isRestoring = () => false, countMissingSlices = () => 0 }: ReportOptions = {}) =>
+  (context: ServerContext): Reports => {
+    const { state$, conditions, tuning, scheduler } = context
     const reports = runProtocol(reportProtocol(tuning), context)
     return {
       ...reports,

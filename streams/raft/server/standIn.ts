@@ -10,9 +10,10 @@ import { leads } from '../../../src/raft/state/server.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import type { Protocol } from '../loop/router.js'
 import { piped, type Sink } from '../loop/sink.js'
+import { Conditions } from './conditions.js'
 import type { DataOwner } from './foreignData.js'
-import { handOverFor } from './handOver.js'
 import { ServerStates } from './milestones.js'
+import type { Warn } from './warnings.js'
 import type { Wiring } from './wiring.js'
 
 /*
@@ -22,21 +23,18 @@ import type { Wiring } from './wiring.js'
  */
 
 /** Adds that to the wiring of a server that has no `scanMachine`. */
-export const withStandIn = (wiring: Wiring, owner: DataOwner): Wiring => {
-  const { state$ = new ServerStates(), conditions } = wiring
+export const withStandIn = (wiring: Wiring, owner: DataOwner, warn: Warn): Wiring => {
+  const { state$ = new ServerStates(), conditions = new Conditions() } = wiring
   const standIn = new StandIn(state$)
-  const handOverOf = wiring.handOver ?? handOverFor(standIn.condition$)
-  conditions?.follow(standIn.condition$)
+  conditions.follow(standIn.condition$)
+  standIn.condition$.pipe(filter(Boolean), take(1)).subscribe(({ message }) => warn(message))
   return {
     ...wiring,
     state$,
+    conditions,
     dataOwner: { ...owner, onTakenOver: (kind) => (standIn.hasSnapshotOfScan = kind === 'Scan') },
     protocols: [...(wiring.protocols ?? []), standIn],
     standIn,
-    handOver: (context, hung) => {
-      standIn.condition$.pipe(filter(Boolean), take(1)).subscribe(({ message }) => context.warn(message))
-      return handOverOf(context, hung)
-    },
   }
 }
 

@@ -5,15 +5,12 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
 import type { Arrived, Protocol } from '../loop/router.js'
 import { messageByteLength } from '../wire/message.js'
-import type { Conditions } from './conditions.js'
 import { runProtocol } from './runProtocol.js'
 import type { ServerContext } from './wiring.js'
 
-export type TakeOverOf = (context: ServerContext, conditions: Conditions) => Protocol
-
 /** Shows `takeOverProtocol` the traffic between this server and its leader, and hides a deserted leader from Raft. */
-export const takingOver: TakeOverOf = (context, conditions) => {
-  const { state$, scheduler, warn, wiring } = context
+export const takingOver = (context: ServerContext): Protocol => {
+  const { state$, conditions, scheduler, warn, wiring } = context
   const condition$ = new Subject<Condition | null>()
   const protocol = takeOverProtocol(() => conditions.all)
   const takeOver = runProtocol(protocol, context, (effect) => {

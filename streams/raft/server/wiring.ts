@@ -2,6 +2,7 @@ import type { Observable, SchedulerLike } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import type { Fitness } from '../../../src/raft/successors.js'
 import type { Signal } from '../../base/abort.js'
 import type { Protocol } from '../loop/router.js'
 import type { Sink } from '../loop/sink.js'
@@ -14,7 +15,6 @@ import type { ChangesSources, ScanChanges } from './changes.js'
 import type { Conditions } from './conditions.js'
 import type { ElectionWaiting } from './electionWaiting.js'
 import type { DataOwner } from './foreignData.js'
-import type { HungMachineWatch } from './hungMachine.js'
 import type { LagWatch } from './lagWatch.js'
 import type { LeaderWork } from './leaderWork.js'
 import type { KeyMetrics } from './metrics.js'
@@ -47,8 +47,7 @@ export interface SharedWiring {
  * of the user's becomes a hook. `createRaft` gives none of them.
  */
 export interface Wiring extends SharedWiring {
-  /** Default: Raft chooses each successor, and only a hung state machine makes a leader hand over by itself. */
-  readonly handOver?: HandOverOf
+  readonly handOver?: HandOverParts
   /** Default: a leader that leaves does not wait for the proposals of its followers. */
   readonly leaving?: LeavingOf
   /** Default: a server that closes leaves at once. */
@@ -96,25 +95,30 @@ export interface ServerContext {
   readonly state$: ServerStates
   /** The present state. Null unless the server runs. */
   readonly server: () => Server | null
+  readonly conditions: Conditions
   readonly tuning: Tuning
   readonly scheduler: SchedulerLike
   readonly warn: Warn
-  readonly wiring: Pick<Wiring, 'electionWaiting' | 'reachesAll'>
+  readonly wiring: Pick<Wiring, 'electionWaiting' | 'handOver' | 'reachesAll'>
 }
 
 export type Transfer = TransfersSink['transfer']
 
-/** When a leader hands over by itself, and to which voter. */
-export interface HandOver {
-  readonly reports?: Protocol | undefined
-  readonly takeOver?: Protocol | undefined
-  /** The voter that should lead next. Null leaves the choice to Raft. */
-  readonly successor?: () => NodeId | null
-  /** Hands over whenever that is due, for as long as it is subscribed. */
-  readonly run: (transfer: Transfer) => Observable<never>
+/** What a kind of server adds to the hand-over that all have. */
+export interface HandOverParts {
+  /** Default: the members tell each other nothing, so each voter seems fit. */
+  readonly reporting?: ((context: ServerContext) => Reports) | undefined
+  /** Default: a leader keeps the lead, however thin its link is. */
+  readonly takeOver?: ((context: ServerContext) => Protocol) | undefined
+  /** The rank of a follower as far as this server sees it. It also counts where the members send no reports. */
+  readonly observedRank?: (id: NodeId) => number
+  /** Calls `transfer` when the runs of jobs have ended. */
+  readonly drainJobs?: (transfer: () => Observable<unknown>) => Observable<unknown>
 }
 
-export type HandOverOf = (context: ServerContext, hung: HungMachineWatch) => HandOver
+export interface Reports extends Protocol {
+  readonly fitnessOf: (id: NodeId) => Fitness
+}
 
 /** How a leader that plans to leave lets the proposals in flight end first (src/raft/beside/leaving.ts). */
 export interface Leaving extends Protocol {

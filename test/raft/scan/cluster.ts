@@ -4,7 +4,6 @@ import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { commandEntry } from '../../../src/raft/state/entry.js'
 import { createRaft, json, memoryStorage, type scanMachine, type ScanRaft } from '../../../streams/index.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
-import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import { reporting } from '../../../streams/raft/server/reports.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { createWiredRaft } from '../../../streams/raft/server/createRaft.js'
@@ -27,7 +26,7 @@ export const thisRelease: Create = ({ logWarning: warn, ...options }) => createW
 export const asReplica =
   (conditions = new Conditions()): Create =>
   ({ logWarning: warn, ...options }) =>
-    createWiredRaft(options as never, { warn, conditions, handOver: createHandOver({ conditions, reports: reporting() }) }) as Server
+    createWiredRaft(options as never, { warn, conditions, handOver: { reporting: reporting() } }) as Server
 
 /** This build, or the build of a former release. */
 export interface Library {

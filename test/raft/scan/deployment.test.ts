@@ -173,9 +173,9 @@ describe('a server whose codec cannot decode the state', () => {
 
   it('passes the lead on until a server has it that can', () => {
     const { servers, run, leader, send } = mixed()
-    servers[0]!.transferLeadership('n2')
+    const transfer = servers[0]!.transferLeadership('n2')
     run(50)
-    expect(send(1, ['red'], 3_000)).toMatchObject([{ _tag: 'Transferring' }])
+    expect([now(transfer), ...send(1, ['red'], 3_000)]).toMatchObject([{ _tag: 'Transferred' }, { _tag: 'Applied' }])
     expect(leader()?.id).toBe('n1')
   })
 
@@ -190,7 +190,8 @@ describe('a server whose codec cannot decode the state', () => {
     run(20_000)
     const terms = termsIn(20_000)
     expect(terms).toBeGreaterThan(1)
-    expect(terms).toBeLessThan(10)
+    // Each of the three voters hands over once in five seconds at most.
+    expect(terms).toBeLessThanOrEqual(12)
   })
 })
 

@@ -4,20 +4,17 @@ import type { ConditionTag } from '../../../src/raft/conditions.js'
 import { Conditions } from '../../../streams/raft/server/conditions.js'
 import { leavingGently } from '../../../streams/raft/server/leaving.js'
 import { reporting, type ReportOptions } from '../../../streams/raft/server/reports.js'
-import { createHandOver } from '../../../streams/raft/server/handOver.js'
 import type { Wiring } from '../../../streams/raft/server/wiring.js'
 import { virtualCluster } from '../../kv/server/cluster.js'
 import { cluster, leading, now, type Options, seen, story } from './cluster.js'
 
 type Hooked = Partial<Options> & Wiring
 
-const reports = (options: ReportOptions = {}): Hooked => ({
-  handOver: createHandOver({ conditions: new Conditions(), reports: reporting(options) }),
-})
+const reports = (options: ReportOptions = {}): Hooked => ({ handOver: { reporting: reporting(options) } })
 const having = (_tag: ConditionTag): Hooked => {
   const conditions = new Conditions()
   conditions.follow(new BehaviorSubject({ _tag, message: '' }))
-  return { handOver: createHandOver({ conditions, reports: reporting() }) }
+  return { ...reports(), conditions }
 }
 const tagOf = ({ _tag }: { readonly _tag: string }): string => _tag
 
@@ -102,7 +99,7 @@ it.each([
   const conditions = new Conditions()
   const fullDisk = conditions.follow(new BehaviorSubject({ _tag: 'DiskFull', message: '' } as const))
   const n1 = create('n1', { random: () => 0 }, reports())
-  const n2 = create('n2', { random: () => 0.9 }, { handOver: createHandOver({ conditions, reports: reporting() }) })
+  const n2 = create('n2', { random: () => 0.9 }, { ...reports(), conditions })
   for (const server of [n1, n2, create('n3', { ...ofN3, random: () => 0.9 }, ofN3)]) server.start()
   run(1_000)
   n1.propose('a')
