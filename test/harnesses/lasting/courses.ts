@@ -1,6 +1,6 @@
 import { isWarning } from '../../../streams/testing/app/story.js'
 import { isAllWell, type Poll, promisesTolerance, textOf } from './dashboard.js'
-import { slownessMs } from './possible.js'
+import { holdersOfLead, slownessMs } from './possible.js'
 import { judgeCalm, judgeCommits, judgeElections, judgeReads, judgeVerdicts, unless, type Violation } from './rules.js'
 import { type Position, positions, type Scene } from './scenes.js'
 import type { Stage } from './stage.js'
@@ -26,7 +26,12 @@ export interface Findings {
 
 export type Course = (stage: Stage) => Promise<Findings>
 
-const restsAfterMs = ({ faults }: Scene): number => Math.max(settleMs, ...faults.map(({ condition }) => condition.settlesInMs ?? 0))
+/** Each step of a take-over waits for the long turns. */
+const restsAfterMs = (scene: Scene): number =>
+  Math.max(
+    settleMs + (holdersOfLead(scene) > 0 ? 4 * slownessMs(scene) : 0),
+    ...scene.faults.map(({ condition }) => condition.settlesInMs ?? 0),
+  )
 
 export const tolerant = ({ statuses }: Poll) => statuses.filter(({ failureTolerance }) => failureTolerance > 0)
 
@@ -48,7 +53,9 @@ export const holdFaults = async (stage: Stage): Promise<Findings> => {
   const early = restsAt > cluster.now ? await stage.watch(restsAt - cluster.now) : []
   const readers = stage.customers.readEverywhere()
   const polls = [...early, ...(await stage.watch(observeMs + slownessMs(scene)))]
-  const promise = polls.find(promisesTolerance) ?? polls.find((poll) => tolerant(poll).length > 0)
+  // The tolerance knows nothing of bandwidth, and no take-over helps if the two that remain are thin.
+  const judged = holdersOfLead(scene) > 1 ? [] : polls
+  const promise = judged.find(promisesTolerance) ?? judged.find((poll) => tolerant(poll).length > 0)
   const elections = judgeElections(stage, restsAt)
   if (!scene.hasReports) return { violations: [...elections, ...(await recover(stage))] }
   const service = [...judgeCommits(stage, restsAt), ...judgeReads(stage, readers)]
@@ -71,6 +78,8 @@ export const testPromise = async (stage: Stage, promise: Poll, victim: Position)
   await cluster.operator.sleep(promise.at - cluster.now)
   cluster.tell(`kills ${hosts[victim].id}`)
   hosts[victim].kill()
+  // The backlog of a thin link waits in its sender, so it keeps no dead leader in office.
+  for (const host of cluster.hosts) host.megabitsFrom.delete(hosts[victim].id)
   await stage.watch(1_000)
   const since = cluster.now
   customers.orderEverywhere()

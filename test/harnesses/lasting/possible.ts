@@ -25,3 +25,5 @@ export const canServe = (scene: Scene): boolean =>
 
 /** The further time that a command or a read may take. */
 export const slownessMs = ({ faults }: Scene): number => Math.max(0, ...faults.map(({ condition }) => condition.slowsByMs ?? 0))
+
+export const holdersOfLead = ({ faults }: Scene): number => faults.filter(({ condition }) => condition.holdsLead === true).length
