@@ -16,8 +16,17 @@ export const reaches = ({ linkFaults }: Scene, a: Position, b: Position): boolea
 const counts = (scene: Scene, position: Position): boolean =>
   stores(scene, position) && !scene.faults.some(({ at, condition }) => at === position && condition.holdsLead === true)
 
+/** A take-over needs followers that reach each other promptly, and that wait alike. One busy follower may wait alone. */
+const keepsThinLeader = ({ faults, linkFaults }: Scene): boolean => {
+  const slowed = faults.filter(({ condition }) => condition.slowsByMs !== undefined)
+  const areUnequal = slowed.length === 1 && slowed[0]!.at !== 'leader'
+  const areApart = linkFaults.some(({ between }) => !between.includes('leader'))
+  return faults.some(({ at, condition }) => at === 'leader' && condition.holdsLead === true) && (areUnequal || areApart)
+}
+
 /** True if a fit voter and a storing majority reach each other. */
 export const canServe = (scene: Scene): boolean =>
+  !keepsThinLeader(scene) &&
   positions.some(
     (fit) =>
       isFit(scene, fit) && positions.filter((other) => counts(scene, other) && reaches(scene, fit, other)).length > positions.length / 2,
