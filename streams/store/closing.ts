@@ -1,6 +1,7 @@
 import { concat, defer, merge, NEVER, type Observable, ReplaySubject, Subscription, switchMap, takeUntil, timer } from 'rxjs'
 import { outsideRequests } from '../base/asyncContext.js'
-import { closingCondition, settle, settleAroundWork } from '../raft/server/closing.js'
+import { closingCondition, settleAroundWork } from '../raft/server/closing.js'
+import { settle } from '../raft/server/settle.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { StopReason } from '../raft/server/stopReason.js'

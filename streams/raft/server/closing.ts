@@ -1,26 +1,13 @@
-import {
-  concat,
-  defer,
-  EMPTY,
-  interval,
-  NEVER,
-  type Observable,
-  type SchedulerLike,
-  startWith,
-  take,
-  takeUntil,
-  takeWhile,
-  timer,
-} from 'rxjs'
+import { concat, defer, EMPTY, NEVER, type Observable, type SchedulerLike, startWith, take, takeUntil, timer } from 'rxjs'
 import type { Condition } from '../../../src/raft/conditions.js'
 import { slackOfCall } from '../../../src/raft/lag.js'
 import { leads } from '../../../src/raft/state/server.js'
-import { isMachineClock, runsOnFakeTimers } from '../../base/time/defaultClock.js'
-import { whenTimeStandsStill } from '../../base/time/standstill.js'
+import { isMachineClock } from '../../base/time/defaultClock.js'
 import type { ClientSinks } from './clientSinks.js'
 import type { ServerConfig } from './config.js'
 import type { LeaderWork } from './leaderWork.js'
 import type { Lifecycle } from './lifecycle.js'
+import { settle } from './settle.js'
 import type { Leaving } from './wiring.js'
 
 export interface ClosingParts<R> {
@@ -38,22 +25,8 @@ export interface Closing {
 
 type Phase = 'serving' | 'finishing' | 'settling' | 'handingOver' | 'lingering'
 
-const pollMs = 2
-
 /** The longest wait for work that listens to `closing$`. */
 const finishMs = 5_000
-
-/**
- * Completes as soon as `isBusy` is false, perhaps at once. Polling costs the path of a command nothing.
- * It waits neither on fake timers nor for a virtual time that stands still, because nothing advances the clock of a
- * test that awaits `close()`.
- */
-export const settle = (isBusy: () => boolean, scheduler: SchedulerLike): Observable<unknown> =>
-  defer(() =>
-    isBusy() && !runsOnFakeTimers(scheduler)
-      ? interval(pollMs, scheduler).pipe(takeWhile(isBusy), takeUntil(whenTimeStandsStill(scheduler)))
-      : EMPTY,
-  )
 
 /**
  * Lets the calls in flight end, then the work in `whileLeading`, and then the calls of its teardown. The work also

@@ -10,8 +10,8 @@ import {
   type Purpose,
 } from '../../../src/raft/beside/leaving.js'
 import type { TransferEvent } from '../sinks/leadershipTransfer.js'
-import { settle } from './closing.js'
 import { runProtocol } from './runProtocol.js'
+import { settle } from './settle.js'
 import type { LeavingOf } from './wiring.js'
 
 const close: Purpose = { _tag: 'Close' }

@@ -2,11 +2,10 @@ import { removalProtocol } from '../../../src/raft/beside/removal.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Protocol } from '../loop/router.js'
 import type { Rejected } from '../network/network.js'
-import { runProtocol } from './runProtocol.js'
-import type { ServerContext } from './wiring.js'
+import { type ProtocolContext, runProtocol } from './runProtocol.js'
 
 /** Tells other servers that they are not members, and reports if this server is told so. */
-export const runRemoval = (id: NodeId, context: ServerContext, report: (rejected: Rejected) => void): Protocol => {
+export const runRemoval = (id: NodeId, context: Required<ProtocolContext>, report: (rejected: Rejected) => void): Protocol => {
   const removal = runProtocol(removalProtocol, context, ({ from }) => report(rejectionOf(id, from)))
   return {
     ...removal,
