@@ -79,8 +79,6 @@ export interface ReduceOptions<S> {
   readonly decodeAgain?: () => unknown
   /** The state as it has passed the codec. Without it, the whole next state passes the codec. */
   readonly checked?: Checked<S>
-  /** True if the state is known to have only parts that can be frozen. */
-  readonly isPlain?: boolean
   /** True if the log lacks the outcome. Each server then reduces, and must come to the same end as former releases. */
   readonly isUnlogged?: true
 }

@@ -3,13 +3,14 @@ import { isInstance } from '../thrown.js'
 import type { TimeSliced } from '../service/timeSlices.js'
 import { isBytes } from '../store/values/plain.js'
 import type { Checked, Code, Forms } from './code.js'
+import { withoutConverted } from './convertedFields.js'
 import { isPlainRecord, jsonIn, lacks, partAt } from './fields.js'
 import { freezeState } from './freezing.js'
 import { lostPaths } from './lostPaths.js'
 import { areEqual, bytesOf, decodeState, type Replica } from './replica.js'
 import { shareParts } from './sharing.js'
 import { convertInSlices } from './slices.js'
-import { carryingUnknown, withCarried, withoutConverted } from './unknownFields.js'
+import { carriesRow, carryingUnknown, type Symbols, withCarried } from './unknownFields.js'
 
 /*
  * Other code may have stored the state. So a new leader writes it back once, in memory, before it runs a reducer. It
@@ -33,13 +34,10 @@ export function* codecFitOf<S>(code: Code<S>, replica: Replica<S>): TimeSliced<C
   const state = replica.value.right
   if (code.isJson) return { _tag: 'Fits', checked: { state, stored: state, carries: false } }
   try {
-    let carries = false
-    const forms = yield* convertInSlices(code.layout, { state, stored: storedToCheck(code, replica, state) }, (slice) => {
-      const rewritten = rewrite(code, replica, slice)
-      carries ||= rewritten.carries
-      return rewritten
-    })
-    return { _tag: 'Fits', checked: { ...(forms as Forms<S>), carries } }
+    const symbols: Symbols = new Map()
+    const stored = storedToCheck(code, replica, state)
+    const forms = yield* convertInSlices(code.layout, { state, stored }, (slice) => rewrite(code, replica, slice, symbols))
+    return { _tag: 'Fits', checked: { ...(forms as Forms<S>), carries: symbols.size > 0 } }
   } catch (thrown) {
     const why = isInstance(thrown, LostFields)
       ? `The leader's codec would drop stored fields (${thrown.message}): deploy a codec that knows or keeps them.`
@@ -48,15 +46,12 @@ export function* codecFitOf<S>(code: Code<S>, replica: Replica<S>): TimeSliced<C
   }
 }
 
-/**
- * The same check for an equal replica that the server has applied. The next state then has the parts of that one,
- * because `distinctUntilChanged()` relies on their identity.
- */
-export const fitBeside = <S>(fit: CodecFit<S>, { value, stored }: Replica<S>): CodecFit<S> => {
-  if (fit._tag !== 'Fits' || fit.checked.carries || either.isLeft(value)) return fit
-  const { checked } = fit
-  return { ...fit, checked: { ...checked, state: shareParts(value.right, checked.state), stored: shareParts(stored, checked.stored) } }
-}
+/** A checked state with the parts of an equal replica, because `distinctUntilChanged()` relies on their identity. */
+export const sharingWith = <S>({ value, stored }: Replica<S>, checked: Checked<S>): Checked<S> => ({
+  ...checked,
+  state: shareParts(either.toUnion(value), checked.state),
+  stored: shareParts(stored, checked.stored),
+})
 
 /** The stored state in the form in which this codec writes it: as JSON if it has a layout, and else as bytes. */
 const storedToCheck = <S>(code: Code<S>, { origin, stored }: Replica<S>, state: S): unknown => {
@@ -76,28 +71,35 @@ const refuseLoss = (paths: ReadonlyArray<string>): void => {
 }
 
 /** The readers' state `seen` only lends its unchanged parts, because a reader may have changed a `Date` in it. */
-const rewrite = <S>(code: Code<S>, replica: Replica<S>, { state: seen, stored }: Forms): Checked => {
+const rewrite = <S>(code: Code<S>, replica: Replica<S>, { state: seen, stored }: Forms, symbols: Symbols): Forms => {
   const data = bytesOf(stored)
   const decoded = decodeState(code, data, replica.fields)
   const written = code.encode(decoded)
-  if (areEqual(data, written)) return { state: shareParts(seen, decoded), stored, carries: false }
+  if (areEqual(data, written)) return { state: shareParts(seen, decoded), stored }
   const restored = code.decode(written)
   code.checkValues(decoded, restored)
-  const [before, after] = [jsonIn(data), jsonIn(written)]
-  if (!isPlainRecord(before) || !isPlainRecord(after))
-    refuseLoss(droppedLaterFields(replica, restored, before, written.length < data.length))
+  const state = shareParts(seen, restored)
+  const before = jsonIn(data)
+  const after = jsonIn(written)
+  const hasShrunk = written.length < data.length
+  if (!isPlainRecord(before) || !isPlainRecord(after)) refuseLoss(droppedLaterFields(replica, state, before, hasShrunk))
   if (before === undefined || after === undefined) {
     refuseLoss(lostPaths(decoded, restored, code.seed))
-    if (written.length < data.length) code.warnOnce(shorterEncoding)
-    return { state: shareParts(seen, restored), stored: written, carries: false }
+    if (hasShrunk) code.warnOnce(shorterEncoding)
+    return { state, stored: written }
   }
-  const kept = withoutConverted(before, after, (json) => jsonIn(code.encode(decodeState(code, bytesOf(json), replica.fields))))
-  const state = freezeState(carryingUnknown(shareParts(seen, restored), after, kept))
-  const json = freezeState(withCarried(after, state))
-  refuseLoss(lostPaths(kept, json, code.seed))
-  const carries = json !== after
-  if (code.layout !== null) return { state, stored: shareParts(stored, shareParts(state, json)), carries }
-  return { state, stored: carries ? bytesOf(json) : written, carries }
+  const whole = keepUnknown(code, replica, before, { state, stored: after }, symbols)
+  if (code.layout !== null) return { ...whole, stored: shareParts(stored, shareParts(whole.state, whole.stored)) }
+  return { ...whole, stored: whole.stored === after ? written : bytesOf(whole.stored) }
+}
+
+/** Gives both forms the fields of the former JSON that the codec has left out. */
+const keepUnknown = <S>(code: Code<S>, { fields }: Replica<S>, former: unknown, written: Forms, symbols: Symbols): Forms => {
+  const kept = withoutConverted(former, written.stored, (json) => jsonIn(code.encode(decodeState(code, bytesOf(json), fields))))
+  const state = freezeState(carryingUnknown(written.state, written.stored, kept, symbols))
+  const stored = carriesRow(code.layout, state) ? written.stored : withCarried(written.stored, state).json
+  refuseLoss(lostPaths(kept, stored, code.seed))
+  return { state, stored: freezeState(stored) }
 }
 
 /** Where the encoding shows no fields, only the history of the seeds tells that one is missing. */

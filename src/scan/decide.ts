@@ -54,7 +54,7 @@ export const decide = <S>(code: Code<S>, tip: Replica<S>, fit: CodecFit<S>, offe
     hasReachedReducer = true
     const { state, result, isAnswer, checked } = code.reduce(previous, decoded, {
       checked: fit.checked,
-      complete: (returned) => carryingLike(keepLaterFields(code, tip, previous, returned), previous),
+      complete: (returned) => carryingLike(keepLaterFields(code, tip, previous, returned), previous, tip.fields.later),
       decodeAgain: () => (decoded = code.decodeCommand(command)),
     })
     const [change, replica] = record(code, tip, previous, checked!, tip.origin !== 'Log')

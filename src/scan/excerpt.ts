@@ -2,6 +2,7 @@ import { changedItems, changedKeys, type ItemChanges, keysOf } from '../store/va
 import type { State } from '../store/values/state.js'
 import { isObjectLiteral, partAt } from './fields.js'
 import type { Layout } from './layout.js'
+import { mapFields } from './pairs.js'
 
 /*
  * A codec sees only an excerpt of the state, which lacks the rows that a command has left alone. Its output is then
@@ -52,12 +53,6 @@ const cut = (layout: Layout, next: unknown, previous: unknown): Excerpt | null =
 
 /** The codec must see a list with holes, with names or of another class, so that its command fails. */
 const isOrdinary = (list: List): boolean => Object.values(list).length === list.length && list.constructor.name === 'Array'
-
-/** A copy of the record with other values. It keeps the symbols. */
-const mapFields = (record: State, project: (part: unknown, key: string) => unknown): State => ({
-  ...record,
-  ...Object.fromEntries(Object.entries(record).map(([key, part]) => [key, project(part, key)])),
-})
 
 const ofFields = (layouts: ReadonlyMap<string, Layout>, next: State, previous: State): Excerpt => {
   const parts = new Map(Object.keys(next).map((key) => [key, excerptOf(layouts.get(key) ?? null, next[key], partAt(previous, key))]))

@@ -9,13 +9,25 @@ export type Layout = { readonly rows: Layout } | { readonly fields: ReadonlyMap<
 
 type Props = ReadonlyArray<readonly [name: string, schema: unknown]>
 
-/** A schema of zod may contain itself, or make a new one for each level. */
+/** A schema of zod may make a new one for each level. */
 const maxLevels = 16
 
 /** Reads the layout from a type of io-ts, or a schema of zod 4. Any other value has none. */
-export const layoutOf = (schema: unknown, ancestors: ReadonlyArray<unknown> = []): Layout => {
-  if (ancestors.includes(schema) || ancestors.length > maxLevels) return null
-  const below = (part: unknown): Layout => layoutOf(part, [...ancestors, schema])
+export const layoutOf = (root: unknown): Layout => {
+  const known = new Map<unknown, Layout>()
+  const visit = (schema: unknown, level: number): Layout => {
+    if (known.has(schema) || level > maxLevels) return known.get(schema) ?? null
+    known.set(schema, null) // A schema that contains itself is a whole there.
+    known.set(
+      schema,
+      layoutOfNode(schema, (part) => visit(part, level + 1)),
+    )
+    return known.get(schema) ?? null
+  }
+  return visit(root, 0)
+}
+
+const layoutOfNode = (schema: unknown, below: (part: unknown) => Layout): Layout => {
   const node = zodNodeOf(schema) ?? ioTsNodeOf(schema)
   if (node === null) return null
   if ('inner' in node) return below(node.inner)
@@ -33,7 +45,9 @@ interface ZodDefinition extends Readonly<Record<string, unknown>> {
   readonly checks?: ReadonlyArray<unknown>
 }
 
-const definitionOf = (schema: unknown): ZodDefinition | undefined => (schema as { _zod?: { def?: ZodDefinition } } | undefined)?._zod?.def
+/** Undefined unless it is a schema of zod 4. */
+export const definitionOf = (schema: unknown): ZodDefinition | undefined =>
+  (schema as { _zod?: { def?: ZodDefinition } } | undefined)?._zod?.def
 
 /** A later release of zod may add a field to a definition, whose rule could span rows. */
 const zodFields = new Set(['type', 'error', 'checks', 'element', 'keyType', 'valueType', 'shape', 'catchall', 'innerType', 'defaultValue'])

@@ -1,130 +1,112 @@
+import { classOf } from '../options/kind.js'
 import type { State } from '../store/values/state.js'
-import { fieldsOf, isObjectLiteral, isPlainRecord, lacks, partAt } from './fields.js'
+import { fieldsOf, isPlainRecord, lacks, partAt } from './fields.js'
+import type { Layout } from './layout.js'
+import { type Change, mapPairs, without } from './pairs.js'
 
 /*
- * A schema checks the fields that it knows, and removes none. In the leader's state, each object carries its stored
- * fields that the codec does not know under a symbol. immer and a spread copy it, so those fields move with their row.
- * No reader gets that state.
+ * A schema checks the fields that it knows, and removes none. In the leader's state, an object carries each stored
+ * field that the codec does not know under a symbol. immer and a spread copy symbols, so those fields move with their
+ * row, and merge as other fields do. No reader gets that state.
  *
  *   stored   { name: 'ann', phone: '555' }
- *   state    { name: 'ann', [carried]: phone }
+ *   state    { name: 'ann', [symbol of phone]: Carried }
  */
 
-const carried = Symbol('stored fields that the codec does not know')
-
-type Field = readonly [at: number, key: string, value: unknown]
-
-/** A function, because immer would make a draft of an object, and a log line would show it. */
-type Carried = () => ReadonlyArray<Field>
-
-const carriedBy = (value: unknown): Carried | undefined => (isPlainRecord(value) ? (Reflect.get(value, carried) as Carried) : undefined)
-
-type Change = (own: State, other: State, depth: number) => State
-
-/**
- * Changes each object of `value` that has an object of `other` at its place. All other parts keep their identity.
- * `areSameRow` may deny that two items at one index belong together.
- */
-const mapPairs = (value: unknown, other: unknown, change: Change, areSameRow?: (a: unknown, b: unknown) => boolean): unknown => {
-  const visit = (own: unknown, paired: unknown, depth: number): unknown => {
-    if (typeof own !== 'object' || own === paired) return own
-    if (Array.isArray(own) && Array.isArray(paired) && own.length === paired.length) {
-      const items = own.map((item: unknown, i) => (areSameRow?.(item, paired[i]) === false ? item : visit(item, paired[i], depth + 1)))
-      return items.every((item, i) => Object.is(item, own[i])) ? own : items
-    }
-    if (!isObjectLiteral(own) || !isObjectLiteral(paired)) return own
-    const parts = Object.keys(own).map((key) => [key, visit(own[key], partAt(paired, key), depth + 1)] as const)
-    const isSame = parts.every(([key, part]) => Object.is(part, own[key]))
-    return change(isSame ? own : { ...own, ...Object.fromEntries(parts) }, paired, depth)
-  }
-  return visit(value, other, 0)
+interface Field {
+  /** Its place among the stored fields of its object. */
+  readonly at: number
+  readonly key: string
+  readonly value: unknown
 }
 
-const missingIn = (part: State, whole: State): ReadonlyArray<string> => Object.keys(whole).filter((key) => lacks(part, key))
+/** immer would make a draft of a plain object, and a log line would show its contents. */
+class Carried {
+  readonly #field: Field
 
-const without = (record: State, keys: ReadonlyArray<string>): State =>
-  keys.length === 0 ? record : Object.fromEntries(Object.entries(record).filter(([key]) => !keys.includes(key)))
+  constructor(field: Field) {
+    this.#field = field
+  }
 
-/** `value` without the fields that `output` lacks. */
-export const withoutStripped = (value: unknown, output: unknown): unknown =>
-  mapPairs(value, output, (own, other) => without(own, missingIn(other, own)))
+  get field(): Field {
+    return this.#field
+  }
+}
+
+const carriedBy = (value: unknown): ReadonlyArray<Field & { readonly symbol: symbol }> =>
+  (typeof value === 'object' && value !== null ? Object.getOwnPropertySymbols(value) : []).flatMap((symbol) => {
+    const carried: unknown = Reflect.get(value as object, symbol)
+    return carried instanceof Carried ? { ...carried.field, symbol } : []
+  })
+
+/** The symbol of each key, for one check of a state. */
+export type Symbols = Map<string, symbol>
 
 /** `state` carries the fields of `stored` that `written` lacks, where all three have the same form. */
-export const carryingUnknown = <S>(state: S, written: unknown, stored: unknown): S => {
+export const carryingUnknown = <S>(state: S, written: unknown, stored: unknown, symbols: Symbols): S => {
+  const symbolOf = (key: string): symbol => symbols.get(key) ?? symbols.set(key, Symbol('unknown field')).get(key)!
   const mark: Change = (own, whole) => {
-    // A record that lost this key would look like an object, whose fields no excerpt has.
-    const isUnknown = (key: string): boolean => lacks(own, key) && key !== '__proto__'
-    const fields = Object.keys(whole).flatMap((key, at): ReadonlyArray<Field> => (isUnknown(key) ? [[at, key, whole[key]]] : []))
-    return fields.length === 0 ? own : { ...own, [carried]: () => fields }
+    const fields = Object.entries(whole).flatMap(([key, value], at) => (lacks(own, key) ? { at, key, value } : []))
+    return fields.length === 0 ? own : { ...own, ...Object.fromEntries(fields.map((field) => [symbolOf(field.key), new Carried(field)])) }
   }
-  return mapPairs(state, mapPairs(written, stored, mark, agree), carryingLike, agree) as S
+  return mapPairs(state, mapPairs(written, stored, mark, agree), (own, marked) => carryingLike(own, marked), agree) as S
 }
 
 /** A codec may sort its rows. A field must not get to the wrong one, so two rows must agree in their plain values. */
 const agree = (a: unknown, b: unknown): boolean =>
-  fieldsOf(a).every((key) => {
-    const [ours, theirs] = [partAt(a, key), partAt(b, key)]
-    return typeof ours === 'object' || typeof ours !== typeof theirs || ours === theirs
-  })
+  typeof a === 'object' ? fieldsOf(a).every((key) => agree(partAt(a, key), partAt(b, key))) : typeof a !== typeof b || a === b
 
-/** The object carries what `source` itself carries. */
-export const carryingLike = <T>(value: T, source: unknown): T => {
-  const fields = carriedBy(source)
-  return fields === undefined || !isPlainRecord(value) || carriedBy(value) !== undefined ? value : { ...value, [carried]: fields }
+/** The object also carries what `source` itself carries, or only the fields with these keys. */
+export const carryingLike = <T>(value: T, source: unknown, keys?: ReadonlyArray<string>): T => {
+  if (!isPlainRecord(value)) return value
+  const added = carriedBy(source).filter(({ key, symbol }) => !(symbol in value) && keys?.includes(key) !== false)
+  return added.length === 0
+    ? value
+    : { ...value, ...Object.fromEntries(added.map(({ symbol }) => [symbol, Reflect.get(source as object, symbol)])) }
 }
 
 /** The same for each object in a copy of `source`. */
-export const allCarryingLike = <T>(copy: T, source: unknown): T => mapPairs(copy, source, carryingLike) as T
+export const allCarryingLike = <T>(copy: T, source: unknown): T => mapPairs(copy, source, (own, other) => carryingLike(own, other)) as T
 
-/** The JSON that the codec has written for a state, with the fields that this state carries at their former places. */
-export const withCarried = (written: unknown, state: unknown): unknown =>
-  mapPairs(written, state, (own, row) => {
-    const fields = carriedBy(row)?.().filter(([, key]) => lacks(own, key)) ?? []
-    if (fields.length === 0) return own
-    const entries = Object.entries(own)
-    for (const [at, key, value] of fields) entries.splice(at, 0, [key, value])
-    return Object.fromEntries(entries)
-  })
-
-/** True if the state carries this top-level field. */
-export const carriesField = (state: unknown, field: string): boolean => carriedBy(state)?.().some(([, key]) => key === field) === true
-
-/** Each name costs a run of the codec. Further ones count as unknown, which loses nothing. */
-const maxTriedNames = 16
+/** A field that a command has set replaces the carried one for good. */
+export const withoutReplaced = <S>(state: S, written: unknown): S =>
+  mapPairs(state, written, (own, json) =>
+    without(
+      own,
+      carriedBy(own).flatMap(({ key, symbol }) => (lacks(json, key) ? [] : symbol)),
+    ),
+  ) as S
 
 /**
- * `stored` without the fields that the codec converts, as in a rename. A missing field counts as converted if its
- * object has gained something, and if the codec writes something else without it. `rewrite` decodes and encodes, and
- * may throw.
+ * The JSON that the codec has written for a state, with the fields that this state carries at their former places.
+ * `isComplete` is false if one has found no place, as inside a `Map`.
  */
-export const withoutConverted = (stored: unknown, written: unknown, rewrite: (json: unknown) => unknown): unknown => {
-  const omit = (isOmitted: (name: string) => boolean): unknown =>
-    mapPairs(stored, written, (own, other, depth) => {
-      const missing = missingIn(other, own)
-      return missing.length > 0 && hasGained(own, other)
-        ? without(
-            own,
-            missing.filter((key) => isOmitted(`${depth} ${key}`)),
-          )
-        : own
-    })
-  const text = JSON.stringify(written)
-  const writesOther = (json: unknown): boolean => {
-    try {
-      return JSON.stringify(rewrite(json)) !== text
-    } catch {
-      return true
-    }
+export const withCarried = (written: unknown, state: unknown): { readonly json: unknown; readonly isComplete: boolean } => {
+  let placed = 0
+  const place = (own: State, row: State): State => {
+    const fields = [...carriedBy(row)].sort((a, b) => a.at - b.at)
+    if (fields.length === 0) return own
+    const entries = Object.entries(own)
+    for (const { at, key, value } of fields) entries.splice(at, 0, [key, value])
+    placed += fields.length
+    return Object.fromEntries(entries)
   }
-  const names = new Set<string>()
-  const withoutAll = omit((name) => names.add(name).size > 0)
-  if (names.size === 0 || !writesOther(withoutAll)) return stored
-  const converted = [...names].slice(0, maxTriedNames).filter((name) => writesOther(omit((other) => other === name)))
-  // A default may be random, or the time. Then each run writes something else, which proves nothing.
-  return writesOther(stored) ? stored : omit((name) => converted.includes(name))
+  const json = mapPairs(written, state, place, agree)
+  return { json, isComplete: placed === countCarried(state) }
 }
 
-const hasGained = (before: unknown, after: unknown): boolean =>
-  typeof after === 'object' && after !== null
-    ? typeof before !== 'object' || Object.entries(after).some(([key, part]) => hasGained(partAt(before, key), part))
-    : before !== after
+const countCarried = (value: unknown): number => {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return 0
+  const parts: ReadonlyArray<unknown> = ['Map', 'Set'].includes(classOf(value)) ? [...(value as Iterable<unknown>)] : Object.values(value)
+  return parts.reduce<number>((count, part) => count + countCarried(part), carriedBy(value).length)
+}
+
+/** True if the state carries this top-level field. */
+export const carriesField = (state: unknown, field: string): boolean => carriedBy(state).some(({ key }) => key === field)
+
+/** True if a collection carries a whole row. An excerpt would lose that row. */
+export const carriesRow = (layout: Layout, value: unknown): boolean => {
+  if (layout === null || typeof value !== 'object' || value === null) return false
+  if ('fields' in layout) return [...layout.fields].some(([key, inner]) => carriesRow(inner, partAt(value, key)))
+  return carriedBy(value).length > 0 || Object.values(value).some((row) => carriesRow(layout.rows, row))
+}

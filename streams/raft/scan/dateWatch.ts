@@ -1,5 +1,5 @@
 import { classOf } from '../../../src/options/kind.js'
-import type { Checked, DateWatch } from '../../../src/scan/code.js'
+import type { DateWatch, Forms } from '../../../src/scan/code.js'
 import { mutablePartsOf } from './mutableParts.js'
 
 /*
@@ -7,8 +7,8 @@ import { mutablePartsOf } from './mutableParts.js'
  * each one, and sets it back if a reader or a reducer has changed it.
  */
 
-/** The watch for a state whose `Date`s no reader has had yet. */
-export const watchDates = ({ state, stored }: Checked): DateWatch => new Dates(state === stored ? [] : mutablePartsOf(state))
+/** The watch for a state whose `Date`s have their right times now. */
+export const watchDates = ({ state, stored }: Forms): DateWatch => new Dates(state === stored ? [] : mutablePartsOf(state))
 
 interface Timed {
   readonly getTime: () => number
@@ -47,7 +47,9 @@ class Dates implements DateWatch {
   #add(parts: ReadonlyArray<object>): void {
     for (const part of parts) {
       this.seesAll &&= classOf(part) === 'Date' && part.constructor.name === 'Date'
-      if (this.seesAll) this.#times[this.#dates.push(part as Timed) - 1] = (part as Timed).getTime()
+      if (!this.seesAll) return
+      this.#dates.push(part as Timed)
+      this.#times.push((part as Timed).getTime())
     }
   }
 }

@@ -1,7 +1,7 @@
 import { lacksOutcome } from '../../../src/raft/annotated.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { type CodecFit, codecFitOf, fitBeside } from '../../../src/scan/codecFit.js'
+import { type CodecFit, codecFitOf, sharingWith } from '../../../src/scan/codecFit.js'
 import { type KeyTable, tableAfter } from '../../../src/scan/keys/table.js'
 import type { Replica } from '../../../src/scan/replica.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
@@ -22,11 +22,20 @@ export type NotYet = 'Busy' | 'Waiting'
 /** An `encode` that has thrown may recover. So a command causes a new check after this many heartbeats. */
 const heartbeatsPerCheck = 40
 
+type Followed = Omit<Tip, 'fit'> & { readonly index: LogIndex }
+
+type Check =
+  | { readonly _tag: 'Due' }
+  | { readonly _tag: 'Running'; readonly work: TimeSliced<CodecFit> }
+  | { readonly _tag: 'Done'; readonly fit: CodecFit }
+
+const due: Check = { _tag: 'Due' }
+
 /** Finds the state at the end of the log for the leader of one term, and checks it if another leader wrote it. */
 export class LeaderTip {
-  #followed: (Omit<Tip, 'fit'> & { readonly index: LogIndex }) | null = null
-  /** The result of the check for that state, or the check while it runs. */
-  #fit: CodecFit | TimeSliced<CodecFit> | null = null
+  #followed: Followed | null = null
+  /** The check of the state in `#followed`. */
+  #check = due
   #checkedAt = 0
 
   constructor(
@@ -35,40 +44,40 @@ export class LeaderTip {
   ) {}
 
   find(server: Server, deadline: number): Tip | NotYet {
-    const { scheduler, heartbeatMs, now } = this.options
     const followed = this.#followLog(server, deadline)
     if (typeof followed === 'string') return followed
-    const isExpired = this.#result?._tag === 'Unwritable' && scheduler.now() - this.#checkedAt >= heartbeatsPerCheck * heartbeatMs
-    let fit = (this.#fit = this.#fit === null || isExpired ? codecFitOf(this.scan.code, followed.replica) : this.#fit)
-    while (!('_tag' in fit)) {
-      const step = fit.next()
-      if (step.done === true) fit = this.#endCheck(step.value, followed.index)
-      else if (now() >= deadline) return 'Busy'
+    if (this.#check._tag === 'Due' || this.#hasExpired)
+      this.#check = { _tag: 'Running', work: codecFitOf(this.scan.code, followed.replica) }
+    while (this.#check._tag === 'Running') {
+      const step = this.#check.work.next()
+      if (step.done === true) this.#check = { _tag: 'Done', fit: this.#endCheck(step.value, followed.index) }
+      else if (this.options.now() >= deadline) return 'Busy'
     }
-    return { ...followed, fit }
+    return { ...followed, fit: this.#check.fit }
   }
 
   /** The leader has appended its own entry. */
   moveTo(index: LogIndex, { replica, keys, fit }: Tip): void {
     this.#followed = { index, replica, keys }
-    this.#fit = fit
+    this.#check = { _tag: 'Done', fit }
   }
 
-  get #result(): CodecFit | null {
-    return this.#fit !== null && '_tag' in this.#fit ? this.#fit : null
+  get #hasExpired(): boolean {
+    const { scheduler, heartbeatMs } = this.options
+    const isRefusal = this.#check._tag === 'Done' && this.#check.fit._tag === 'Unwritable'
+    return isRefusal && scheduler.now() - this.#checkedAt >= heartbeatsPerCheck * heartbeatMs
   }
 
   #endCheck(fit: CodecFit, index: LogIndex): CodecFit {
     this.#checkedAt = this.options.scheduler.now()
     this.scan.noteFit(fit, index)
     const isWatched = fit._tag === 'Fits' && this.scan.code.layout !== null
-    return (this.#fit = isWatched ? { ...fit, checked: { ...fit.checked, dates: watchDates(fit.checked) } } : fit)
+    return isWatched ? { ...fit, checked: { ...fit.checked, dates: watchDates(fit.checked) } } : fit
   }
 
-  #followLog({ log }: Server, deadline: number): (Omit<Tip, 'fit'> & { readonly index: LogIndex }) | NotYet {
+  #followLog({ log }: Server, deadline: number): Followed | NotYet {
     const { scan, options } = this
-    if (this.#followed === null || this.#followed.index <= scan.index) this.#takeApplied()
-    let followed = this.#followed!
+    let followed = this.#followed !== null && this.#followed.index > scan.index ? this.#followed : this.#takeApplied()
     if (followed.index < log.base.index) return 'Waiting' // The snapshot is being read.
     for (let index = after(followed.index); index <= log.lastIndex; index = after(index)) {
       const { kind, command } = log.at(index)!
@@ -76,23 +85,31 @@ export class LeaderTip {
       // Such a command may be slow. It must not block the leader before it is committed.
       if (options.hasUpkeep && lacksOutcome(command)) return 'Waiting'
       const { replica, verdict } = scan.follow(followed.replica, index, command)
-      if (!hasSameState(replica, followed.replica)) this.#fit = null
-      followed = this.#followed = { index, replica, keys: tableAfter(followed.keys, verdict) }
+      followed = this.#advance({ index, replica, keys: tableAfter(followed.keys, verdict) })
       if (options.now() >= deadline) return 'Busy'
     }
     return followed
   }
 
-  /** The leader goes on from the very objects that its readers have, unless its own state carries fields. */
-  #takeApplied(): void {
+  /** Another state needs another check. */
+  #advance(next: Followed): Followed {
+    if (this.#followed === null || !hasSameState(this.#followed.replica, next.replica)) this.#check = due
+    return (this.#followed = next)
+  }
+
+  /** No entry is in flight, so the leader can go on from the very objects that its readers have. */
+  #takeApplied(): Followed {
     const { index, replica, keys, decisions } = this.scan
-    const followed = this.#followed
-    const result = this.#result
+    const applied = { index, replica, keys }
+    const own = this.#followed
     decisions.reset()
-    if (followed?.index !== index) this.#fit = followed !== null && hasSameState(replica, followed.replica) ? this.#fit : null
-    else if (result === null || (result._tag === 'Fits' && result.checked.carries)) return
-    else if (!hasSameState(replica, followed.replica)) this.#fit = fitBeside(result, replica)
-    this.#followed = { index, replica, keys }
+    if (own?.index !== index || hasSameState(own.replica, replica)) return this.#advance(applied)
+    // Both are the state after one entry, so the check of one holds for the other.
+    if (this.#check._tag !== 'Done') return own
+    const { fit } = this.#check
+    if (fit._tag !== 'Fits' || fit.checked.carries) return own
+    this.moveTo(index, { ...applied, fit: { ...fit, checked: sharingWith(replica, fit.checked) } })
+    return applied
   }
 }
 

@@ -21,8 +21,7 @@ export const nextState = <S, C>(
 ): ReducerRun<S, C> & { readonly checked: Checked<S> | undefined } => {
   const { storing } = definition
   const { checked } = options
-  const isFrozen = storing.isJson || options.isPlain === true
-  const run = isFrozen ? runReducer(definition, previous, command, options) : runSafely(definition, previous, command, options)
+  const run = storing.isJson ? runReducer(definition, previous, command, options) : runSafely(definition, previous, command, options)
   if (checked !== undefined && !storing.isJson) {
     const written = writeChange(storing, checked, run.next)
     return { ...run, next: written.state, checked: written }

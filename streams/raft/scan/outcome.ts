@@ -1,13 +1,15 @@
 import { either } from 'fp-ts'
 import { lazy } from '../../../src/lazy.js'
+import { isBytes } from '../../../src/options/kind.js'
 import { contentIn, hasCommand } from '../../../src/raft/annotated.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import type { KeyRefusal, Verdict } from '../../../src/scan/annotation.js'
-import type { Code, Failure } from '../../../src/scan/code.js'
+import type { Code, Failure, Forms, ReduceOptions } from '../../../src/scan/code.js'
 import { editedCommand } from '../../../src/scan/edit.js'
 import type { Followed } from '../../../src/scan/follow.js'
-import { isStoredAsItIs, type Replica } from '../../../src/scan/replica.js'
+import type { Replica } from '../../../src/scan/replica.js'
 import type { AppliedEarlier } from '../server/scanRaft.js'
+import { watchDates } from './dateWatch.js'
 import { plainErrorOf } from './failure.js'
 
 /** The result that the state machine of a `scanMachine` gives for a command. */
@@ -80,12 +82,16 @@ const errorOf = <S>(code: Code<S>, entry: Uint8Array, before: Replica<S>, failur
   lazy(() => {
     if (thrown !== undefined) return thrown
     try {
-      const command = code.decodeCommand(contentIn(entry))
-      // The codec would see the whole state here, so that bad input could block this server.
-      const isLeftToLog = failure.isOfCodec === true && code.layout !== null
-      if (!isLeftToLog) code.reduce(stateOf(before), command, { isPlain: isStoredAsItIs(before) })
+      const state = stateOf(before)
+      code.reduce(state, code.decodeCommand(contentIn(entry)), asChecked(code, { state, stored: before.stored }))
     } catch (again) {
       if (code.describe(again).text === failure.text) return again
     }
     return plainErrorOf(failure)
   })
+
+/** The leader has checked this state. If the codec saw all of it again, bad input could block this server. */
+const asChecked = <S>({ layout }: Code<S>, forms: Forms<S>): ReduceOptions<S> =>
+  layout === null || forms.stored === undefined || isBytes(forms.stored)
+    ? {}
+    : { checked: { ...forms, carries: false, dates: watchDates(forms) } }

@@ -1,9 +1,8 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { isStandardSchema, validated } from '../../../src/options/standardSchema.js'
 import type { Code } from '../../../src/scan/code.js'
+import { concealed } from '../../../src/scan/conceal.js'
 import { freezeState } from '../../../src/scan/freezing.js'
 import { layoutOf } from '../../../src/scan/layout.js'
-import { withoutStripped } from '../../../src/scan/unknownFields.js'
 import { describeThrown } from '../../base/text/thrown.js'
 import type { IoTsCodec } from '../wire/checkedJson.js'
 import { type Codec, commandBytes, json, schemaOf } from '../wire/codec.js'
@@ -29,20 +28,12 @@ export const storingOf = <S>(option: Codec<S> | IoTsCodec<S> | undefined, seed: 
     isJson,
     roundTrip,
     layout: layoutOf(schema),
-    conceal: concealing(schema),
+    conceal: (state) => freezeState(concealed(schema, state) as S, state),
     seedData: encodeSeed(seed, codec, roundTrip),
   }
 }
 
 const isIoTs = <S>(codec: Codec<S> | IoTsCodec<S>): codec is IoTsCodec<S> => 'validate' in codec
-
-/** A state that the schema refuses stays as it is, so that its server still answers reads. */
-const concealing =
-  (schema: unknown) =>
-  <S>(state: S): S => {
-    const output = isStandardSchema(schema) ? validated(schema, state, 'state') : undefined
-    return output?._tag === 'Right' ? freezeState(withoutStripped(state, output.right) as S, state) : state
-  }
 
 const encodeSeed = <S>(seed: S, codec: Codec<S>, roundTrip: RoundTrip): Uint8Array => {
   try {

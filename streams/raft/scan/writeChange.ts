@@ -4,7 +4,7 @@ import { jsonIn } from '../../../src/scan/fields.js'
 import { freezeState } from '../../../src/scan/freezing.js'
 import { bytesOf } from '../../../src/scan/replica.js'
 import { shareParts } from '../../../src/scan/sharing.js'
-import { allCarryingLike, withCarried } from '../../../src/scan/unknownFields.js'
+import { allCarryingLike, withCarried, withoutReplaced } from '../../../src/scan/unknownFields.js'
 import { isInstance } from '../../../src/thrown.js'
 import { mutablePartsOf } from './mutableParts.js'
 import { compare, compareValues, unlessRefused } from './roundTrip.js'
@@ -39,22 +39,23 @@ const write = <S>(
   const mutable = isPatched ? mutablePartsOf(restored) : []
   // Where it can, the state itself stays, so that its unchanged parts keep their identity.
   const isKept = compare(value, restored, []) === 'identical' && mutable.length === 0
-  const state = isKept ? value : allCarryingLike(shareParts(value, restored), value)
-  const whole = carries ? withCarried(json, state) : json
-  if (whole !== json) checkCarried(codec, whole, restored)
+  const given = isKept ? value : allCarryingLike(shareParts(value, restored), value)
+  const state = carries ? withoutReplaced(given, json) : given
+  const whole = carries ? withUnknownFields(codec, json, state) : json
   if (isPatched) return { state, stored: shareParts(state, freezeState(whole)), mutable }
   return { state, stored: whole === json ? data : bytesOf(whole), mutable }
 }
 
-/** A row may have moved to a place where the codec reads or refuses a field that this row carries. */
-const checkCarried = <S>({ encode, decode }: StateCodec<S>, json: unknown, state: S): void => {
-  if (
+/** An object may have moved to a place where its fields cannot be stored, or where the codec reads or refuses them. */
+const withUnknownFields = <S>({ encode, decode }: StateCodec<S>, written: unknown, state: S): unknown => {
+  const { json, isComplete } = withCarried(written, state)
+  const readsSame = (): boolean =>
     compareValues(
       unlessRefused(() => decode(encode(decode(bytesOf(json))))),
       state,
-    ) === 'different'
+    ) !== 'different'
+  if (isComplete && (json === written || readsSame())) return json
+  throw new InvalidState(
+    'The command moves stored fields that the codec does not know to a place where it cannot keep them: deploy a codec that knows them, or build that object from its known fields.',
   )
-    throw new InvalidState(
-      'The command moves stored fields that the codec does not know to a place where it reads them: build that object from its known fields.',
-    )
 }

@@ -121,6 +121,104 @@ describe('the fields that a codec does not know', () => {
     expect(stored()).toEqual({ users: { ann: { ...ann, at: 2 } } })
   })
 
+  /** Stores a state without a codec, runs the commands of an older release, and gives their endings and that state. */
+  const rolledBack = (state: object, codec: unknown, seed: object, ...commands: Array<(draft: never) => unknown>) => {
+    const { deploy, send, values } = scanCluster()
+    const newer = { stateMachine: scanMachine(() => state, seed) }
+    deploy(newer)
+    send(0, [null])
+    deploy({ stateMachine: scanMachine((draft, i: number) => commands[i]!(draft as never) as never, seed, { codec: codec as never }) })
+    const ends = send(0, [...commands.keys()], 5_000).map((end) => end?._tag)
+    deploy(newer)
+    return [ends.every((tag) => tag === 'Applied'), values()[1]]
+  }
+  const named = t.strict({ name: t.string })
+  const through = (base: t.Mixed, decode: (stored: never) => unknown, encode: (value: never) => unknown = t.identity) =>
+    base.pipe(new t.Type('Converted', t.unknown.is, (stored) => t.success(decode(stored as never)), encode as never))
+  type Named = { users: object[]; promo: object; gone: Map<string, object> }
+
+  it('go with a root that a command replaces', () => {
+    expect(rolledBack({ name: 'ann', mail: 'a' }, named, { name: '' }, () => ({ name: 'eve' }))).toEqual([true, { name: 'eve' }])
+  })
+
+  it('merge in a spread', () => {
+    const codec = t.type({ users: t.array(named), promo: t.strict({}) })
+    const merge = (draft: Named) => void (draft.users[0] = { ...draft.users[0], ...draft.promo })
+    const [, state] = rolledBack({ users: [{ name: 'ann', phone: '5' }], promo: { until: 1 } }, codec, { users: [], promo: {} }, merge)
+    expect(state).toMatchObject({ users: [{ phone: '5', until: 1 }] })
+  })
+
+  it('do not return after a command has replaced them', () => {
+    const codec = json(z.object({ role: z.literal('guest').optional().catch(undefined) }))
+    const commands = [(draft: { role?: string }) => void (draft.role = 'guest'), (draft: { role?: string }) => void delete draft.role]
+    expect(rolledBack({ role: 'admin' }, codec, {}, ...commands)).toEqual([true, {}])
+  })
+
+  it('stay where their name is converted only in other objects', () => {
+    const user = through(t.UnknownRecord, ({ name, fullName = name }: Record<string, string>) => ({ fullName }))
+    const codec = t.type({ users: t.array(user), teams: t.array(through(t.UnknownRecord, () => ({ size: 0 }))) })
+    const after = rolledBack({ users: [{ name: 'ann' }], teams: [{ name: 'red' }] }, codec, { users: [], teams: [] }, () => undefined)
+    expect(after).toEqual([true, { users: [{ fullName: 'ann' }], teams: [{ name: 'red', size: 0 }] }])
+  })
+
+  const reversed = (rows: object[]) => [...rows].reverse()
+  const annAlone = { users: [{ name: 'ann', phone: '5' }] }
+  it.each<[string, object, unknown, (draft: Named) => unknown]>([
+    [
+      'a list that is stored reversed',
+      annAlone,
+      t.type({ users: through(t.array(named), reversed, reversed) }),
+      ({ users }) => void users.push({ name: 'bob' }),
+    ],
+    [
+      'a list that `decode` extends',
+      annAlone,
+      t.type({ users: through(t.array(named), (rows: object[]) => (rows.length === 1 ? [...rows, { name: 'root' }] : rows)) }),
+      () => undefined,
+    ],
+    [
+      'a value that falls back to null',
+      { users: [{ iban: 'x' }] },
+      t.type({ users: t.array(through(t.unknown, () => null)) }),
+      () => undefined,
+    ],
+    [
+      'a record that drops a row',
+      { users: [{ a: 1, b: 'new' }] },
+      json(z.object({ users: z.array(z.record(z.string(), z.number().optional().catch(undefined))) })),
+      ({ users }) => void Object.assign(users[0]!, { c: 1 }),
+    ],
+    [
+      'a move into a Map',
+      annAlone,
+      t.intersection([
+        t.type({ users: t.array(named) }),
+        t.partial({
+          gone: through(
+            t.unknown,
+            (pairs?: []) => pairs && new Map(pairs),
+            (map?: Named['gone']) => map && [...map],
+          ),
+        }),
+      ]),
+      (draft) => void (draft.gone = new Map([['ann', { ...draft.users.pop() }]])),
+    ],
+  ])('are lost by no command, beside %s', (_, state, codec, command) => {
+    expect(rolledBack(state, codec, { users: [] }, command)).toEqual([false, state])
+  })
+
+  it('are hidden from readers beside a value that zod refuses', () => {
+    const { deploy, values } = clusterWithAnn()
+    deploy(withZod(z.object({ plan: z.literal('free') })))
+    expect(values()[1]).toEqual({ users: { ann: { plan: 'gold' } } })
+  })
+
+  it('are hidden from readers inside a union', () => {
+    const { deploy, values } = clusterWithAnn()
+    deploy(withZod(z.union([z.null(), z.object({ plan: z.string() })])))
+    expect(values()[1]).toEqual({ users: { ann: { plan: 'gold' } } })
+  })
+
   it('stay if only an uncommitted entry has them, without leaderNoop', () => {
     const { deploy, send, values } = scanCluster({ delayMs: { min: 5, max: 5 } })
     deploy(wide)
