@@ -22,16 +22,15 @@ export class LeaderReducer {
   /** The state after each entry of the last run, until Raft has had them. It may refuse the last ones. */
   private readonly reduced = new Map<Uint8Array, Tip>()
   private readonly leaderKeys: LeaderKeys
-  /** True if the lead has come back to a server that could not write, and no other voter has written meanwhile. */
-  private readonly hasComeBack: boolean
 
   constructor(
     private readonly scan: RunningScan,
     private readonly options: ScanConfig,
+    /** True if this server could not write a moment ago, and the lead has come back to it. */
+    private readonly hasComeBack: boolean,
   ) {
     this.tip = new LeaderTip(scan, options)
     this.leaderKeys = new LeaderKeys(scan, options)
-    this.hasComeBack = scan.unfit$.value !== null
   }
 
   reduce(server: Server, batch: Batch, roomBytes: number): LeadEvent | NotYet {

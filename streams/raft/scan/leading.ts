@@ -32,6 +32,9 @@ export interface LeadingPorts {
 /** The first leader may still be blocked, so no server knows how long a resent command takes. */
 const resentGraceMs = 30_000
 
+/** If no voter can write, the lead comes back to each of them within this time. */
+const roundMs = 10_000
+
 /** One term in which this server leads. */
 interface Office {
   readonly term: number
@@ -44,6 +47,7 @@ interface Office {
 export class Leading {
   private lead = noLead
   private office: Office | null = null
+  private ledUnfitAt = -Infinity
   private readonly events: LeadEvent[] = []
 
   constructor(
@@ -69,10 +73,11 @@ export class Leading {
 
   /** Takes each state of the server. */
   moved(server: Server): void {
-    const { scan } = this.options
+    const { scan, scheduler } = this.options
+    if (this.office?.reducer.finding === 'Unfit') this.ledUnfitAt = scheduler.now()
     if (!leads(server)) this.office = null
     else if (this.office?.term !== server.currentTerm) {
-      const reducer = new LeaderReducer(scan, this.options)
+      const reducer = new LeaderReducer(scan, this.options, scheduler.now() - this.ledUnfitAt < roundMs)
       this.office = { term: server.currentTerm, reducer, endOfPast: endOfPast(server) }
     }
   }

@@ -309,17 +309,30 @@ describe.each([
 describe('a server that cannot write', () => {
   const refusing = withZod(z.looseObject({ plan: z.literal('free') }))
 
-  it('fails commands with `createRaft` too, once the lead has come back', () => {
-    const { deploy, run, leader } = clusterWithAnn()
-    deploy(refusing)
-    run(30_000)
-    const ends = Array.from({ length: 5 }, () => {
-      const proposal = leader()?.propose({ bob })
-      run(1_000)
-      return proposal && now(proposal)?._tag
-    })
-    expect(ends).toContain('Threw')
+  it('fails no command with `createRaft` if the lead has rested at a voter that can', () => {
+    const { deploy, run, servers, send, leader } = clusterWithAnn()
+    deploy((i) => (i === 0 ? refusing : wide))
+    run(20_000)
+    for (const server of servers) server.transferLeadership('n1')
+    for (let ms = 0; ms < 100 && leader() !== servers[0]; ms++) run(1)
+    expect(leader()?.id).toBe('n1')
+    expect(send(0, [{ bob }], 1_000)).not.toMatchObject([{ _tag: 'Threw' }])
   })
+
+  it.each([refusing, withIoTs(t.type({ plan: t.literal('free') }))])(
+    'fails commands with `createRaft` once the lead has come back (%#)',
+    (unfit) => {
+      const { deploy, run, leader } = clusterWithAnn()
+      deploy(unfit)
+      run(30_000)
+      const ends = Array.from({ length: 5 }, () => {
+        const proposal = leader()?.propose({ bob })
+        run(1_000)
+        return proposal && now(proposal)?._tag
+      })
+      expect(ends).toContain('Threw')
+    },
+  )
 
   it('has its condition until the state changes', () => {
     const { start, run, send, servers } = clusterWithAnn()
