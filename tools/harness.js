@@ -24,6 +24,7 @@ const harnesses = {
     needsBuild,
     does: 'tries the manual and the examples of the last release on this build',
   },
+  copies: { file: 'test/harnesses/copies/main.ts', does: 'puts back copies of disks and of whole machines, in virtual time' },
   fuzz: { file: 'test/harnesses/fuzz/main.ts', needsBuild, does: 'sends invalid bytes, messages, requests and command lines' },
   'http2-spec': { file: 'test/harnesses/http2Spec.ts', does: 'checks our HTTP/2 with h2spec' },
   incidents: { file: 'test/harnesses/web/incidents.ts', needsBuild, does: 'records incidents, and replays them in the playground' },
