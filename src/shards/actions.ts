@@ -174,9 +174,13 @@ export const divide = (map: ShardMap, prefix: Key): Acted => {
 }
 
 /**
- * The distance between the last term of a group and the first one after its recovery. Former leaders never get so far.
+ * The distance between the last term of a group and the first one after its recovery. Former members would need 250,000
+ * elections to get so far.
  */
-const termLeap = 1_000_000
+export const termLeap = 2 ** 30
+
+/** The leap of a command that names none. Every machine reduces the oldest logs itself, and must get the same map. */
+const formerLeap = 1_000_000
 
 /** The recovery of one group. */
 export interface GroupRecovery {
@@ -190,7 +194,8 @@ export interface GroupRecovery {
 /**
  * Bootstraps a group again that has lost its majority, with the log of one replica. All other replicas are made anew.
  */
-export const recover = (map: ShardMap, { group: number, from, force = false }: GroupRecovery): Acted => {
+export const recover = (map: ShardMap, recovery: GroupRecovery & { readonly leap?: number }): Acted => {
+  const { group: number, from, force = false, leap = formerLeap } = recovery
   const group = groupIn(map, number)
   if (group === undefined) return noGroup(map, number)
   const voters = votersOf(group)
@@ -210,7 +215,7 @@ export const recover = (map: ShardMap, { group: number, from, force = false }: G
     return either.left(
       `The replicas of group ${number} are on ${voters.join(', ')}. Start one of them. With --force (\`force\`) the group begins on ${founder}, and its keys are lost.`,
     )
-  const term = group.toldAt.term + termLeap
+  const term = group.toldAt.term + leap
   const mayStay = available(map).includes(founder) && !group.wanted.includes(founder)
   const replaced = group.wanted.find((machine) => !answers(map, machine)) ?? group.wanted[0]
   const wanted = mayStay ? [...group.wanted.filter((machine) => machine !== replaced), founder].sort() : group.wanted

@@ -3,7 +3,7 @@ import { rootGroup } from '../kv/part.js'
 import { isNodeId } from '../raft/ids.js'
 import { available, type GroupRecovery } from './actions.js'
 import { isBinary } from './checks.js'
-import { answers, groupIn, type ShardGroup, type ShardMap, votersOf } from './map.js'
+import { answers, groupIn, isStale, type ShardGroup, type ShardMap, votersOf } from './map.js'
 
 /*
  * Derives a machine's duties from the map. Each machine computes its own duties, so it needs no orders. Every duty may
@@ -36,9 +36,6 @@ export const keptBy = (map: ShardMap, machine: string): ReadonlyArray<Kept> => {
     ...(replicas[machine] === 'Founder' && refounded !== undefined && { rebootstrapTerm: refounded.term }),
   }))
 }
-
-/** True if a machine may have a replica from before the group was bootstrapped again. */
-export const isStale = ({ refounded }: ShardGroup, machine: string): boolean => refounded?.stale.includes(machine) === true
 
 const isUnborn = ({ replicas }: ShardGroup): boolean => Object.values(replicas).includes('Founder')
 

@@ -140,3 +140,6 @@ export const withGroup = (map: ShardMap, changed: ShardGroup): ShardMap => ({
   ...map,
   groups: map.groups.map((one) => (one.group === changed.group ? changed : one)),
 })
+
+/** True if a machine may have a replica from before the group was bootstrapped again. */
+export const isStale = ({ refounded }: ShardGroup, machine: string): boolean => refounded?.stale.includes(machine) === true

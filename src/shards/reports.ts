@@ -1,6 +1,6 @@
 import type { rootGroup } from '../kv/part.js'
 import { type CopyReport, copyReported } from './copy.js'
-import { groupIn, type MapUsers, type ReplicaStage, type ShardGroup, type ShardMap, withGroup } from './map.js'
+import { groupIn, isStale, type MapUsers, type ReplicaStage, type ShardGroup, type ShardMap, withGroup } from './map.js'
 
 /**
  * Machines report the state of the groups, as their logs and disks have it. A report changes no `epoch`. It may come
@@ -31,8 +31,20 @@ export type Report =
   /** This edition of them counts in the group. */
   | { readonly _tag: 'UsersTaken'; readonly group: number; readonly edition: number }
 
+/** The replica whose leader has made a report. Release 0.8.0 leaves it out, and ignores it. */
+export interface Reporter {
+  readonly by?: { readonly group: number; readonly machine: string }
+}
+
+/** Former members of a recovered group may find a majority again, and their terms may be any. So no word of theirs counts. */
+const isOfStaleLeader = (map: ShardMap, report: Report & Reporter): boolean => {
+  const by = report._tag === 'Settled' ? { group: report.group, machine: report.leader } : report.by
+  return map.groups.some((group) => group.group === by?.group && isStale(group, by.machine))
+}
+
 /** The map after a report. The same map if it changes nothing. */
-export const reported = (map: ShardMap, report: Report): ShardMap => {
+export const reported = (map: ShardMap, report: Report & Reporter): ShardMap => {
+  if (isOfStaleLeader(map, report)) return map
   if (report._tag === 'Users') {
     const { edition, request } = report
     return edition > (map.users?.edition ?? 0) ? { ...map, users: { edition, request } } : map

@@ -1,8 +1,8 @@
 import { either } from 'fp-ts'
 import { mapVersion } from './checks.js'
 import { calledOffProblem, tooLate } from './copy.js'
-import { isComplete, isStale } from './duties.js'
-import { answers, groupIn, mapGroup, type ShardGroup, type ShardMap, votersOf } from './map.js'
+import { isComplete } from './duties.js'
+import { answers, groupIn, mapGroup, type ShardGroup, type ShardMap, votersOf, isStale } from './map.js'
 import type { Waiting } from './steps.js'
 
 /*

@@ -1,6 +1,6 @@
 import { concat, defer, ignoreElements, merge, type Observable, type SchedulerLike } from 'rxjs'
-import { isStale, keptBy } from '../../src/shards/duties.js'
-import type { ShardMap } from '../../src/shards/map.js'
+import { keptBy } from '../../src/shards/duties.js'
+import { isStale, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { Store } from '../store/createStore.js'
 import { later } from './leading.js'

@@ -5,7 +5,7 @@ import { rootGroup } from '../../src/kv/part.js'
 import type { Simple } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { heirs, type Members, membersChange, successor } from '../../src/shards/duties.js'
-import { groupIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
+import { groupIn, isStale, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { duringLead } from '../raft/server/whileLeading.js'
@@ -52,8 +52,8 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     const [shards, state] = [present(map$), present(raft.state$)]
     const configuration = state && settledIn(state)
     if (shards === null || configuration === null || groupIn(shards, group) === undefined) return null
-    // A later leader has reported, perhaps of a group that was bootstrapped again.
-    if (state!.currentTerm < groupIn(shards, group)!.toldAt.term) return null
+    // A later leader has reported, or the group was bootstrapped again without this replica.
+    if (state!.currentTerm < groupIn(shards, group)!.toldAt.term || isStale(groupIn(shards, group)!, raft.id)) return null
     const members = membersIn(configuration)
     const reports = dueReports(shards, state!, members)
     if (reports.length > 0) return merge(...reports.map(report))

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { isIncarnation } from '../../src/raft/ids.js'
-import type { GroupRecovery } from '../../src/shards/actions.js'
+import { type GroupRecovery, termLeap } from '../../src/shards/actions.js'
 import {
   copiesProblem,
   divideProblem,
@@ -69,7 +69,8 @@ export const movingReplica = (given: Parameters<typeof moveProblem>[1]): MapActi
 export const recovering = (given: Omit<GroupRecovery, 'force'>, force: boolean): MapAction => {
   const { group, from } = { ...given }
   const problem = groupProblem(group) ?? (from === undefined ? null : nameProblem(from))
-  return () => unless(problem, () => mapSlice.recovered({ group, force, ...(from !== undefined && { from }) }), recovered(group))
+  return () =>
+    unless(problem, () => mapSlice.recovered({ group, force, leap: termLeap, ...(from !== undefined && { from }) }), recovered(group))
 }
 
 export const readmitting =

@@ -2,7 +2,7 @@ import { concatMap, defer, EMPTY, exhaustMap, from, ignoreElements, map, merge, 
 import { take, timeout } from 'rxjs'
 import { either } from 'fp-ts'
 import { membersOf, type Simple } from '../../src/raft/state/configuration.js'
-import { type Acted, hear, lose, regain } from '../../src/shards/actions.js'
+import { type Acted, hear, lose, regain, termLeap } from '../../src/shards/actions.js'
 import { mapVersion, unfitMachine } from '../../src/shards/checks.js'
 import { dueRecovery, mapMembersChange, type Members } from '../../src/shards/duties.js'
 import { addressesIn, type Machine, type ShardMap } from '../../src/shards/map.js'
@@ -44,7 +44,7 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
     const newcomer = Object.keys(shards.machines).find((id) => shards.machines[id]!.isNew === true && !isMember(members, id))
     if (newcomer !== undefined) return store.dispatch(mapSlice.admitted(newcomer))
     const recovery = isRecent() ? dueRecovery(shards) : undefined
-    if (recovery !== undefined) return store.dispatch(mapSlice.recovered(recovery))
+    if (recovery !== undefined) return store.dispatch(mapSlice.recovered({ ...recovery, leap: termLeap }))
     const repaired = repairedIn(shards, configuration)
     if (repaired !== undefined) return raft.changeMembership({ remove: [repaired.id], add: [{ ...repaired, learner: true }] })
     const change = mapMembersChange(shards, members)

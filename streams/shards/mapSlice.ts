@@ -39,7 +39,7 @@ import { slice } from '../store/define/slice.js'
 
 /** Only machines themselves give these two, so every log has valid ones. */
 const name = t.refinement(t.string, (text): boolean => isNodeId(text), 'the name of a server')
-const copies = t.refinement(t.number, (n) => Number.isSafeInteger(n) && n > 0, 'a count')
+const count = t.refinement(t.number, (n) => Number.isSafeInteger(n) && n > 0, 'a count')
 
 const names = t.readonlyArray(name)
 const newMachine = t.intersection([t.type({ id: t.string }), t.partial({ peerAddress: Address, clientAddress: Address })])
@@ -90,7 +90,7 @@ export const mapSlice = slice({
   name: 'shards',
   initial: noMap,
   reducers: {
-    begun: acting(t.type({ machines: names, copies }), begin),
+    begun: acting(t.type({ machines: names, copies: count }), begin),
     joined: acting(newMachine, join, joinProblem),
     left: acting(t.string, leave, knownNameProblem),
     drained: acting(t.string, drain, knownNameProblem),
@@ -106,7 +106,9 @@ export const mapSlice = slice({
     readmitted: recent(
       acting(t.type({ machine: name, incarnation: t.refinement(t.string, (text): boolean => Incarnation.is(text)) }), readmit),
     ),
-    recovered: recent(acting(t.intersection([t.type({ group: t.number }), t.partial({ from: name, force: t.boolean })]), recover)),
+    recovered: recent(
+      acting(t.intersection([t.type({ group: t.number }), t.partial({ from: name, force: t.boolean, leap: count })]), recover),
+    ),
     admitted: acting(t.string, admit),
     lost: acting(t.string, lose),
     regained: acting(t.string, regain),
@@ -115,7 +117,9 @@ export const mapSlice = slice({
     calledOff: recent(acting(t.string, callOff)),
     /** Changes nothing. A machine whose map has it has all before it. */
     seen: acting(t.void, (map) => either.right(map)),
-    reported: acting(aReport, (map, report) => either.right(reported(map, report))),
+    reported: acting(t.intersection([aReport, t.partial({ by: t.type({ group: t.number, machine: name }) })]), (map, report) =>
+      either.right(reported(map, report)),
+    ),
   },
 })
 

@@ -137,7 +137,6 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   const { store } = storeOf({ ...tuned, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore }, {})
   const map$ = store.select(({ shards }) => shards, Object.is)
   const shards = (): ShardMap => store.getState().shards
-  const report = (one: Report): Observable<unknown> => store.dispatch(mapSlice.reported(one))
   /** Each machine is a member of the map's group, whose log has the addresses. */
   const memberOf = (id: string): NewMachine => {
     const { incarnation: _, ...member } = memberIn(present(store.raft.configuration$)!, id as NodeId) ?? { id, incarnation: null }
@@ -152,6 +151,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts, otherBytes: () => quota.beside(group) }, map$, others)
   const onServer = (group: number, server: KvServer): void => {
     if (typeof tuned.quotaBytes === 'number') running.add(quota.counting(group, server.raft).subscribe())
+    const report = (one: Report): Observable<unknown> => store.dispatch(mapSlice.reported({ ...one, by: { group, machine: host.id } }))
     const work = { group, server, map$, memberOf, report, maxCommandBytes, scheduler }
     const giving$ = givingKeys({ ...work, mapRaft: store.raft })
     running.add(merge(leading(work), giving$).pipe(takeUntil(server.raft.stopped$)).subscribe())

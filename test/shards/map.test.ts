@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { either } from 'fp-ts'
 import { key } from '../../src/service/key.js'
-import { type Acted, begin, divide, drain, join, leave, move } from '../../src/shards/actions.js'
+import { type Acted, begin, divide, drain, join, leave, move, recover, termLeap } from '../../src/shards/actions.js'
 import { givenBy } from '../../src/shards/duties.js'
 import { noMap, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
@@ -26,6 +26,24 @@ const right = (acted: Acted): ShardMap => {
 const three = right(begin(noMap, { machines: ['n1', 'n2', 'n3'], copies: 3 }))
 const after = (map: ShardMap, ...actions: ReadonlyArray<(map: ShardMap) => Acted>): ShardMap =>
   actions.reduce((now, act) => right(act(now)), map)
+
+describe('a recovered group', () => {
+  const recovered = right(recover(three, { group: 0, from: 'n1', force: true, leap: termLeap }))
+
+  it('begins 2³⁰ terms later, and a million later by a command of an older release', () => {
+    const former = right(recover(three, { group: 0, from: 'n1', force: true }))
+    expect([recovered, former].map(({ groups }) => groups[0]!.toldAt.term)).toEqual([2 ** 30, 1_000_000])
+  })
+
+  it.each(['n1', 'n2'])('hears the leader %s only if its replica is no former one, whatever its term', (machine) => {
+    const settled: Report = { _tag: 'Settled', group: 0, leader: machine, term: 2 ** 40, index: 9, members: [machine], epoch: 9 }
+    const maps = [
+      reported(recovered, settled),
+      reported(recovered, { _tag: 'Users', group: 0, edition: 9, request: '', by: { group: 0, machine } }),
+    ]
+    expect(maps.map((map) => map !== recovered)).toEqual([machine === 'n1', machine === 'n1'])
+  })
+})
 
 describe('the actions of operators', () => {
   it('raise the epoch by one, or change nothing', () => {

@@ -1,15 +1,18 @@
-import { EMPTY } from 'rxjs'
+import { EMPTY, from, mergeMap, take } from 'rxjs'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import type { Caller } from '../../src/service/caller.js'
 import { between, type Key, key, withPrefix } from '../../src/service/key.js'
 import type { Revision } from '../../src/kv/ids.js'
 import { serial } from '../../src/service/ids.js'
-import type { ShardGroup } from '../../src/shards/map.js'
+import { termLeap } from '../../src/shards/actions.js'
+import { isStale, type ShardGroup } from '../../src/shards/map.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import type { Outcome } from '../../streams/kv/client/outcome.js'
 import type { KvReply } from '../../streams/kv/reply.js'
+import type { OpenStorage, Storage } from '../../streams/raft/storage/storage.js'
 import { shardedTransport } from '../../streams/shards/shardedTransport.js'
 import { last, record } from '../kv/server/cluster.js'
+import { persist } from '../raft/servers.js'
 import { machinesOf } from './cluster.js'
 
 const six = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6']
@@ -213,6 +216,38 @@ const staleReplica = (seed: number): string | null => {
   return stores.every((store) => store?.historyId === historyId && store.keys.size === 0) ? null : 'a replica has the former history'
 }
 
+/**
+ * A shard is recovered from one replica. The other two return as a majority, while they do not reach the map yet. They
+ * have held so many elections that their term is above that of the recovered group.
+ */
+const formerMajority = (seed: number): string | null => {
+  const { group, ask, run, server, network, disks, crash, start } = begun(seed)
+  const [left, ...lost] = group().wanted as [string, string, string]
+  lost.forEach(crash)
+  run(5_000)
+  server(left).recover({ group: shard })
+  run(15_000)
+  const { historyId } = server(left).server(shard)!.store()
+  const maps = record(server(left).map$).values
+  for (const id of lost) for (const other of six) if (!lost.includes(other)) network.cut(id, other)
+  for (const id of lost) raiseTerm(disks.get(id)!.group(shard, []), 2 * termLeap)
+  for (const id of lost) start(id)
+  run(3_000)
+  if (!lost.some((id) => last(server(id).server(shard)!.raft.role$) === 'Leader')) return 'the former majority has no leader'
+  network.heal()
+  run(20_000)
+  const groups = maps.map(({ groups }) => groups.find((one) => one.group === shard)!)
+  if (groups.some((one) => isStale(one, one.leader ?? ''))) return 'the map has named a former leader'
+  const isNew = (id: string): boolean => server(id).server(shard)?.store().historyId === historyId
+  return group().wanted.every(isNew) && ask(append)?._tag === 'Written' ? null : 'the recovered shard does not serve'
+}
+
+const raiseTerm = (storage: Storage, currentTerm: number): void => {
+  const raise = ({ recovered: { log, commitIndex }, write }: OpenStorage) =>
+    write([persist(1, { hardState: { currentTerm, votedFor: null } as never, firstIndex: log.lastIndex + 1, commitIndex })])
+  from(storage.open()).pipe(take(1), mergeMap(raise)).subscribe()
+}
+
 /** A drain cannot end, since a machine that has to take replicas is cut off. It is asked for again. */
 const drainedTwice = (seed: number): string | null => {
   const { group, run, server, network } = begun(seed)
@@ -240,5 +275,6 @@ export const stories: Readonly<Record<string, (seed: number) => string | null>> 
   'a replica that came back has no vote of the former one': forgottenVote,
   'a machine with an empty disk is a new one': lostDisk,
   'a replica from before a recovery is not used again': staleReplica,
+  'a former majority that returns after a recovery is not heard': formerMajority,
   'a drain that is asked again waits': drainedTwice,
 }

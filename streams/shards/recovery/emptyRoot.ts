@@ -37,7 +37,10 @@ export const noRoot = ({ id }: Holdings, shards: ShardMap): Observable<never> =>
 
 /** The entries after the log of the map that put group 0 on this machine. */
 export const mapCommands = (id: string, { shards, ...logEnd }: StoredMap): ReadonlyArray<Uint8Array> => {
-  const { toldAt } = groupIn(shards, rootGroup)!
+  const { toldAt, refounded } = groupIn(shards, rootGroup)!
+  // The map hears no leader on a stale machine, and this replica is a new one.
+  const discarded =
+    refounded === undefined ? [] : [mapSlice.reported({ _tag: 'Discarded', group: rootGroup, machine: id, term: refounded.term })]
   const settled = mapSlice.reported({ _tag: 'Settled', group: rootGroup, leader: id, ...toldAt, members: [id], epoch: shards.epoch })
-  return reduceOffline(new RootReducer(mapStore.slices), logEnd, [settled])
+  return reduceOffline(new RootReducer(mapStore.slices), logEnd, [...discarded, settled])
 }
