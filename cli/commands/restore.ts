@@ -9,6 +9,8 @@ import { rootGroup } from '../../src/kv/part.js'
 import { checkedBody, snapshotPieces } from '../../src/kv/snapshot.js'
 import type { KvStore } from '../../src/kv/store.js'
 import { logIndex } from '../../src/raft/ids.js'
+import type { Simple } from '../../src/raft/state/configuration.js'
+import { oldestPeerVersion } from '../../src/raft/state/version.js'
 import { groupIn, mapGroup, type ShardMap } from '../../src/shards/map.js'
 import { mapWith, shardIn } from '../../src/shards/restored.js'
 import { isReplicaBackup } from '../../streams/open/backup/format.js'
@@ -52,7 +54,7 @@ const restoreWith = async ({ args: [name = ''], settings }: CommandCall, scratch
     const options = {
       id: self.id,
       clusterId,
-      configuration: configurationOf(peers),
+      configuration: membersIn(peers),
       ...(await contents(beginning, self, peers)),
     }
     const { id, incarnation } = await lastValueFrom(bootstrapWith(directory, options))
@@ -85,10 +87,10 @@ const contents = async (
   const here = groups.flatMap((saved) => {
     const { group } = saved
     const { wanted } = groupIn(map, group)!
-    const configuration = configurationOf(peers.filter((peer) => wanted.includes(peer.id)))
+    const configuration = membersIn(peers.filter((peer) => wanted.includes(peer.id)))
     return group === rootGroup || !wanted.includes(id) ? [] : [{ group, configuration, snapshot: () => snapshotOf(saved, beginning) }]
   })
-  return { snapshot, groups: [{ group: mapGroup, configuration: configurationOf(peers), snapshot: () => firstMap(map) }, ...here] }
+  return { snapshot, groups: [{ group: mapGroup, configuration: membersIn(peers), snapshot: () => firstMap(map) }, ...here] }
 }
 
 /** A group as the new cluster begins with it. All get the users of group 0, since theirs may be newer. */
@@ -127,3 +129,6 @@ const made = (directory: string, cluster: string, id: string, peers: ReadonlyArr
       : `Restore ${listed(others)} too, from the same file and with the same --peers: the first election needs all of them.\n`
   return `${directory} is ${id} of the new cluster ${cluster}. Now: rxraft serve --id ${id} --cluster ${cluster} --peers … --data ${directory}\n${together}`
 }
+
+/** The backup names no cluster version, so the last release must be able to open the result. The first leader raises it. */
+const membersIn = (peers: ReadonlyArray<Peer>): Simple => ({ ...configurationOf(peers), version: oldestPeerVersion })

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { catchError, concatMap, defer, EMPTY, forkJoin, from, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
-import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
+import { type Simple, votersOnly } from '../../src/raft/state/configuration.js'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import { asMember, type Peer } from '../config/peer.js'
@@ -58,7 +58,7 @@ const found = (homes: ReadonlyArray<Directory>, peers: ReadonlyArray<Peer>, clus
   )
 
 /** The first configuration: all of `peers` vote, with the addresses in the list. */
-export const configurationOf = (peers: ReadonlyArray<Peer>): Configuration => votersOnly(peers.map(asMember))
+export const configurationOf = (peers: ReadonlyArray<Peer>): Simple => votersOnly(peers.map(asMember))
 
 /** The same name for the same list of servers, in any order. */
 export const clusterNameOf = (peers: ReadonlyArray<Peer>): string => {

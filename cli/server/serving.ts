@@ -131,8 +131,8 @@ const assemble = (setup: Setup, events: Events): Observable<Assembled> => {
   const admitAdmin: AdmitAdmin = (socket, mayBe) => admin(socket, mayBe)
   const runtime = pilotedRuntime(options, events, conditions, { clientPort: self.httpPort, tcp, disk, admitAdmin })
   const reword = rewording(runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
-  const { holdsElection, reachesAll } = runtime.autopilot
-  const wiring = { conditions, reword, holdsElection, reachesAll }
+  const { isHeld$, reachesAll } = runtime.autopilot
+  const wiring = { conditions, reword, isHeld$, reachesAll }
   const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing, wiring)
   const { raft } = service.server
   const admin = foundingPort(options, runtime.autopilot, raft)

@@ -29,6 +29,7 @@ export const meanings = {
   AwaitingSnapshot:  { isReady: false, reduces: false, stores: false, rank: unable },
   Unreadable:        { isReady: false, reduces: false, stores: true,  rank: unable },
   Unverified:        { isReady: false, reduces: false, stores: true,  rank: unable },
+  OtherHistory:      { isReady: false, reduces: true,  stores: true,  rank: wanted },
   Joining:           { isReady: false, reduces: true,  stores: true,  rank: wanted },
   Leaderless:        { isReady: false, reduces: true,  stores: true,  rank: wanted },
   Lagging:           { isReady: false, reduces: true,  stores: true,  rank: wanted },
@@ -51,6 +52,7 @@ export const meanings = {
   NoSuccessor:       { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   NoCommits:         { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   FollowerStalled:   { isReady: true,  reduces: true,  stores: true,  rank: wanted },
+  OtherHistoryHeard: { isReady: true,  reduces: true,  stores: true,  rank: wanted },
   LinkCut:           { isReady: true,  reduces: true,  stores: true,  rank: wanted },
 } satisfies Record<string, Meaning>
 

@@ -43,9 +43,9 @@ export type TransferRefusal =
 /**
  * Why a message is ignored.
  *
- *  - `AbsurdTerm`: its term is more than `maxTermLead` above the own term. No cluster counts so far while a server is
- *    away. A server without a leader raises its own term by `maxTermLead`. So does a leader if the message answers its
- *    own request;
+ *  - `AbsurdTerm`: its term is more than `maxTermLead` above the own term, and with an incarnation also above every
+ *    term that a restore can take from a clock. A server without a leader raises its own term to that limit. So does a
+ *    leader if the message answers its own request;
  *  - `OlderRelease`: its sender runs a release before the last one, and may misread what this one sends;
  *  - `OtherIncarnation`: the configuration names its sender with another data directory, which voted and acknowledged
  *    (§6);
@@ -54,10 +54,19 @@ export type TransferRefusal =
  *  - `LostAcknowledged`: it lacks entries that it acknowledged before (§5.3). Its disk is an older copy;
  *  - `UnreadableSnapshot`: the state machine cannot begin with the snapshot that it brought (§7);
  *  - `ReplacesCommitted`: it would replace entries that are known to be committed (§5.4). Its sender belongs to another
- *    history.
+ *    history;
+ *  - `ForgottenCommit`: its sender knows of a commit of this leader, and the leader does not. The leader's machine was
+ *    reverted with its memory, so it steps down.
  */
 export type Disbelief =
-  'AbsurdTerm' | 'OlderRelease' | 'OtherIncarnation' | 'CopiedDirectory' | 'LostAcknowledged' | 'UnreadableSnapshot' | 'ReplacesCommitted'
+  | 'AbsurdTerm'
+  | 'OlderRelease'
+  | 'OtherIncarnation'
+  | 'CopiedDirectory'
+  | 'LostAcknowledged'
+  | 'UnreadableSnapshot'
+  | 'ReplacesCommitted'
+  | 'ForgottenCommit'
 
 /** The bounds that a proposal or a read can meet, by their names in the options. */
 export type LimitName =

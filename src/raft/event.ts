@@ -39,6 +39,8 @@ export type RaftEvent =
   | { readonly _tag: 'Paused'; readonly forMs: number; readonly isAnnounced?: true }
   /** From now on the server allows for this lag of busy event loops (lag.ts). 0 ends that. */
   | { readonly _tag: 'LagChanged'; readonly lagMs: number }
+  /** From now on the server must not stand, or may stand again. A replica holds its only voter while that waits. */
+  | { readonly _tag: 'HoldChanged'; readonly isHeld: boolean }
   /**
    * A request to change the members (§6). Answered by `ConfigurationAppended` or `MembershipRefused`. Later steps
    * report the outcome of the entry.

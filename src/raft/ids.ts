@@ -19,14 +19,15 @@ export interface TermBrand {
  * Term.is(maxTerm + 1) // false
  */
 export const maxTerm = 2 ** 48 - 1
-/**
- * The most terms that a message may be ahead. With an election every 150 ms, its receiver would have been away for
- * twenty years.
- */
+/** The most terms that a message may be ahead. Its receiver would have been away for a million elections at least. */
 export const maxTermLead = 2 ** 32
+/** The most that a candidate adds to its term. Two copies of a server draw the same term once in so many times. */
+export const maxTermStep = 4_096
+/** A restore takes its first term from the clock, which stays below this one until 2095. */
+export const maxClockTerm = 2 ** 47
 /**
- * A term: "time is divided into terms of arbitrary length", numbered with consecutive integers from 1; 0 before the
- * first election (§5.1).
+ * A term: "time is divided into terms of arbitrary length", numbered with rising integers; 0 before the first
+ * election (§5.1). The paper counts them. A server with an incarnation adds a random step.
  *
  * @example
  * import { Term } from 'rxraft/core'

@@ -9,6 +9,7 @@ import { LogIndex, maxIncludedIndex, NodeId, Term } from './ids.js'
 import { Bytes, Entries, Offset } from './messageFields.js'
 import { Propose, ProposeReply } from './proposalMessages.js'
 import { ReadIndex, ReadIndexReply } from './readMessages.js'
+import { WithStarts } from './state/termStarts.js'
 
 export { PreVote, PreVoteReply, RequestVote, RequestVoteReply, TimeoutNow } from './electionMessages.js'
 export { Answer, Ask } from './askMessages.js'
@@ -50,7 +51,8 @@ export interface AppendEntries extends t.TypeOf<typeof AppendEntries> {}
 /**
  * The position where the logs begin to differ, so that the leader can skip a term in one round trip (§5.3: "the
  * follower can include the term of the conflicting entry and the first index it stores for that term"). `term` is null
- * if the follower's log is too short. `index` is then its first free index.
+ * if the follower's log is too short. `index` is then its first free index. A follower that draws its terms always
+ * gives null, and the index of its last committed entry.
  *
  * @example
  * // The follower's log ends at 3:
@@ -62,7 +64,8 @@ export interface Conflict extends t.TypeOf<typeof Conflict> {}
 
 /**
  * On success, the follower's disk holds the log up to `matchIndex`, and that part matches the leader's. On refusal
- * `matchIndex` is 0, and `conflict` says where to go on.
+ * `matchIndex` is 0, and `conflict` says where to go on. A success has a `conflict` only if the follower has committed
+ * an entry of this term beyond the request's `leaderCommit`: it names that entry.
  *
  * @example
  * const refusal: AppendEntriesReply = {
@@ -96,19 +99,22 @@ export interface AppendEntriesReply extends t.TypeOf<typeof AppendEntriesReply> 
  * }
  */
 export const InstallSnapshot = t.readonly(
-  t.type({
-    _tag: t.literal('InstallSnapshot'),
-    ...request,
-    term: Term,
-    leaderId: NodeId,
-    lastIncludedIndex: LogIndex,
-    lastIncludedTerm: Term,
-    /** The latest configuration as of lastIncludedIndex (§7). */
-    configuration: Configuration,
-    offset: Offset,
-    data: Bytes,
-    done: t.boolean,
-  }),
+  t.intersection([
+    t.type({
+      _tag: t.literal('InstallSnapshot'),
+      ...request,
+      term: Term,
+      leaderId: NodeId,
+      lastIncludedIndex: LogIndex,
+      lastIncludedTerm: Term,
+      /** The latest configuration as of lastIncludedIndex (§7). */
+      configuration: Configuration,
+      offset: Offset,
+      data: Bytes,
+      done: t.boolean,
+    }),
+    WithStarts,
+  ]),
   'InstallSnapshot',
 )
 /** A message that `InstallSnapshot` has checked. */

@@ -212,6 +212,8 @@ export const printEvent = (event: RaftEvent): string => {
       return `> Paused ${event.forMs}`
     case 'LagChanged':
       return `> LagChanged ${event.lagMs}`
+    case 'HoldChanged':
+      return `> HoldChanged ${event.isHeld ? 'held' : 'free'}`
     case 'MembershipRequested':
       return `> MembershipRequested request ${event.request} ${printChange(event.change)}`
     case 'TransferRequested':

@@ -65,6 +65,11 @@ export interface Settings {
   readonly holdsVersion?: boolean
   /** @internal True: the only voter waits for no election timeout at its start. A replica sets this. */
   readonly standsAtOnce?: boolean
+  /**
+   * @internal True: the server expects copies of directories and of machines. So it draws its terms, and compares more
+   * than Figure 2 does (rules/otherHistory.ts). A server whose storage has an incarnation sets this.
+   */
+  readonly drawsTerms?: boolean
   readonly leaderNoop: boolean
   readonly maxEntriesPerMessage: number
   readonly maxBytesPerMessage: number

@@ -9,7 +9,7 @@ import { applied, applyCommitted, isOfNextTerm, observeTerm } from './rules/allS
 import { receiveAppendEntries } from './rules/appendEntries.js'
 import { countOwnVote, receiveRequestVoteReply } from './rules/candidates.js'
 import { advanceCommit } from './rules/commitment.js'
-import { electionTimedOut, leaderEnded, standsAtStart } from './rules/electionTimeout.js'
+import { electionTimedOut, holdChanged, leaderEnded, standsAtStart } from './rules/electionTimeout.js'
 import { forward, loseForwarded, receivePropose, receiveProposeReply } from './rules/forwarding.js'
 import { guard } from './rules/guards.js'
 import { chunkStored, receiveInstallSnapshot, snapshotRefused } from './rules/installSnapshot.js'
@@ -30,7 +30,7 @@ import { snapshotStored, snapshotTaken } from './rules/takeSnapshot.js'
 import { receiveTimeoutNow } from './rules/timeoutNow.js'
 import { handOver, requestTransfer, targetEnded } from './rules/transfer.js'
 import { isSameFollower } from './state/role.js'
-import { withRun } from './state/runs.js'
+import { type Run, withRun } from './state/runs.js'
 import { draftOf, isUnchanged, leads, type Server, type ServerDraft } from './state/server.js'
 import { isOfOlderRelease } from './state/version.js'
 import { excuseFollowers } from './rules/checkQuorum.js'
@@ -105,6 +105,8 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
       return paused(server, event.isAnnounced === true)
     case 'LagChanged':
       return allowFor(server, event.lagMs)
+    case 'HoldChanged':
+      return holdChanged(server, event.isHeld)
     case 'MembershipRequested':
       return leads(server) ? changeMembership(server, event.request, event.change, at) : refuseMembership(server, event.request)
     case 'TransferRequested':
@@ -174,18 +176,18 @@ const receive = (server: ServerDraft, { message, incarnation = null, run = null 
     server.lastRuns = withRun(server.lastRuns, server.log.configuration, { id: message.from, incarnation, run })
   const converted = isOfNextTerm(message) ? none : observeTerm(server, message.term)
   if (leads(server) && 're' in message) learnIncarnation(server, message.from, incarnation, at)
-  const handled = handle(server, message, incarnation, at)
+  const handled = handle(server, message, incarnation, run, at)
   const answered = hasReads(server) ? readsAfter(server, message, handled, at) : handled
   const settled = isForwarding(server) ? [...answered, ...watchForwarded(server, message, at)] : answered
   return converted.length === 0 ? settled : [...converted, ...settled]
 }
 
-const handle = (server: ServerDraft, message: Message, incarnation: Incarnation | null, at: number): Decisions => {
+const handle = (server: ServerDraft, message: Message, incarnation: Incarnation | null, run: Run | null, at: number): Decisions => {
   switch (message._tag) {
     case 'RequestVote':
       return receiveRequestVote(server, message)
     case 'RequestVoteReply':
-      return receiveRequestVoteReply(server, message, incarnation, at)
+      return receiveRequestVoteReply(server, message, incarnation, run, at)
     case 'PreVote':
       return receivePreVote(server, message, incarnation, at)
     case 'PreVoteReply':

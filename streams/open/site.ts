@@ -50,7 +50,7 @@ export const siteOf = (platform: Platform, given: ReplicaOptions): Site => {
   const hooks = { admitAdmin, slackMs: lags.slackMs }
   const runtime = pilotedRuntime(options, events, conditions, { ...platform, disk: { notify, ...platform.disk }, ...hooks })
   platform.takeFound?.(() => runtime.autopilot.found())
-  const { holdsElection, reachesAll } = runtime.autopilot
-  const wiring = { state$, conditions, lags, warn, reword: rewording(runtime.autopilot), standsAtOnce: true, holdsElection, reachesAll }
+  const { isHeld$, reachesAll } = runtime.autopilot
+  const wiring = { state$, conditions, lags, warn, reword: rewording(runtime.autopilot), standsAtOnce: true, isHeld$, reachesAll }
   return { ...runtime, id, options, signal, platform, scheduler, events, wiring, diskFull$, admin$ }
 }

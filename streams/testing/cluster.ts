@@ -307,4 +307,4 @@ export class ClusterByHand {
 
 /** Throws `InvalidOption` for an unknown name. */
 export const checkSettings = (settings: Partial<Settings>): void =>
-  checkNames(settings, namesIn({ ...figure2Settings, holdsVersion: false, standsAtOnce: false }), { within: 'settings' })
+  checkNames(settings, namesIn({ ...figure2Settings, holdsVersion: false, standsAtOnce: false, drawsTerms: false }), { within: 'settings' })

@@ -103,7 +103,7 @@ describe('the event log of a server', () => {
 
   it('names a leader once in its term, whatever its follower asks it', () => {
     const n2 = nodeId('n2')
-    const states = [new Follower(null), new Follower(n2), new Follower(n2, nodeId('n3')), new Follower(n2)].map((role) => at(3, role))
+    const states = [new Follower(null), new Follower(n2), new Follower(n2).withVotes([]), new Follower(n2)].map((role) => at(3, role))
     expect(linesAfter(...states, at(4, new Follower(n2))).slice(1)).toEqual([['follows n2 in term 3'], [], [], ['follows n2 in term 4']])
   })
 

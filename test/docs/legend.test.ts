@@ -45,6 +45,7 @@ const printed = [
   printMessage({ _tag: 'Answer', from: n1, to: n2, re: messageSeq(1), term: term(1), data: new Uint8Array(1) }),
   printEvent({ _tag: 'Ended', peer: n2 }),
   printEvent({ _tag: 'LagChanged', lagMs: 300 }),
+  printEvent({ _tag: 'HoldChanged', isHeld: true }),
   printEffect({ _tag: 'DiscardSnapshots', refs: [ref], after: writeSeq(3) }),
   printEffect({ _tag: 'Ignored', from: n2, why: 'AbsurdTerm' }),
 ]
@@ -59,6 +60,7 @@ const events: Readonly<Record<RaftEvent['_tag'], RegExp>> = {
   ReadRequested: /^> ReadRequested/,
   Paused: /^> Paused/,
   LagChanged: /^> LagChanged/,
+  HoldChanged: /^> HoldChanged/,
   MembershipRequested: /^> MembershipRequested/,
   TransferRequested: /^> TransferRequested/,
   Flush: /^> Flush/,

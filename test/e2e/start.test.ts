@@ -125,7 +125,7 @@ describe('rxraft serve', () => {
     expect(await rxraft('init', ...options)).toMatchObject({ code: 1, stderr: expect.stringContaining('here is not empty') })
 
     const server = start(['serve', ...options], { cwd })
-    await server.says(/won term 1/)
+    await server.says(/won term \d/)
     expect((await rxraft('put', 'a', 'b')).code).toBe(0)
     expect((await server.kill('SIGTERM')).code).toBe(0)
   })

@@ -6,6 +6,8 @@ import { type Member, membersOf, type Simple, voterSets } from '../state/configu
 import { type BootstrapDecision, decideBootstrap } from './bootstrap.js'
 import { heardInCluster, heardWithin, probeOf, statusOfLeader } from './discovery.js'
 import { prospectOf } from './healing.js'
+import { whyAwaitingPeers } from './hold.js'
+import { otherHistoryAt } from './otherHistories.js'
 import { bothWaysText } from './permission.js'
 import { nextVote, notDue, type Vote, whyNotServing } from './readiness.js'
 import { addressOf, type AutopilotState, hasData, heals, statusOf } from './state.js'
@@ -18,7 +20,12 @@ import { followerConditions, toleranceAt, whyNoCommits } from './tolerance.js'
 /** All conditions of this replica: those that its parts have noticed, and those that show in its server and cluster. */
 export const conditionsOf = (state: AutopilotState): ReadonlyArray<Condition> => {
   const { conditions = [], server, now } = state
-  const known = [...withStalledDisk(conditions, server, now), ...noCommits(state), ...followerConditions(state)]
+  const known = [
+    ...withStalledDisk(conditions, server, now),
+    ...noCommits(state),
+    ...followerConditions(state),
+    otherHistoryAt(state) ?? [],
+  ].flat()
   const unready = whyNotReady(state)
   return inTableOrder(unready === null ? known : [...known, withCause(unready, server.id, known)])
 }
@@ -55,6 +62,8 @@ const withCause = (unready: Condition, id: NodeId, known: ReadonlyArray<Conditio
 const whyNotReady = (state: AutopilotState): Condition | null => {
   const { server, phase, pace, now } = state
   if (!hasData(state)) return { _tag: 'Joining', message: whyEmpty(state, bootstrapDecisionOf(state)) }
+  const awaiting = whyAwaitingPeers(state)
+  if (awaiting !== null) return { _tag: 'Leaderless', message: awaiting }
   const why = whyNotServing(server, pace, now)
   if (why !== null || phase._tag === 'Leading' || state.settings.mayVote === false) return why
   // A learner is ready only once a step has noted that. Otherwise the next learner could take it back.

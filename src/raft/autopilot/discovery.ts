@@ -1,8 +1,8 @@
 import type { NodeId } from '../ids.js'
-import { hearsLeader } from '../rules/checkQuorum.js'
+import { answers, hearsLeader } from '../rules/checkQuorum.js'
 import { type Address, addressText, isSameAddress } from '../state/address.js'
 import { isVoter, type Member, membersOf } from '../state/configuration.js'
-import { leaderOf } from '../state/server.js'
+import { leaderOf, leads } from '../state/server.js'
 import { hasElapsed } from '../waits.js'
 import type { Rule } from './events.js'
 import { addressOf, type AutopilotState, isMember, type Probe, selfOf } from './state.js'
@@ -98,8 +98,16 @@ export const probeDueAt = (state: AutopilotState): ((last: Probe) => number) => 
   const isLeaders = (address: Address): boolean => (leader === undefined ? awaitsWord : isSameAddress(address, leader))
   // A follower soon repeats a failed probe of a voter, because only its probes show a cut between two followers.
   const isDoubted = (last: Probe): boolean => last.failures > 0 && state.phase._tag === 'Following' && voterAt(state, last) !== undefined
-  const othersMs = (last: Probe): number => (isDoubted(last) ? probeMs.patient : probeMs.atRest)
+  const othersMs = (last: Probe): number => (isDoubted(last) || isMute(state, last) ? probeMs.patient : probeMs.atRest)
   return (last) => last.askedAt + (isLeaders(last.address) ? leaderMs : othersMs(last))
+}
+
+/** A voter that does not answer its leader may be an older copy that serves alone. The leader's status stops it. */
+const isMute = (state: AutopilotState, last: Probe): boolean => {
+  const { server } = state
+  if (!leads(server)) return false
+  const voter = voterAt(state, last)
+  return voter !== undefined && !answers(server, voter.id)
 }
 
 const voterAt = (state: AutopilotState, { address }: Probe): Member | undefined => {

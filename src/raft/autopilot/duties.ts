@@ -88,7 +88,14 @@ const watchFollowers: Rule = (state) => {
 
 /** The conditions that the autopilot finds. Each other part of the replica logs its own. */
 const ofReadiness: ReadonlyArray<ConditionTag> = ['Joining', 'Leaderless', 'Lagging']
-const ofProgress: ReadonlyArray<ConditionTag> = ['DiskStalled', 'NoCommits', 'FollowerStalled', 'LinkCut']
+const ofProgress: ReadonlyArray<ConditionTag> = [
+  'DiskStalled',
+  'NoCommits',
+  'FollowerStalled',
+  'LinkCut',
+  'OtherHistory',
+  'OtherHistoryHeard',
+]
 
 const warnOfConditions: Rule = (state) => {
   const warnings = (state.phase._tag === 'Empty' ? [] : conditionsOf(state)).flatMap(({ _tag, message }) => {

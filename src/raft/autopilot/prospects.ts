@@ -1,3 +1,4 @@
+import { answers } from '../rules/checkQuorum.js'
 import type { Member } from '../state/configuration.js'
 import { leads } from '../state/server.js'
 import { hasElapsed } from '../waits.js'
@@ -43,9 +44,10 @@ const prospectsAt = (state: AutopilotState, self: Status): Status['prospects'] =
   const keepsUp = (learner: Member): boolean =>
     mayBeReady(learner) || contacts.some(({ id, isCaughtUp }) => id === learner.id && isCaughtUp)
   const behind = configuration.learners.filter((learner) => !keepsUp(learner)).map(({ id }) => id)
+  const silent = [...behind, ...configuration.voters.map(({ id }) => id).filter((id) => !answers(server, id))]
   const known = { self, configuration, heard }
   // A word can make a learner ready, so it goes only to those that count as such.
   return configuration.learners
     .filter(mayBeReady)
-    .map(({ id }) => ({ id, prospect: heals(state) ? prospectOf(id, known, behind, settings.healing) : 'None' }))
+    .map(({ id }) => ({ id, prospect: heals(state) ? prospectOf(id, known, silent, settings.healing) : 'None' }))
 }

@@ -13,8 +13,6 @@ export interface Start extends Pick<AutopilotState, 'settings' | 'record' | 'sta
   readonly log: Log
   /** A single founder elects itself without the network. So this founding must be durable before its server starts. */
   readonly alone: Founding | null
-  /** True for a single founder that waits for `rxraft found`. Its server must not stand while it `lacksFounding`. */
-  readonly isHeld: boolean
 }
 
 /** An empty founder gets the founders as its first configuration. It is not stored, so `peers` may still change. */
@@ -29,12 +27,12 @@ export const startFrom = (
   const startedWithMembers = members(log.base.configuration).length > 0
   const isEmpty = !startedWithMembers && log.lastIndex === 0
   const mayBootstrap = peers.has(id) && (founding === null || isFounder(self, founding))
-  if (!isEmpty || !mayBootstrap) return { settings, startedWithMembers, log, record, alone: null, isHeld: false }
+  if (!isEmpty || !mayBootstrap) return { settings, startedWithMembers, log, record, alone: null }
 
   const configuration = votersOnly([...peers].map(([name, peerAddress]) => ({ id: name, peerAddress })))
   const isSameList = founding?.founders.map((founder) => founder.id).join() === peerNames(settings).join()
-  const isHeld = peers.size === 1 && !mayFound && !isSameList
-  const alone = peers.size === 1 && !isHeld ? foundingBy(cluster, [self]) : null
+  // Otherwise a single founder waits for `rxraft found`.
+  const alone = peers.size === 1 && (mayFound || isSameList) ? foundingBy(cluster, [self]) : null
   // A file watcher restarts the program at each write, so a record that has not changed stays identical.
   const isStored = isSameList && (alone === null || alone.clusterId === founding.clusterId)
   return {
@@ -43,7 +41,6 @@ export const startFrom = (
     log: logFrom({ ...log.base, configuration }),
     record: isStored ? record : { ...record, founding: alone },
     alone,
-    isHeld,
   }
 }
 

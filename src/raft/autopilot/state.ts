@@ -157,6 +157,7 @@ export const statusOf = (state: AutopilotState): Status => {
     expelled: expelledAt(server, record.expelled),
     failureTolerance: null,
     clusterVersion: server.commitIndex === 0 ? 1 : versionOf(server.log.configurationAt(server.commitIndex)),
+    committed: { index: server.commitIndex, term: server.log.termAt(server.commitIndex)! },
     mayVote: settings.mayVote ?? true,
     isPrompt: isPrompt(state.pace, server, now),
     missingSlices: state.missingSlices?.length ?? 0,

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { Incarnation, NodeId } from '../ids.js'
+import { Incarnation, LogIndex, NodeId, Term } from '../ids.js'
 import { Address } from '../state/address.js'
 import { isCopy, type LastRun, lastRunOf, Run } from '../state/runs.js'
 
@@ -73,8 +73,11 @@ const Stall = t.partial({ whyNoCommits: t.string })
 /** Only from a founder at which `rxraft found` has run: the `clusterId` of the founding that it has permitted. */
 const Permission = t.partial({ permitted: t.string })
 
+/** Its last committed entry, which names its history. Release 0.8.0 leaves it out. */
+const History = t.partial({ committed: t.type({ index: LogIndex, term: Term }) })
+
 /** The facts that a replica states about itself, to each replica that it asks or answers. */
-export const Status = t.intersection([Facts, Stall, Permission])
+export const Status = t.intersection([Facts, Stall, Permission, History])
 export type Status = t.TypeOf<typeof Status>
 
 /** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */

@@ -1,19 +1,20 @@
 import type { Decision, Decisions } from '../decision.js'
 import { after, before, logIndex, type LogIndex, maxIndex, minIndex } from '../ids.js'
 import type { AppendEntries, AppendEntriesReply, Conflict } from '../messages.js'
-import type { Log } from '../state/log.js'
+import { contradicts, contradictsEntries } from '../state/contradiction.js'
 import { leads, type ServerDraft } from '../state/server.js'
 import { applyCommitted } from './allServers.js'
 import { needsNoAnswer } from './commitNotice.js'
-import { becomeFollower, disbelieveLeader } from './followers.js'
+import { becomeFollower } from './followers.js'
 import { isStillNeeded } from './membership.js'
+import { commitBeyond, firstToCompare, refuseLeader, skipsDoubtful } from './otherHistory.js'
 import { hearLeader } from './shared.js'
 
 /**
  * AppendEntries RPC — "invoked by leader to replicate log entries (§5.3); also used as heartbeat (§5.2)".
  *
  * Committed entries stay: a leader "has all committed entries" (§5.4). A leader with other entries leads another
- * history, and is ignored.
+ * history, and is refused (otherHistory.ts).
  */
 export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at: number): Decisions => {
   // 1. Reply false if term < currentTerm (§5.1).
@@ -23,13 +24,16 @@ export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at
   // "If AppendEntries RPC received from new leader: convert to follower."
   becomeFollower(server, rpc.leaderId)
   const armed = hearLeader(server, rpc.seq, at)
+  const isOtherHistory = contradicts(server, rpc.prevLogIndex, rpc.prevLogTerm) || contradictsEntries(server, rpc.prevLogIndex, rpc.entries)
+  if (isOtherHistory) return [armed, ...refuseLeader(server, rpc.leaderId)]
 
   // 2. Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm (§5.3).
   const { log } = server
   const compacted = rpc.prevLogIndex < log.base.index // A snapshot replaced only committed entries, and those match.
   const matches = compacted || log.termAt(rpc.prevLogIndex) === rpc.prevLogTerm
-  if (!matches && rpc.prevLogIndex <= server.commitIndex) return [armed, ...disbelieveLeader(server, rpc.leaderId)]
-  if (!matches) return [armed, answer(server, rpc, { success: false, conflict: conflictAt(log, rpc.prevLogIndex) })]
+  if (!matches || skipsDoubtful(server, rpc))
+    return [armed, answer(server, rpc, { success: false, conflict: conflictAt(server, rpc.prevLogIndex) })]
+  if (server.isInDoubt === true) server.isInDoubt = undefined
 
   const entries = canTakeEntries(server) ? rpc.entries : []
   const lastNew = logIndex(rpc.prevLogIndex + entries.length)
@@ -39,7 +43,6 @@ export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at
   for (let i = 0; i < entries.length; i++) {
     const index = after(rpc.prevLogIndex, i + 1)
     if (index < log.base.index || log.termAt(index) === entries[i]!.term) continue
-    if (index <= server.commitIndex) return [armed, ...disbelieveLeader(server, rpc.leaderId)]
     server.log = log.truncateFrom(index).append(i === 0 ? entries : entries.slice(i))
     // The entries that were replaced are no longer durable. So this step must not apply them.
     if (index <= log.lastIndex) server.writeProgress = server.writeProgress.truncate(before(index))
@@ -51,18 +54,21 @@ export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at
   if (commitIndex > server.commitIndex && !isStillNeeded(server, rpc.leaderCommit)) server.commitIndex = commitIndex
 
   if (needsNoAnswer(server, rpc)) return [armed, ...applyCommitted(server)]
+  const conflict = commitBeyond(server, rpc)
   return [
     armed,
     entries.length > 0
-      ? answer(server, rpc, { success: true, matchIndex: lastNew, durably: true })
+      ? answer(server, rpc, { success: true, matchIndex: lastNew, conflict, durably: true })
       : // There is nothing to write. So the answer says at once what the disk holds, and a slow disk deposes no leader.
-        answer(server, rpc, { success: true, matchIndex: minIndex(rpc.prevLogIndex, server.writeProgress.index) }),
+        answer(server, rpc, { success: true, matchIndex: minIndex(rpc.prevLogIndex, server.writeProgress.index), conflict }),
     ...applyCommitted(server),
   ]
 }
 
-/** The first index of the conflicting term, or the end of a log that is too short. */
-const conflictAt = (log: Log, prevLogIndex: LogIndex): Conflict => {
+/** Where the leader is to go on. In §5.3 that is the first index of the conflicting term, or the end of a short log. */
+const conflictAt = (server: ServerDraft, prevLogIndex: LogIndex): Conflict => {
+  const { log, settings } = server
+  if (settings.drawsTerms === true) return { term: null, index: firstToCompare(server) }
   const term = log.termAt(prevLogIndex)
   if (term === null) return { term: null, index: after(log.lastIndex) }
   return { term, index: maxIndex(log.firstIndexOf(term), after(log.base.index)) }

@@ -2,9 +2,10 @@ import type { Decisions } from '../decision.js'
 import type { RaftEvent } from '../event.js'
 import { maxTerm, type NodeId } from '../ids.js'
 import { Follower } from '../state/role.js'
-import type { ServerDraft } from '../state/server.js'
+import { leaderOf, type ServerDraft } from '../state/server.js'
 import { standForElection } from './candidates.js'
 import { isElectable } from './membership.js'
+import { refusedLeader } from './otherHistory.js'
 import { askForPreVotes, withdrawQuestion } from './preVote.js'
 import { armElectionTimer, armSoon } from './shared.js'
 import { isDiskStalled } from './stalledDisk.js'
@@ -17,7 +18,7 @@ export const electionTimedOut = (server: ServerDraft, generation: number, at: nu
     forgetLeader(server)
     return [armElectionTimer(server)]
   }
-  return server.settings.preVote || server.role._tag === 'PreCandidate' ? askForPreVotes(server, at) : standForElection(server)
+  return server.settings.preVote || server.role._tag === 'PreCandidate' ? askForPreVotes(server, at) : standForElection(server, at)
 }
 
 /**
@@ -28,6 +29,12 @@ export const standsAtStart = (server: ServerDraft): boolean => {
   const { settings, log, commitIndex } = server
   const mayHaveGivenLease = settings.leases !== null && log.configurationIndex > commitIndex
   return settings.standsAtOnce === true && isElectable(server) && rivals(server).length === 0 && !mayHaveGivenLease
+}
+
+/** Not in the paper: the only voter may have to wait for its founding, or for its peers (autopilot/hold.ts). */
+export const holdChanged = (server: ServerDraft, isHeld: boolean): Decisions => {
+  server.isHeld = isHeld || undefined
+  return !isHeld && leaderOf(server) === null && standsAtStart(server) ? [armSoon(server)] : []
 }
 
 /**
@@ -60,7 +67,7 @@ const waitsFor = (server: ServerDraft, peer: NodeId): boolean => {
 /** The leader is silent. So a server that cannot stand stops waiting for its answers too. */
 const forgetLeader = (server: ServerDraft): void => {
   const { role } = server
-  if (role._tag === 'Follower' && role.leader !== null) server.role = new Follower(null, role.disbelieved)
+  if (role._tag === 'Follower' && role.leader !== null) server.role = new Follower(null)
 }
 
 /**
@@ -68,4 +75,8 @@ const forgetLeader = (server: ServerDraft): void => {
  * can stand. With a hanging disk, the server's own vote would come too late.
  */
 export const mayStand = (server: ServerDraft, at: number): boolean =>
-  isElectable(server) && server.currentTerm < maxTerm && !isDiskStalled(server, at)
+  isElectable(server) && server.currentTerm < maxTerm && !isDiskStalled(server, at) && server.isHeld !== true && !wouldFork(server)
+
+/** True for an only voter that has refused a leader. No vote would keep it from serving beside that one. */
+const wouldFork = (server: ServerDraft): boolean =>
+  server.settings.drawsTerms === true && refusedLeader(server) !== null && rivals(server).length === 0

@@ -16,19 +16,12 @@ import { armElectionTimer } from './shared.js'
  */
 export const becomeFollower = (server: ServerDraft, leader: NodeId | null): Decisions => {
   const { role } = server
-  if (role._tag === 'Follower' && role.leader === leader && role.disbelieved === undefined) return []
+  if (role._tag === 'Follower' && role.leader === leader) return []
   const led = leads(server)
+  // If its machine was reverted, the others have different entries of this term at those indexes (otherHistory.ts).
+  if (led && server.settings.drawsTerms === true && server.commitIndex < server.log.lastIndex) server.isInDoubt = true
   server.role = new Follower(leader)
   return led ? [armElectionTimer(server)] : []
-}
-
-/**
- * `leader` leads another history, so this server ignores all its messages in this term, also heartbeats. Then the
- * election timer runs out, and a server with the committed entries can replace it.
- */
-export const disbelieveLeader = (server: ServerDraft, leader: NodeId): Decisions => {
-  server.role = new Follower(null, leader)
-  return [{ _tag: 'Ignored', from: leader, why: 'ReplacesCommitted' }]
 }
 
 /** A server that does not lead takes no commands. */

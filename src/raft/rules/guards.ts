@@ -1,7 +1,7 @@
 import { isNamed, voterSets } from '../state/configuration.js'
 import type { Decision, Decisions } from '../decision.js'
 import type { Disbelief } from '../error.js'
-import { type Incarnation, maxTermLead, term } from '../ids.js'
+import { type Incarnation, maxClockTerm, maxTermLead, term } from '../ids.js'
 import type { Message } from '../messages.js'
 import { isQuorum } from '../quorum.js'
 import { isCopy, lastRunOf, type Run } from '../state/runs.js'
@@ -25,7 +25,11 @@ const olderRelease: Guard = (_server, message, _incarnation, run) => (isOfOlderR
  * The server does not enter an absurd term: no real cluster gets so far while a server is away. See `followTermLead`.
  */
 const absurdTerm: Guard = (server, message) =>
-  message.term > server.currentTerm + maxTermLead ? [...followTermLead(server, message), ignored(message, 'AbsurdTerm')] : null
+  message.term > maxCredibleTerm(server) ? [...followTermLead(server, message), ignored(message, 'AbsurdTerm')] : null
+
+/** A restore may have taken its term from any clock, and the servers that join it begin in term 0. */
+const maxCredibleTerm = ({ currentTerm, settings }: ServerDraft): number =>
+  (settings.drawsTerms === true ? Math.max(currentTerm, maxClockTerm) : currentTerm) + maxTermLead
 
 /**
  * A vote and an acknowledgement count only if the configuration names the server that they come from: the name and the
@@ -41,18 +45,24 @@ const otherIncarnation: Guard = ({ log }, message, incarnation) =>
 /**
  * A server that runs from a copy of a data directory lacks the votes and entries that were written since. So all its
  * messages are ignored: its answers, and its requests too, because it could count its vote twice and lead. A message of
- * a lower run may also be late, from before a restart, so it is not reported to the operator.
+ * a lower run may also be late, from before a restart, so it is reported only if that run still takes part.
  */
-const copiedDirectory: Guard = ({ lastRuns }, message, incarnation, run) => {
+const copiedDirectory: Guard = (server, message, incarnation, run) => {
   if (run === null) return null
-  const last = lastRunOf(lastRuns, message.from, incarnation)
+  const last = lastRunOf(server.lastRuns, message.from, incarnation)
   if (last === null || last === run || !isCopy(run, last)) return null
-  return run.number < last.number ? [] : [ignored(message, 'CopiedDirectory')]
+  return run.number < last.number && !takesPart(server, message) ? [] : [ignored(message, 'CopiedDirectory')]
 }
 
+/** True if the sender answers this leader's newest request, or leads while this server has given up its leader. */
+const takesPart = ({ role }: ServerDraft, message: Message): boolean =>
+  role._tag === 'Leader'
+    ? 're' in message && role.follower(message.from)?.inflight.at(-1)?.seq === message.re
+    : role._tag !== 'Follower' && isOfLeader(message)
+
 /** A leader of another history is ignored for the rest of its term. */
-const otherHistory: Guard = ({ role, currentTerm }, message) =>
-  role._tag === 'Follower' && role.disbelieved === message.from && message.term === currentTerm && isOfLeader(message)
+const otherHistory: Guard = ({ refused, currentTerm }, message) =>
+  refused?.leader === message.from && refused.term === currentTerm && message.term === currentTerm && isOfLeader(message)
     ? [ignored(message, 'ReplacesCommitted')]
     : null
 
@@ -87,12 +97,12 @@ const ignored = ({ from }: Message, why: Disbelief): Decision => ({ _tag: 'Ignor
 const isOfLeader = ({ _tag }: Message): boolean => _tag === 'AppendEntries' || _tag === 'InstallSnapshot'
 
 /**
- * An absurd term raises the server's own term by `maxTermLead` at most. A stranger's messages may have pushed another
+ * An absurd term raises the server's own term to the highest credible one. A stranger may have pushed another
  * server's term that high, step by step, and the two servers must meet again. A server without a leader follows. A
  * leader follows only a server that answers its own request, because it cannot serve that server in any other way.
  */
 const followTermLead = (server: ServerDraft, message: Message): Decisions =>
-  hasLeader(server) && !isAsked(server, message) ? [] : observeTerm(server, term(server.currentTerm + maxTermLead))
+  hasLeader(server) && !isAsked(server, message) ? [] : observeTerm(server, term(maxCredibleTerm(server)))
 
 /** True if the message answers a request that this leader has in flight. */
 const isAsked = ({ role }: ServerDraft, message: Message): boolean => {

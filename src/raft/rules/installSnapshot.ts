@@ -1,12 +1,14 @@
 import type { Decision, Decisions } from '../decision.js'
-import { logIndex, maxIndex, type MessageSeq, type NodeId, type SnapshotRef } from '../ids.js'
+import { after, logIndex, maxIndex, type MessageSeq, type NodeId, type SnapshotRef } from '../ids.js'
 import { logFrom } from '../state/chunkedLog.js'
+import { contradictsBase } from '../state/contradiction.js'
 import type { LogBase } from '../state/log.js'
 import type { InstallSnapshot } from '../messages.js'
 import { leads, type ServerDraft } from '../state/server.js'
 import type { Receiving } from '../state/snapshots.js'
 import { applyCommitted } from './allServers.js'
-import { becomeFollower, disbelieveLeader } from './followers.js'
+import { becomeFollower } from './followers.js'
+import { refuseLeader } from './otherHistory.js'
 import { hearLeader } from './shared.js'
 
 /** InstallSnapshot RPC (Figure 13) — "invoked by leader to send chunks of a snapshot to a follower". */
@@ -16,16 +18,21 @@ export const receiveInstallSnapshot = (server: ServerDraft, rpc: InstallSnapshot
   if (leads(server)) return [] // As with AppendEntries.
   becomeFollower(server, rpc.leaderId)
   const armed = hearLeader(server, rpc.seq, at)
-  const { commitIndex, log } = server
-  const committed = rpc.lastIncludedIndex <= commitIndex ? log.termAt(rpc.lastIncludedIndex) : null
+  const base = baseOf(rpc)
   // As with AppendEntries: another history.
-  if (committed !== null && committed !== rpc.lastIncludedTerm) return [armed, ...disbelieveLeader(server, rpc.leaderId)]
-  return [armed, ...receiveChunk(server, rpc)]
+  if (contradictsBase(server, base)) return [armed, ...refuseLeader(server, rpc.leaderId)]
+  return [armed, ...receiveChunk(server, rpc, base)]
 }
 
-const receiveChunk = (server: ServerDraft, rpc: InstallSnapshot): Decisions => {
+const baseOf = ({ lastIncludedIndex: index, lastIncludedTerm: term, configuration, starts }: InstallSnapshot): LogBase => ({
+  index,
+  term,
+  configuration,
+  ...(starts && { starts }),
+})
+
+const receiveChunk = (server: ServerDraft, rpc: InstallSnapshot, base: LogBase): Decisions => {
   const { from, seq: re, offset, data, done: last } = rpc
-  const base: LogBase = { index: rpc.lastIncludedIndex, term: rpc.lastIncludedTerm, configuration: rpc.configuration }
   if (holds(server, base)) return alreadyHeld(server, { from, re, base })
 
   const { snapshots } = server
@@ -65,12 +72,13 @@ export const chunkStored = (server: ServerDraft, ref: SnapshotRef, offset: numbe
 export const snapshotInstalled = (server: ServerDraft, receiving: Receiving, size: number): Decisions => {
   const { ref, base, from, re } = receiving
   if (holds(server, base)) return alreadyHeld(server, receiving)
-  const { snapshots, commitIndex, writeProgress } = server
+  const { snapshots, commitIndex, writeProgress, log } = server
   // The server's own snapshot in progress is older: it covers committed entries, and those end before this snapshot's
   // last.
   server.snapshots = snapshots.with({ current: { ref, size }, receiving: null, taking: null })
-  // 7. Discard the entire log.
-  server.log = logFrom(base)
+  // 7. Discard the entire log. A server in doubt gets here with the same term too, and keeps the later entries (6).
+  server.log = logFrom(base, log.termAt(base.index) === base.term ? log.from(after(base.index)) : [])
+  server.isInDoubt = undefined
   server.writeProgress = writeProgress.truncate(commitIndex)
   server.commitIndex = base.index
   // 8. Reset state machine using snapshot contents, once the write that points to the snapshot is on disk.
@@ -85,8 +93,12 @@ export const snapshotRefused = (server: ServerDraft, ref: SnapshotRef): Decision
   return [{ _tag: 'Ignored', from: receiving.from, why: 'UnreadableSnapshot' }]
 }
 
-/** True if the log has the snapshot's last included entry, or if a snapshot has already replaced it. */
-const holds = ({ commitIndex, log }: ServerDraft, { index, term }: LogBase): boolean => index <= commitIndex || log.termAt(index) === term
+/**
+ * True if the log has the snapshot's last included entry, or if a snapshot has already replaced it. A server in doubt
+ * cannot compare its entries with a snapshot, so it takes the leader's state (otherHistory.ts).
+ */
+const holds = ({ commitIndex, log, isInDoubt }: ServerDraft, { index, term }: LogBase): boolean =>
+  index <= commitIndex || (log.termAt(index) === term && isInDoubt !== true)
 
 /**
  * 6. "If existing log entry has same index and term as snapshot's last included entry, retain log entries following it
@@ -100,6 +112,7 @@ const alreadyHeld = (
 ): Decisions => {
   if (server.snapshots.receiving !== null) server.snapshots = server.snapshots.with({ receiving: null })
   server.commitIndex = maxIndex(server.commitIndex, base.index)
+  server.isInDoubt = undefined
   return [installed(server, from, re, base), ...applyCommitted(server)]
 }
 

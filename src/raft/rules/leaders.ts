@@ -1,5 +1,5 @@
 import { asksForOutcomes } from '../annotated.js'
-import { type Member, withIncarnations } from '../state/configuration.js'
+import { type Configuration, withIncarnations } from '../state/configuration.js'
 import type { Decision, Decisions, Sent } from '../decision.js'
 import { commandEntry, configurationEntry, type Entry, noopEntry } from '../state/entry.js'
 import type { Transferring } from '../error.js'
@@ -7,12 +7,13 @@ import type { RequestId } from '../event.js'
 import { after, logIndex } from '../ids.js'
 import type { LeaderLimit, ProposeReply } from '../messages.js'
 import type { Progress } from '../state/progress.js'
-import { Leader } from '../state/role.js'
+import { Leader, type Vote } from '../state/role.js'
 import type { LeaderDraft, ServerDraft } from '../state/server.js'
 import { hasLostQuorum } from './checkQuorum.js'
 import { becomeFollower } from './followers.js'
 import { awaitsAnswer, confirmReads } from './leaderReads.js'
 import { others } from './membership.js'
+import { firstToCompare } from './otherHistory.js'
 import { heartbeat, replicate, withoutEntries } from './replication.js'
 import { armHeartbeat, scheduleFlush, transferInProgress } from './shared.js'
 import { mustGiveWay } from './stalledDisk.js'
@@ -28,8 +29,9 @@ import { areNewest, raiseVersions } from './versions.js'
  * "Upon election: send initial empty AppendEntries RPCs (heartbeat) to each server; repeat during idle periods (§5.2)."
  * `firstVotes` holds every voter's vote after the first election of a cluster, and is null after any other.
  */
-export const becomeLeader = (server: ServerDraft, firstVotes: ReadonlyArray<Member> | null, at: number): Decisions => {
-  const nextIndex = after(server.log.lastIndex)
+export const becomeLeader = (server: ServerDraft, firstVotes: ReadonlyArray<Vote> | null, at: number): Decisions => {
+  // A server in doubt sends the end of its log again, so that the followers compare it (otherHistory.ts).
+  const nextIndex = server.isInDoubt === true ? firstToCompare(server) : after(server.log.lastIndex)
   const leader: LeaderDraft = Object.assign(server, { role: new Leader() })
   leader.log = leader.log.append(openingEntries(leader, firstVotes))
   leader.role = leader.role.following(others(leader), nextIndex, at)
@@ -41,9 +43,15 @@ export const becomeLeader = (server: ServerDraft, firstVotes: ReadonlyArray<Memb
  * entries of older terms, which must not be committed by counting (§5.4.2). The first leader of a cluster begins with
  * the configuration that names every data directory.
  */
-const openingEntries = ({ currentTerm, log, settings }: LeaderDraft, firstVotes: ReadonlyArray<Member> | null): ReadonlyArray<Entry> => {
-  if (firstVotes !== null) return [configurationEntry(currentTerm, withIncarnations(log.configuration, firstVotes))]
+const openingEntries = ({ currentTerm, log, settings }: LeaderDraft, firstVotes: ReadonlyArray<Vote> | null): ReadonlyArray<Entry> => {
+  if (firstVotes !== null) return [configurationEntry(currentTerm, firstConfiguration(log.configuration, firstVotes))]
   return settings.leaderNoop ? [noopEntry(currentTerm)] : []
+}
+
+/** Founders may run two releases, so a cluster begins at the newest version that all of them know. */
+const firstConfiguration = (given: Configuration, votes: ReadonlyArray<Vote>): Configuration => {
+  const named = withIncarnations(given, votes)
+  return named._tag === 'Joint' ? named : { ...named, version: Math.min(named.version, ...votes.flatMap(({ version }) => version ?? [])) }
 }
 
 /**

@@ -28,7 +28,7 @@ export const askForPreVotes = (server: ServerDraft, at: number): Decisions => {
   // If it still hears the leader, it has promised a lease, and must not vote for itself.
   if ((hasLeaderEnded && hearsLeader(server, at)) || letsOthersAskFirst(server, at)) return [armSoon(server)]
   server.role = (hasLeaderEnded && role._tag === 'Follower' ? role : new PreCandidate()).withVotes([])
-  const counted = countPreVote(server, { id: server.id, incarnation: server.incarnation })
+  const counted = countPreVote(server, { id: server.id, incarnation: server.incarnation }, at)
   if (counted.length > 0) return counted
   return [armElectionTimer(server), ...rivals(server).map((to): Decision => ({ _tag: 'Send', message: preVote(server, to), after: null }))]
 }
@@ -76,7 +76,7 @@ export const receivePreVote = (server: ServerDraft, rpc: PreVote, incarnation: I
   const wouldVote = rpc.term > currentTerm && isUpToDate(log, rpc) && !isDiskStalled(server, at) && !isAboutToAsk(server, at)
   if (wouldVote && goesFirst(server, rpc, at)) {
     // The question shows that its sender would vote for an equal log.
-    const counted = countPreVote(server, { id: rpc.from, incarnation })
+    const counted = countPreVote(server, { id: rpc.from, incarnation }, at)
     return [...(counted.length > 0 ? counted : [armSoon(server)]), answerPreVote(server, rpc, false)]
   }
   const answer = answerPreVote(server, rpc, wouldVote)
@@ -129,7 +129,7 @@ export const receivePreVoteReply = (
 ): Decisions => {
   // The other one may not know yet that the leader's process has ended.
   if (!voteGranted) return mayAskAgain(server) && lacksLeader(server, at) ? [armSoon(server)] : []
-  return term === nextTerm(server.currentTerm) ? countPreVote(server, { id: from, incarnation }) : []
+  return term === nextTerm(server.currentTerm) ? countPreVote(server, { id: from, incarnation }, at) : []
 }
 
 /** A follower that has voted, and asks no more, leaves its candidate the time of an election. */
@@ -137,11 +137,11 @@ const mayAskAgain = (server: ServerDraft): boolean => asks(server) || (server.ro
 
 const asks = ({ role }: ServerDraft): boolean => role._tag === 'PreCandidate' || (role._tag === 'Follower' && role.votes !== undefined)
 
-const countPreVote = (server: ServerDraft, vote: Member): Decisions => {
+const countPreVote = (server: ServerDraft, vote: Member, at: number): Decisions => {
   const { role, counters } = server
   const isAsking = role._tag === 'PreCandidate' || (role._tag === 'Follower' && counters.leaderEndedAt !== null)
   if (!isAsking || role.votes === undefined || role.votes.some(({ id }) => id === vote.id)) return []
   const votes = [...role.votes, vote]
   server.role = role.withVotes(votes)
-  return isElected(server, votes) ? standForElection(server) : []
+  return isElected(server, votes) ? standForElection(server, at) : []
 }

@@ -8,6 +8,7 @@ import type { Inflight, Progress } from '../state/progress.js'
 import { type LeaderDraft, leads } from '../state/server.js'
 import { answers, heard } from './checkQuorum.js'
 import { advanceCommit } from './commitment.js'
+import { giveUpTerm, wasReverted } from './otherHistory.js'
 import { answeredOtherwise, chunkLost, needsSnapshot, startSending } from './sendSnapshot.js'
 import { nextMessage, scheduleFlush } from './shared.js'
 
@@ -154,6 +155,7 @@ export const receiveAppendEntriesReply = (leader: LeaderDraft, reply: AppendEntr
   const known = role.follower(reply.from)
   const current = reply.term === leader.currentTerm
   if (known === undefined || !current) return []
+  if (wasReverted(leader, reply)) return giveUpTerm(leader, reply.from)
   const progress = heard(known, at)
   const credible = reply.matchIndex <= log.lastIndex && reply.re <= leader.counters.messages
   const next = credible ? answeredBy(progress, reply, leader) : progress

@@ -63,6 +63,7 @@ export const chunkRead = (
         lastIncludedIndex: base.index,
         lastIncludedTerm: base.term,
         configuration: base.configuration,
+        ...(base.starts && { starts: base.starts }),
         offset,
         data,
         done: offset + data.length >= snapshot.size,

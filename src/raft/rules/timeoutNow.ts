@@ -15,5 +15,5 @@ import { mayStand } from './electionTimeout.js'
 export const receiveTimeoutNow = (server: ServerDraft, { term, leaderId }: TimeoutNow, at: number): Decisions => {
   const { role, currentTerm } = server
   const isOfLeader = role._tag === 'Follower' && role.leader === leaderId && term === currentTerm
-  return isOfLeader && mayStand(server, at) ? standForElection(server, true) : []
+  return isOfLeader && mayStand(server, at) ? standForElection(server, at, true) : []
 }

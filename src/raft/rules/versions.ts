@@ -1,5 +1,13 @@
 import type { Decisions } from '../decision.js'
-import { incarnationOf, membersOf, type Simple, stateMachineVersionOf, versionOf, withIncarnations } from '../state/configuration.js'
+import {
+  type Configuration,
+  incarnationOf,
+  membersOf,
+  type Simple,
+  stateMachineVersionOf,
+  versionOf,
+  withIncarnations,
+} from '../state/configuration.js'
 import { raised } from '../state/membershipChange.js'
 import { lastRunOf } from '../state/runs.js'
 import type { LeaderDraft } from '../state/server.js'
@@ -13,9 +21,14 @@ import { scheduleFlush, transferInProgress } from './shared.js'
  * appends a configuration with them (docs/inside/design.md). They never go down.
  */
 
-/** True if there is nothing to raise. Each heartbeat asks this, so it only compares numbers. */
-export const areNewest = ({ log: { configuration }, settings }: LeaderDraft): boolean =>
-  versionOf(configuration) === newestVersion && stateMachineVersionOf(configuration) === settings.stateMachineVersion
+/** True if there is nothing to raise, and no data directory to record. Each heartbeat asks this. */
+export const areNewest = ({ log: { configuration }, settings, incarnation }: LeaderDraft): boolean =>
+  versionOf(configuration) === newestVersion &&
+  stateMachineVersionOf(configuration) === settings.stateMachineVersion &&
+  (incarnation === null || !hasAnonymousLearner(configuration))
+
+const hasAnonymousLearner = (configuration: Configuration): boolean =>
+  configuration._tag === 'Simple' && configuration.learners.some(({ incarnation }) => incarnation === null)
 
 /**
  * A change of versions begins under the same conditions as a change of members (§6). Commands may wait for the raise of

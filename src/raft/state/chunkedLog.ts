@@ -1,7 +1,9 @@
-import { after, before, type LogIndex, logIndex, maxIndex, type Term } from '../ids.js'
-import type { Configuration } from './configuration.js'
+import { after, before, type LogIndex, logIndex, maxIndex, nextTerm, type Term } from '../ids.js'
+import { type Configuration, isAnonymous, versionOf } from './configuration.js'
 import { configurationIn, type Entry } from './entry.js'
 import type { Log, LogBase, ReadLimit } from './log.js'
+import { maxTermStarts, type TermStarts } from './termStarts.js'
+import { knowsHistories } from './version.js'
 
 /**
  * A log that begins after `base`.
@@ -187,7 +189,10 @@ class ChunkedLog implements Log {
   compactTo(index: LogIndex): Log {
     const t = this.termAt(index)
     if (index <= this.base.index || t === null) return this
-    const base = { index, term: t, configuration: this.configurationAt(index) }
+    const configuration = this.configurationAt(index)
+    // An older member would refuse a snapshot with `starts`, and servers without incarnations expect no copies.
+    const keepsStarts = knowsHistories(versionOf(configuration)) && !isAnonymous(configuration)
+    const base: LogBase = { index, term: t, configuration, ...(keepsStarts && { starts: startsUpTo(this, index) }) }
     const dropped = (index - this.origin) >> chunkBits
     const origin = this.origin + dropped * chunkLength
     const chunks = this.chunks.slice(dropped)
@@ -218,6 +223,15 @@ class ChunkedLog implements Log {
     for (let slot = start; slot < end; slot++) bytes -= this.chunks[nextChunk - 1]!.entries[slot & (chunkLength - 1)]!.size
     return bytes
   }
+}
+
+/** The `starts` of a base at `index`: those of the present base, and those of the entries up to there. */
+const startsUpTo = (log: Log, index: LogIndex): TermStarts => {
+  const { base } = log
+  const starts: [LogIndex, Term][] = [...(base.starts ?? [[base.index, base.term]])]
+  for (let first = log.firstIndexOf(nextTerm(base.term)); first <= index; first = log.firstIndexOf(nextTerm(log.termAt(first)!)))
+    starts.push([first, log.termAt(first)!])
+  return starts.slice(-maxTermStarts)
 }
 
 /** As many of `entries` as `maxBytes` allows, and always the first. */

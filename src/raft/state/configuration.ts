@@ -34,7 +34,7 @@ export const Simple = t.readonly(
   t.exact(
     t.intersection([
       t.type({ _tag: t.literal('Simple'), version: ClusterVersion, voters: t.readonlyArray(Member), learners: t.readonlyArray(Member) }),
-      t.partial({ stateMachineVersion: KnownVersion, expelled: t.readonlyArray(Incarnation) }),
+      t.partial({ stateMachineVersion: KnownVersion, expelled: t.readonlyArray(Incarnation), removed: t.readonlyArray(NodeId) }),
     ]),
   ),
   'Simple',
@@ -42,7 +42,8 @@ export const Simple = t.readonly(
 /**
  * Voters decide; learners receive the log and do not count (thesis §4.2.1). For `version` and `stateMachineVersion` see
  * version.ts. `expelled` has the data directories that were last removed for good, oldest first. No rule of Raft reads
- * it: replicas that heal their cluster do not admit these again.
+ * it: replicas that heal their cluster do not admit these again. `removed` has the last names that have left and not
+ * come back. An only voter does not wait for them.
  */
 export type Simple = t.TypeOf<typeof Simple>
 
@@ -145,7 +146,7 @@ export const versionOf = (c: Configuration): ClusterVersion =>
 export const stateMachineVersionOf = (c: Configuration): number =>
   c._tag === 'Simple' ? (c.stateMachineVersion ?? 1) : Math.min(stateMachineVersionOf(c.old), stateMachineVersionOf(c.new))
 
-/** The most expelled data directories that are remembered. */
+/** The most expelled data directories that are remembered, and the most removed names. */
 export const maxExpelled = 64
 
 /** The data directories that were removed for good. One that an operator has added again may still be among them. */

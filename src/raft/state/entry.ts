@@ -82,7 +82,7 @@ export const configurationBytes = (configuration: Configuration): Uint8Array =>
 
 /** The fields of configurations, and the positions in their lists. */
 const fields =
-  /^(_tag|version|stateMachineVersion|expelled|voters|learners|old|new|id|incarnation|peerAddress|clientAddress|host|port|\d*)$/
+  /^(_tag|version|stateMachineVersion|expelled|removed|voters|learners|old|new|id|incarnation|peerAddress|clientAddress|host|port|\d*)$/
 
 /** Leaves out all other fields, as the codec of configurations does. */
 const onlyFields = (name: string, value: unknown): unknown => (fields.test(name) ? value : undefined)

@@ -1,6 +1,7 @@
 import type { Configuration } from './configuration.js'
 import type { Entry } from './entry.js'
 import { type LogIndex, logIndex, maxIndex, minIndex, type Term } from '../ids.js'
+import type { TermStarts } from './termStarts.js'
 
 /**
  * The base of a log, before its first entry: index and term of the last entry that a snapshot replaced (Figure 13's
@@ -11,6 +12,8 @@ export interface LogBase {
   readonly index: LogIndex
   readonly term: Term
   readonly configuration: Configuration
+  /** Where the last terms up to `index` began. A storage that drops this field notices fewer other histories. */
+  readonly starts?: TermStarts
 }
 
 /** How much of a log to read at once. The first entry is always given, so that a large one cannot block the log. */

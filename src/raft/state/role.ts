@@ -6,6 +6,7 @@ import { Progress } from './progress.js'
 import type { Question, Read } from './reads.js'
 import type { Sending } from './snapshots.js'
 import type { Transfer } from './transfer.js'
+import type { ClusterVersion } from './version.js'
 
 /** The three states of §5.1, and the one before an election (thesis §9.6). Each has its own variables. */
 export type Role = Follower | PreCandidate | Candidate | Leader
@@ -17,11 +18,6 @@ export class Follower {
   constructor(
     /** The leader of the current term, if it is known. */
     readonly leader: NodeId | null,
-    /**
-     * A server that claims to lead this term. The follower rejects its entries, because they would replace committed
-     * ones.
-     */
-    readonly disbelieved?: NodeId,
     /** Its newest question to the leader about reads, while that has no answer. */
     readonly question?: Question,
     /** The proposals of its clients that it sent to the leader, while it waits for the answer. */
@@ -32,17 +28,17 @@ export class Follower {
 
   /** The same follower, with this question in flight; null: with none. */
   asking(question?: Question): Follower {
-    return new Follower(this.leader, this.disbelieved, question, this.forwarded, this.votes)
+    return new Follower(this.leader, question, this.forwarded, this.votes)
   }
 
   /** The same follower, with these proposals in flight, or none. */
   forwarding(forwarded?: Forwarded): Follower {
-    return new Follower(this.leader, this.disbelieved, this.question, forwarded, this.votes)
+    return new Follower(this.leader, this.question, forwarded, this.votes)
   }
 
   /** The same follower, with these servers that would vote for it; without an argument, it does not ask. */
   withVotes(votes?: ReadonlyArray<Member>): Follower {
-    return new Follower(this.leader, this.disbelieved, this.question, this.forwarded, votes)
+    return new Follower(this.leader, this.question, this.forwarded, votes)
   }
 }
 
@@ -71,6 +67,9 @@ export class PreCandidate {
   }
 }
 
+/** A server that has granted its vote. It has a `version` if it knows only an older cluster version than this build. */
+export type Vote = Member & { readonly version?: ClusterVersion }
+
 /**
  * A server that asks for votes in order to become the leader (§5.2).
  *
@@ -84,7 +83,7 @@ export class Candidate {
     /** The write that holds the server's own vote. That vote joins `votes` once the write is on disk. */
     readonly ownVote: WriteSeq,
     /** The servers that granted their vote, each with its data directory. */
-    readonly votes: ReadonlyArray<Member> = [],
+    readonly votes: ReadonlyArray<Vote> = [],
   ) {}
 
   /** True if that voter granted its vote. */
@@ -220,7 +219,6 @@ export const isSameFollower = (a: Role, b: Role): boolean =>
   a._tag === 'Follower' &&
   b._tag === 'Follower' &&
   a.leader === b.leader &&
-  a.disbelieved === b.disbelieved &&
   a.question === b.question &&
   a.forwarded === b.forwarded &&
   a.votes === b.votes

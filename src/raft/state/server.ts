@@ -1,6 +1,17 @@
 import { WriteProgress } from './writeProgress.js'
 import type { HardState } from '../effect.js'
-import { type Incarnation, logIndex, type LogIndex, maxIndex, messageSeq, minIndex, type NodeId, term, writeSeq } from '../ids.js'
+import {
+  type Incarnation,
+  logIndex,
+  type LogIndex,
+  maxIndex,
+  messageSeq,
+  minIndex,
+  type NodeId,
+  type Term,
+  term,
+  writeSeq,
+} from '../ids.js'
 import { Counters } from './counters.js'
 import type { Log } from './log.js'
 import { withLostVoters } from './lostVoters.js'
@@ -42,6 +53,12 @@ export interface Server extends HardState {
   readonly lastRuns: ReadonlyArray<LastRun>
   /** The lag of busy event loops by which its timeouts are stretched (lag.ts). Undefined while there is none. */
   readonly lagMs?: number | undefined
+  /** The last leader of another history. The proof may be compacted later, so the refusal lasts for that term. */
+  readonly refused?: { readonly leader: NodeId; readonly term: Term } | undefined
+  /** True until a leader has sent it the end of its log again, because equal terms may hide other entries there. */
+  readonly isInDoubt?: true | undefined
+  /** True while the software around the server forbids it to stand. */
+  readonly isHeld?: true | undefined
 }
 
 /**
@@ -72,6 +89,9 @@ export const draftOf = (s: Server): ServerDraft => ({
   counters: s.counters,
   lastRuns: s.lastRuns,
   lagMs: s.lagMs,
+  refused: s.refused,
+  isInDoubt: s.isInDoubt,
+  isHeld: s.isHeld,
 })
 
 /** True if no field differs. Then a step returns the server that it got. */
@@ -90,7 +110,10 @@ export const isUnchanged = (a: Server, b: Server): boolean =>
   a.writeProgress === b.writeProgress &&
   a.snapshots === b.snapshots &&
   a.lastRuns === b.lastRuns &&
-  a.lagMs === b.lagMs
+  a.lagMs === b.lagMs &&
+  a.refused === b.refused &&
+  a.isInDoubt === b.isInDoubt &&
+  a.isHeld === b.isHeld
 
 /** The state that a server finds on its disk when it starts. */
 export interface Recovered extends HardState {

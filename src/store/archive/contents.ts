@@ -16,7 +16,9 @@ const format = 1
 const Checksum = shape.nullable(shape.number)
 
 const BaseHeader = shape.type({ cluster: shape.string, index: shape.number, term: shape.number, checksum: Checksum })
-export type BaseHeader = shape.TypeOf<typeof BaseHeader>
+/** A restore keeps the cluster version. Release 0.8.0 leaves it out, and ignores it. */
+const Versioned = shape.type({ clusterVersion: shape.optional(shape.number) })
+export type BaseHeader = shape.TypeOf<typeof BaseHeader> & Partial<shape.TypeOf<typeof Versioned>>
 
 /** Names the entry before the segment's first, so that a reader detects gaps and forks. */
 const SegmentHeader = shape.type({ after: shape.number, afterChecksum: Checksum })
@@ -29,8 +31,9 @@ export type SegmentContents = shape.TypeOf<typeof SegmentHeader> & { readonly en
 
 const encodeLine = (value: unknown): Uint8Array => encodeUtf8(`${JSON.stringify(value)}\n`)
 
-export function* encodeBase({ cluster, index, term, checksum }: BaseHeader, snapshot: Iterable<Uint8Array>): Generator<Uint8Array, void> {
-  yield encodeLine({ format, cluster, index, term, checksum })
+export function* encodeBase(header: BaseHeader, snapshot: Iterable<Uint8Array>): Generator<Uint8Array, void> {
+  const { cluster, index, term, checksum, clusterVersion } = header
+  yield encodeLine({ format, cluster, index, term, checksum, clusterVersion })
   yield* snapshot
 }
 
@@ -54,8 +57,11 @@ const decodeHeader: typeof decodeLine = (codec, bytes) => {
 }
 
 export const decodeBase = (bytes: Uint8Array): BaseContents => {
-  const [{ cluster, index, term, checksum }, data] = decodeHeader(BaseHeader, bytes)
-  return { cluster, index, term, checksum, data }
+  const [{ cluster, index, term, checksum, clusterVersion }, data] = decodeHeader(
+    shape.type({ ...BaseHeader.props, ...Versioned.props }),
+    bytes,
+  )
+  return { cluster, index, term, checksum, clusterVersion, data }
 }
 
 export const decodeSegment = (bytes: Uint8Array): SegmentContents => {

@@ -15,6 +15,7 @@ import {
 import { type ArchivedEntry, type Link, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
 import type { ReplicaChange } from '../../../src/store/log/replica.js'
 import { type Position, positionIn, positionText } from '../../raft/server/position.js'
+import { mayBeSameTerm } from '../../raft/storage/recoveredTerm.js'
 import { WithheldObject } from './access.js'
 import { type ArchiveReader, isUnreadable, linkOf, readAny } from './reader.js'
 
@@ -43,7 +44,8 @@ export const parseTime = (name: string, time: ArchiveTime): number => {
 /** Throws if the archive has another entry in the place of a position. */
 export const checkPosition = (position: Position, found: Omit<Position, 'part'>): void => {
   const checksum = position.checksum === null ? null : (found.checksum ?? position.checksum)
-  if (positionOf(position) === positionOf({ index: found.index, term: position.term === null ? null : found.term, checksum })) return
+  const hasSameTerm = position.term === null || (found.term !== null && mayBeSameTerm(position.term, found.term))
+  if (position.index === found.index && hasSameTerm && position.checksum === checksum) return
   throw new ArchiveError('OutOfReach', `The position ${positionText(position)} is mistyped, or belongs to another history.`)
 }
 

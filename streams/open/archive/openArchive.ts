@@ -114,8 +114,9 @@ export const archiveOf = (access: SinkAccess, inventory: Inventory): Archive<Sta
   const progress$ = new Subject<number>()
   const createReader = (signal: Signal | undefined): ArchiveReader =>
     new ArchiveReader(inventory, { ...access, signal }, (index) => progress$.next(index))
-  const makeBackup = async ({ cluster, replica, timeMs, ...last }: Reached): Promise<BackupSource> => ({
+  const makeBackup = async ({ cluster, clusterVersion, replica, timeMs, ...last }: Reached): Promise<BackupSource> => ({
     cluster,
+    clusterVersion,
     history: inventory.history,
     now: timeMs,
     base: { index: logIndex(last.index), term: term(last.term) },

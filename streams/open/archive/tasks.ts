@@ -37,6 +37,8 @@ export interface TaskContext {
   }
   readonly cluster: string
   readonly history: () => string
+  /** The version of the last committed configuration. */
+  readonly clusterVersion?: () => number | undefined
   /** False while this replica's state or clock may be wrong. */
   readonly mayWriteBase: () => boolean
   /** True while this replica runs, and a majority confirms its clock. */
@@ -148,7 +150,14 @@ const attempt = (context: TaskContext, effect: WriterEffect): Observable<WriterE
     }
     case 'WriteBase': {
       const { replica, last, timeMs } = effect
-      const header = { cluster, history: history(), term: last.term, checksum: checksumOf(last), timeMs }
+      const header = {
+        cluster,
+        clusterVersion: context.clusterVersion?.(),
+        history: history(),
+        term: last.term,
+        checksum: checksumOf(last),
+        timeMs,
+      }
       return upload(context, () => packBase(replica, header)).pipe(map((base) => ({ _tag: 'BaseWritten', base })))
     }
     case 'Warn':

@@ -22,7 +22,7 @@ import {
   timeout,
   timer,
 } from 'rxjs'
-import { voterSets } from '../../../src/raft/state/configuration.js'
+import { versionOf, voterSets } from '../../../src/raft/state/configuration.js'
 import { leads } from '../../../src/raft/state/server.js'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import { type Branch, trunk } from '../../../src/store/archive/branch.js'
@@ -179,6 +179,10 @@ const taskContextOf = (store: ArchivedStore, options: HistoryOptions, suffix: st
       const name = history()
       if (name === null) throw new Error(`${id} has not joined a cluster yet.`)
       return name + suffix
+    },
+    clusterVersion: () => {
+      const server = present(raft.state$)
+      return server === null ? undefined : versionOf(server.log.configurationAt(server.commitIndex))
     },
     mayWriteBase: () => isSound(replica$.value) && !isStopped$.value && isUsable(clock.verdict()),
     mayPrune: () => present(raft.state$) !== null && clock.verdict()._tag === 'Confirmed',

@@ -1,6 +1,6 @@
 import { defaultIfEmpty, filter, firstValueFrom, map, mergeMap, type Observable, of, take, type SchedulerLike } from 'rxjs'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
-import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
+import { stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { noRollout } from '../../../src/store/versions/rollout.js'
@@ -100,9 +100,13 @@ export const raftContents = <C>(
 
 const none = new Uint8Array(0)
 
-const contentsOf = (log: Log, { index, data }: Snapshot, last: LogIndex): Contents => ({
-  base: { index, term: log.termAt(index) ?? log.base.term },
-  snapshot: index === 0 ? none : data,
-  entries: last > index ? log.from(after(index), { maxEntries: last - index, maxBytes: Infinity }) : [],
-  stateMachineVersion: stateMachineVersionOf(log.configurationAt(last > log.base.index ? last : log.base.index)),
-})
+const contentsOf = (log: Log, { index, data }: Snapshot, last: LogIndex): Contents => {
+  const configuration = log.configurationAt(last > log.base.index ? last : log.base.index)
+  return {
+    base: { index, term: log.termAt(index) ?? log.base.term },
+    snapshot: index === 0 ? none : data,
+    entries: last > index ? log.from(after(index), { maxEntries: last - index, maxBytes: Infinity }) : [],
+    stateMachineVersion: stateMachineVersionOf(configuration),
+    clusterVersion: versionOf(configuration),
+  }
+}

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { LogIndex, Term, term } from '../../../src/raft/ids.js'
 import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
+import { KnownVersion } from '../../../src/raft/state/version.js'
 import type { Signal, WaitOptions } from '../../base/abort.js'
 import { inMemory, inPieces, type LargeBytes, rangeOf } from '../../raft/storage/disk/largeBytes.js'
 
@@ -35,11 +36,13 @@ export interface Contents extends Origin {
   readonly snapshot: Uint8Array
   readonly entries: ReadonlyArray<Entry>
   readonly stateMachineVersion: number
+  /** Release 0.8.0 and those before it do not say. */
+  readonly clusterVersion?: number | undefined
 }
 
 const Header = t.intersection([
   t.type({ cluster: t.string, index: LogIndex, term: Term, snapshotBytes: t.number, stateMachineVersion: t.number }),
-  t.partial({ history: t.string, now: t.number }),
+  t.partial({ history: t.string, now: t.number, clusterVersion: KnownVersion }),
 ])
 
 /** The contents of a backup, with the option `cluster` of its replica. */
@@ -104,8 +107,18 @@ export const backupStream = (contents: (options: WaitOptions) => Promise<BackupS
 
 const entriesPerPiece = 256
 
-function* piecesOf({ cluster, base, snapshot, entries, stateMachineVersion, history, now }: BackupSource): Generator<Uint8Array, void> {
-  const header = { cluster, index: base.index, term: base.term, snapshotBytes: snapshot.length, stateMachineVersion, history, now }
+function* piecesOf(source: BackupSource): Generator<Uint8Array, void> {
+  const { cluster, base, snapshot, entries, stateMachineVersion, clusterVersion, history, now } = source
+  const header = {
+    cluster,
+    index: base.index,
+    term: base.term,
+    snapshotBytes: snapshot.length,
+    stateMachineVersion,
+    clusterVersion,
+    history,
+    now,
+  }
   yield Buffer.concat([magic, Buffer.from(`${JSON.stringify(header)}\n`)])
   yield* 'pieces' in snapshot ? snapshot.pieces : inPieces(inMemory(snapshot))
   for (let i = 0; i < entries.length; i += entriesPerPiece) yield Buffer.concat(entries.slice(i, i + entriesPerPiece).flatMap(framed))
@@ -139,7 +152,7 @@ const parseBackup = (file: LargeBytes): Omit<Backup, 'snapshot'> & { readonly sn
   const line = file.read(magic.length, Math.min(end, maxHeaderBytes))
   const header: unknown = JSON.parse(line.subarray(0, line.indexOf('\n')).toString())
   if (!Header.is(header)) throw damaged()
-  const { cluster, snapshotBytes, stateMachineVersion, history, now } = header
+  const { cluster, snapshotBytes, stateMachineVersion, clusterVersion, history, now } = header
   let at = magic.length + line.indexOf('\n') + 1
   const takeRange = (bytes: number): LargeBytes => {
     if (at + bytes > end) throw damaged()
@@ -153,7 +166,7 @@ const parseBackup = (file: LargeBytes): Omit<Backup, 'snapshot'> & { readonly sn
     const [itsTerm, length] = [term(frame.readDoubleBE()), frame.readInt32BE(8)]
     entries.push(length < 0 ? noopEntry(itsTerm) : commandEntry(itsTerm, take(length)))
   }
-  return { cluster, base: { index: header.index, term: header.term }, snapshot, entries, stateMachineVersion, history, now }
+  return { cluster, base: { index: header.index, term: header.term }, snapshot, entries, stateMachineVersion, clusterVersion, history, now }
 }
 
 const hashOf = (bytes: LargeBytes): Buffer => {

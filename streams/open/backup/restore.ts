@@ -39,13 +39,19 @@ export const restoreReplica = async (
   return restoreFrom(inMemory(await bytesOf(backup)), options)
 }
 
+/**
+ * A restore keeps the cluster version of its backup, so that the release which made the backup can open the result. A
+ * backup that names none gets this one, which every release since 0.7.0 knows. The first leader raises it.
+ */
+const unnamedVersion = 7
+
 /** The same for a backup that is open. */
 export const restoreFrom = async (file: LargeBytes, options: RestoreOptions, fileSystem = nodeFileSystem): Promise<BackupSummary> => {
   const { id, data } = directoryIn(options)
   const contents = contentsIn(file)
-  const { cluster, base, snapshot, entries, stateMachineVersion } = contents
+  const { cluster, base, snapshot, entries, stateMachineVersion, clusterVersion: version = unnamedVersion } = contents
   const identity = newIdentity({ id, clusterId: cluster })
-  const configuration = { ...votersOnly([id]), ...(stateMachineVersion > 1 && { stateMachineVersion }) }
+  const configuration = { ...votersOnly([id]), version, ...(stateMachineVersion > 1 && { stateMachineVersion }) }
   const log = logFrom({ ...base, configuration }, entries)
   const source: CopySource = {
     recovered: { log, commitIndex: log.lastIndex, snapshot: base.index === 0 ? null : { ref: snapshotRef(1), size: snapshot.length } },
@@ -54,7 +60,7 @@ export const restoreFrom = async (file: LargeBytes, options: RestoreOptions, fil
   const founding = { clusterId: `${cluster}-${randomHex(16)}`, founders: [{ id, incarnation: identity.incarnation }] }
   const fill = (disk: OpenDisk): Observable<never> =>
     concat(
-      copyInto(disk, source, configuration, [], termOfNewHistory(log.lastTerm, founding.clusterId)),
+      copyInto(disk, source, configuration, [], termOfNewHistory(log.lastTerm, version, founding.clusterId)),
       writeClusterRecord(data, { founding, expelled: [] }, fileSystem),
     )
   await lastValueFrom(makeFilled(data, identity, configuration, fill, fileSystem)).catch((cause: unknown) => {

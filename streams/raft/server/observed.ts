@@ -1,9 +1,9 @@
 import type { Observable, SchedulerLike } from 'rxjs'
-import { byCodeUnit } from '../../../src/raft/ids.js'
-import type { Configuration } from '../../../src/raft/state/configuration.js'
+import { byCodeUnit, maxTermLead } from '../../../src/raft/ids.js'
+import { type Configuration, versionOf } from '../../../src/raft/state/configuration.js'
 import type { Run } from '../../../src/raft/state/runs.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
-import { newestVersion } from '../../../src/raft/state/version.js'
+import { knowsHistories, newestVersion } from '../../../src/raft/state/version.js'
 import type { Inspection } from '../loop/run.js'
 import type { NetworkUser, Rejected } from '../network/network.js'
 import { changesOf, Hot } from '../../base/rx/hotInternals.js'
@@ -52,7 +52,13 @@ export class Observed {
     const disk = this.openStorage!
     const announced = { version: newestVersion, stateMachineVersion: settings.stateMachineVersion, answers }
     const directory = disk.directory === undefined ? {} : { directory: disk.directory }
-    const known = { incarnation, ...directory, configuration$, lastRuns$, constants }
+    const hasClockTerm = (): boolean => {
+      const server = this.state$.current
+      return (
+        server !== null && server.log.lastTerm > maxTermLead && knowsHistories(versionOf(server.log.configurationAt(server.commitIndex)))
+      )
+    }
+    const known = { incarnation, ...directory, configuration$, lastRuns$, constants, hasClockTerm }
     return disk.run === undefined ? known : { ...known, run: () => withKnown(disk.run!(), announced) }
   }
 

@@ -1,9 +1,9 @@
 import { crc32 } from '../../../src/crc32.js'
-import { logIndex, type Term } from '../../../src/raft/ids.js'
+import { logIndex } from '../../../src/raft/ids.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { recoveredTerm } from '../storage/recoveredTerm.js'
+import { mayBeSameTerm } from '../storage/recoveredTerm.js'
 
 /*
  * A position is a text that sorts as the changes do. It is the same on every server.
@@ -27,7 +27,7 @@ export interface Position {
 export const positionText = ({ index, part, term, checksum }: Position): string => {
   const within = part === Infinity ? '' : `.${String(part).padStart(8, '0')}`
   const sum = checksum === null ? '' : `.${checksum.toString(16)}`
-  return `${String(index).padStart(16, '0')}${within}@${term === null ? '' : recoveredTerm(term as Term)}${sum}`
+  return `${String(index).padStart(16, '0')}${within}@${term ?? ''}${sum}`
 }
 
 /** The position of the state after an entry. */
@@ -62,6 +62,6 @@ export const isAfter = (a: Position, b: Position): boolean => a.index > b.index 
 /** True if the log has another entry at this position. */
 export const isContradicted = ({ index, term, checksum }: Position, log: Log): boolean => {
   const [found, entry] = [log.termAt(logIndex(index)), log.at(logIndex(index))]
-  if (found !== null && term !== null && recoveredTerm(found) !== term) return true
+  if (found !== null && term !== null && !mayBeSameTerm(found, term)) return true
   return entry !== undefined && checksum !== null && (entry.kind !== 'command' || crc32(entry.command) !== checksum)
 }

@@ -1,4 +1,4 @@
-import { tap } from 'rxjs'
+import { distinctUntilChanged, map, type Observable, skipWhile, tap } from 'rxjs'
 import { maxFirstMessage } from '../../../src/raft/ids.js'
 import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
@@ -7,7 +7,7 @@ import { type Recovered, restart, type Server } from '../../../src/raft/state/se
 import { givenAway } from '../../base/givenAway.js'
 import { raft } from '../loop/raft.js'
 import type { Protocol } from '../loop/router.js'
-import type { Sink } from '../loop/sink.js'
+import { type Sink, sinkOf } from '../loop/sink.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { heartbeat } from '../sinks/heartbeat.js'
 import type { ClientSinks } from './clientSinks.js'
@@ -51,7 +51,8 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
   const settings = {
     ...settingsOf(tuning),
     ...(wiring.store?.holdsVersion === true && { holdsVersion: true }),
-    ...(wiring.standsAtOnce === true && wiring.holdsElection?.() !== true && { standsAtOnce: true }),
+    ...(wiring.standsAtOnce === true && { standsAtOnce: true }),
+    ...((recovered.incarnation ?? null) !== null && wiring.countsTerms !== true && { drawsTerms: true }),
   }
   const restarted = restart(id, settings, recovered, { firstMessage: Math.floor(random() * maxFirstMessage), lost: options.lost })
   return step === checkedStep ? restarted : frozen(restarted)
@@ -60,11 +61,21 @@ const firstState = <C, R>({ id, options, tuning, wiring, step, random }: ServerC
 const timersOf = <C, R>(config: ServerConfig<C, R>, waiting: ElectionWaiting): ReadonlyArray<Sink> => {
   const { options, tuning, wiring, random, scheduler } = config
   const { electionTimeoutMs: timeoutMs, electionPriority: priority, heartbeatMs } = tuning
-  const { lags, holdsElection } = wiring
-  const isPatient = (): boolean => holdsElection?.() === true || waiting.waits()
+  const { lags, isHeld$ } = wiring
   return [
-    electionTimer({ timeoutMs, priority, random, scheduler, isPatient, lagMs: lags?.lagMs }),
+    electionTimer({ timeoutMs, priority, random, scheduler, isPatient: waiting.waits, lagMs: lags?.lagMs }),
     heartbeat({ heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient: waiting.isInGrace, beforeBeat: lags?.look }),
     ...(lags === undefined ? [] : [lags.sink]),
+    ...(isHeld$ === undefined ? [] : [holds(isHeld$)]),
   ]
 }
+
+/** A server begins without a hold. */
+const holds = (isHeld$: Observable<boolean>): Sink =>
+  sinkOf([], () =>
+    isHeld$.pipe(
+      skipWhile((isHeld) => !isHeld),
+      distinctUntilChanged(),
+      map((isHeld) => ({ _tag: 'HoldChanged', isHeld }) as const),
+    ),
+  )

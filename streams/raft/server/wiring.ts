@@ -36,8 +36,8 @@ export interface SharedWiring {
   readonly reword?: (rejected: Rejected) => Rejected | null
   /** True: the only voter waits for no election timeout at its start. Default: it waits, as every server does. */
   readonly standsAtOnce?: boolean
-  /** While it returns true, the server stands neither at its start nor at an election timeout. */
-  readonly holdsElection?: () => boolean
+  /** While its last value is true, the server does not stand. */
+  readonly isHeld$?: Observable<boolean>
   /** False if the leader knows that this voter is cut off from another one. Default: it knows of no cut. */
   readonly reachesAll?: (id: NodeId) => boolean
 }
@@ -64,6 +64,8 @@ export interface Wiring extends SharedWiring {
   readonly standIn?: { readonly [Name in 'aroundProposals' | 'aroundSnapshots']: (sink: Sink) => Sink }
   /** The protocols that this kind of server runs beside those of every server. */
   readonly protocols?: ReadonlyArray<Protocol>
+  /** True: terms are counted as in the paper, also with an incarnation. Marbles name their terms, so they set this. */
+  readonly countsTerms?: boolean
   /** True if every member has the option `answer`. Default: a member is asked once its run has said so. */
   readonly allAnswer?: boolean
   readonly store?: {

@@ -1,7 +1,7 @@
 import { filter, mergeMap, noop, type Observable, takeWhile, throwError } from 'rxjs'
 import { minIndex } from '../../../src/raft/ids.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
-import { recoveredTerm } from '../storage/recoveredTerm.js'
+import { mayBeSameTerm } from '../storage/recoveredTerm.js'
 import type { OpenStorage } from '../storage/storage.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import type { AppliedCommand } from './durableStateMachine.js'
@@ -12,7 +12,7 @@ import { stateMachineFailed } from './stateMachine.js'
  */
 
 /**
- * Makes a check that throws if a founder has a state before it has an entry. Each new cluster begins in term 1, so
+ * Makes a check that throws if a founder has a state before it has an entry. A new cluster may use the same terms, so
  * nothing could show that later. Call it before each write. It keeps no log that has entries.
  */
 export const founderCheck = (last: AppliedCommand | null, storage: OpenStorage): (() => void) => {
@@ -38,9 +38,7 @@ const contradicts = (server: Server, { index, term }: AppliedCommand): boolean =
   const sure = leads(server) ? index : minIndex(index, commitIndex)
   const found = log.termAt(sure)
   if (found === null || term === 0) return false
-  // A recovery lowers high terms in the log, but not in the state.
-  const [inLog, inState] = [recoveredTerm(found), recoveredTerm(term)]
-  return sure === index ? inLog !== inState : inLog > inState
+  return (sure === index || found > term) && !mayBeSameTerm(found, term)
 }
 
 const beginsAnew = ({ index }: AppliedCommand): unknown =>

@@ -1,11 +1,12 @@
 import { concat, defer, EMPTY, expand, from, ignoreElements, mergeMap, type Observable, of } from 'rxjs'
-import type { Configuration } from '../../../src/raft/state/configuration.js'
+import { type Configuration, versionOf } from '../../../src/raft/state/configuration.js'
 import type { Persist, StoreSnapshot, Write } from '../../../src/raft/effect.js'
 import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
-import { after, before, type LogIndex, minIndex, term, writeSeq } from '../../../src/raft/ids.js'
+import { after, before, type LogIndex, minIndex, type Term, term, writeSeq } from '../../../src/raft/ids.js'
 import type { Log, LogBase, ReadLimit } from '../../../src/raft/state/log.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
 import type { StoredSnapshot } from '../../../src/raft/state/snapshots.js'
+import type { ClusterVersion } from '../../../src/raft/state/version.js'
 import { recoveredTerm } from './recoveredTerm.js'
 import type { OpenStorage, SnapshotStorage } from './storage.js'
 
@@ -34,8 +35,9 @@ export const copyInto = (
   currentTerm = 1, // entries have terms from 1 on
 ): Observable<never> => {
   const { log, snapshot, commitIndex } = source.recovered
-  const base: LogBase = { index: log.base.index, term: recoveredTerm(log.base.term), configuration }
-  const lastTerm = term(Math.max(currentTerm, recoveredTerm(log.lastTerm)))
+  const version = versionOf(configuration)
+  const base: LogBase = { index: log.base.index, term: recoveredTerm(log.base.term, version), configuration }
+  const lastTerm = term(Math.max(currentTerm, recoveredTerm(log.lastTerm, version)))
   const committed = minIndex(commitIndex, log.lastIndex)
   const beginning = persist({
     snapshot: snapshot === null ? null : { ...snapshot, base, keepsSuffix: false },
@@ -51,7 +53,7 @@ export const copyInto = (
   return concat(
     snapshot === null ? EMPTY : copySnapshot(target.snapshots, source.snapshots, snapshot, base),
     defer(() => target.write([beginning])),
-    copyLog(target, log, committed),
+    copyLog(target, log, committed, version),
     defer(() => target.write([more])),
   ).pipe(ignoreElements())
 }
@@ -74,19 +76,19 @@ const copySnapshot = (
     ),
   )
 
-const copyLog = (target: OpenStorage, log: Log, committed: LogIndex): Observable<unknown> =>
+const copyLog = (target: OpenStorage, log: Log, committed: LogIndex, version: ClusterVersion): Observable<unknown> =>
   of(after(log.base.index)).pipe(
     expand((firstIndex) => {
       const entries = log.from(firstIndex, batchLimit)
       if (entries.length === 0) return EMPTY
       const next = after(firstIndex, entries.length)
-      const write = persist({ firstIndex, entries: entries.map(ofAnotherCluster), commitIndex: minIndex(committed, before(next)) })
+      const copies = entries.map((entry) => ofAnotherCluster(entry, recoveredTerm(entry.term, version)))
+      const write = persist({ firstIndex, entries: copies, commitIndex: minIndex(committed, before(next)) })
       return concat(from(target.write([write])).pipe(ignoreElements()), of(next))
     }),
   )
 
-const ofAnotherCluster = (entry: Entry): Entry =>
-  entry.kind === 'configuration' ? noopEntry(recoveredTerm(entry.term)) : { ...entry, term: recoveredTerm(entry.term) }
+const ofAnotherCluster = (entry: Entry, kept: Term): Entry => (entry.kind === 'configuration' ? noopEntry(kept) : { ...entry, term: kept })
 
 const persist = (write: Partial<Write> & Pick<Write, 'firstIndex' | 'commitIndex'>): Persist => ({
   _tag: 'Persist',

@@ -1,23 +1,40 @@
 import { crc32 } from '../../../src/crc32.js'
-import { maxTermLead, type Term, term } from '../../../src/raft/ids.js'
+import { maxClockTerm, maxTermLead, type Term, term } from '../../../src/raft/ids.js'
+import { type ClusterVersion, knowsHistories } from '../../../src/raft/state/version.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { defaultClock } from '../../base/time/defaultClock.js'
 import { utf8 } from '../wire/codec.js'
 
 /**
  * The highest term that a recovered cluster keeps as it is. Higher terms come from a stranger, and become this one. The
  * terms stay in order, which is enough for a log that has no second copy. The other servers of the new cluster begin in
- * term 0, and do not follow a server that is more than `maxTermLead` ahead of them in one step.
+ * term 0, and must find its term credible. Before cluster version 9 they may run a release that expects no clock.
  */
-const maxTermKept = maxTermLead / 2
+const maxTermKept = { former: maxTermLead / 2, present: maxClockTerm + maxTermLead / 2 }
 
-/** The term that a command of term `t` has after a recovery. */
-export const recoveredTerm = (t: Term): Term => term(Math.min(t, maxTermKept))
+/** The term that a command of term `t` has after the recovery of a cluster of that version. */
+export const recoveredTerm = (t: Term, version: ClusterVersion): Term =>
+  term(Math.min(t, knowsHistories(version) ? maxTermKept.present : maxTermKept.former))
 
-/** A cluster does not hold so many elections while one of its servers is away, or after one of its backups. */
-const leap = 1_000_000
+/** True if one entry may have both terms. A recovery lowers high terms in the log, but not in states and positions. */
+export const mayBeSameTerm = (a: number, b: number): boolean => a === b || Object.values(maxTermKept).includes(Math.min(a, b))
+
+/** 1 January 2026. */
+const epochMs = 1_767_225_600_000
+/** So the clock runs faster than the elections of any cluster raise its term. */
+const termsPerMs = 64
+
+/** A cluster holds no 250,000 elections after one of its backups. An older source leaps as it does in release 0.8.0. */
+const leap = { former: 1_000_000, present: 2 ** 30 }
 
 /**
  * The term in which a cluster begins that continues a copy of a log. The old cluster has gone on from there, and so may
- * other copies. The term is far ahead, and depends on the new cluster's random name. So an index and a term still name
- * only one entry (§5.3).
+ * other copies. A term from the clock is above all of theirs, so fencing tokens rise. Without a clock that is ahead, the
+ * term leaps. It also depends on the new cluster's random name, so an index and a term still name only one entry (§5.3).
  */
-export const termOfNewHistory = (last: Term, name: string): Term => term(recoveredTerm(last) + leap + (crc32(utf8.encode(name)) % leap))
+export const termOfNewHistory = (last: Term, version: ClusterVersion, name: string, wallMs = wallNowOf(defaultClock)()): Term => {
+  const [kept, chance] = [recoveredTerm(last, version), crc32(utf8.encode(name))]
+  if (!knowsHistories(version)) return term(kept + leap.former + (chance % leap.former))
+  const ofClock = Math.floor(wallMs - epochMs) * termsPerMs + (chance % termsPerMs)
+  return term(ofClock > kept && ofClock < maxClockTerm ? ofClock : kept + leap.present + (chance % leap.former))
+}

@@ -1,9 +1,9 @@
-import { configurationBytes } from '../../../src/raft/state/entry.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { writeFlag, writeName, writeTerm, writeU32, writeU64 } from './bytes.js'
 import { entriesByteLength, writeEntries } from './entries.js'
 import { tags } from './layout.js'
 import { commandsByteLength, refusalByteLength, writeCommands, writeRefusal } from './proposals.js'
+import { baseBytes } from './snapshotBase.js'
 
 export { maxEntriesPerMessage } from './layout.js'
 export { decodeMessage } from './readMessage.js'
@@ -23,7 +23,7 @@ const fieldBytes = (message: Message): number => {
     case 'AppendEntriesReply':
       return 1 + 8 + 1 + (message.conflict === null ? 0 : message.conflict.term === null ? 8 : 8 + 6)
     case 'InstallSnapshot':
-      return 8 + 6 + 4 + configurationBytes(message.configuration).length + 8 + 1 + 4 + message.data.length
+      return 8 + 6 + 4 + baseBytes(message).length + 8 + 1 + 4 + message.data.length
     case 'InstallSnapshotReply':
       return 8 + 8
     case 'ReadIndex':
@@ -82,7 +82,7 @@ export const writeMessage = (message: Message, target: Uint8Array, offset: numbe
     case 'InstallSnapshot': {
       at = writeU64(message.lastIncludedIndex, target, at)
       at = writeTerm(message.lastIncludedTerm, target, at)
-      const configuration = configurationBytes(message.configuration)
+      const configuration = baseBytes(message)
       writeU32(configuration.length, target, at)
       target.set(configuration, at + 4)
       at = writeU64(message.offset, target, at + 4 + configuration.length)

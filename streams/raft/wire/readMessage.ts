@@ -1,9 +1,10 @@
 import { either } from 'fp-ts'
-import { configurationBytes, configurationOf, type Entry } from '../../../src/raft/state/entry.js'
+import type { Entry } from '../../../src/raft/state/entry.js'
 import { Reader } from './bytes.js'
 import { readEntries } from './entries.js'
 import { maxConfigurationBytes, maxEntriesPerMessage, tags } from './layout.js'
 import { readCommands, readRefusal } from './proposals.js'
+import { baseIn } from './snapshotBase.js'
 
 /**
  * Decodes a message. The values are not checked yet: `inbound` or `Message.decode` does that. Left with the reason, as
@@ -99,12 +100,8 @@ const readAppendEntriesReply: Read = (reader, { from, to, number: re, term }) =>
 
 const readInstallSnapshot: Read = (reader, { from, to, number: seq, term }) => {
   const [lastIncludedIndex, lastIncludedTerm] = [reader.u64(), reader.u48()]
-  const bytes = reader.sized(maxConfigurationBytes)
-  const configuration = configurationOf(bytes)
-  if (either.isLeft(configuration)) return either.left(`the configuration of a snapshot is ${configuration.left}`)
-  // On disk, newer fields may be missing. On the wire, each build of a protocol version writes all of them.
-  if (!isSame(configurationBytes(configuration.right), bytes))
-    return either.left('the configuration of a snapshot has other fields than this version of the protocol')
+  const base = baseIn(reader.sized(maxConfigurationBytes))
+  if (either.isLeft(base)) return base
   return either.right({
     _tag: 'InstallSnapshot',
     from,
@@ -114,7 +111,7 @@ const readInstallSnapshot: Read = (reader, { from, to, number: seq, term }) => {
     leaderId: from,
     lastIncludedIndex,
     lastIncludedTerm,
-    configuration: configuration.right,
+    ...base.right,
     offset: reader.u64(),
     done: reader.flag(),
     data: reader.sized(Number.POSITIVE_INFINITY),
@@ -184,5 +181,3 @@ const bytesOfConfigurations = (entries: ReadonlyArray<Entry>): number => {
   for (const { kind, size } of entries) if (kind === 'configuration') bytes += size
   return bytes
 }
-
-const isSame = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, i) => byte === b[i])

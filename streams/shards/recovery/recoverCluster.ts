@@ -1,7 +1,9 @@
 import { catchError, concat, concatMap, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable, of } from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
+import { term } from '../../../src/raft/ids.js'
 import { Address } from '../../../src/raft/state/address.js'
-import { type Configuration, memberOf, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
+import { type Configuration, memberOf, stateMachineVersionOf, versionOf, votersOnly } from '../../../src/raft/state/configuration.js'
+import type { Log } from '../../../src/raft/state/log.js'
 import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
 import { type Check, flag, having, list, optional } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
@@ -68,13 +70,13 @@ export interface RecoveredCluster extends Identity {
 /**
  * Begins a *new* cluster with the data of one server of an old cluster: the snapshot and the log of each group,
  * including entries that were not committed. Use it if a cluster lost the disks of a majority, or if a stranger used up
- * the terms (docs/lost-data.md). The server keeps its name and is the only member. So it leads as soon as it starts,
- * and other servers are added as to any cluster. With an autopilot (`openStore`), they join when they start empty.
+ * the terms (docs/lost-data.md). The server keeps its name and is the only member. Other servers are added as to any
+ * cluster. With an autopilot (`openStore`), they join when they start empty, and it waits for half of its `peers`.
  *
  * It makes a new directory, and the old one does not change. The cluster has a new name, so it lets no server of the
- * old cluster in. It also has a history of its own: a store ends all sessions, and any log but that of a key/value
- * store goes on a million terms later, or more. Entries that name the members of the old cluster become no-ops. Terms
- * above 2³¹ become 2³¹. Snapshot and log are copied in pieces of about 1 MiB. So is a store on the disk (`diskState`),
+ * old cluster in. It also has a history of its own: a store ends all sessions, and the log goes on in a much later
+ * term, which comes from the clock. Entries that name the members of the old cluster become no-ops. Terms that only a
+ * stranger can have caused are lowered. Snapshot and log are copied in pieces of about 1 MiB. So is a store on the disk (`diskState`),
  * but only `rxraft recover` checks it first. The identity file is written last: after a crash the directory is
  * complete, or it is `NotBootstrapped` and can be removed.
  *
@@ -104,7 +106,7 @@ export const recoverCluster = (
   const make = (old: OpenDisk, path: string, identity: Identity, usable: Usable, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(holdingsOf(old), changed)
     const copy = (disk: OpenDisk, kind: LogKind): Observable<never> =>
-      copyInto(disk, old, configuration, commandsOf(old, identity, kind, usable), firstTerm(old, identity, kind))
+      copyInto(disk, old, configuration, commandsOf(old, identity, kind, usable), firstTerm(old.recovered.log, identity, usable))
     const kind$ = usable.sharded === null ? kindIn(old) : of<LogKind>('KeyValue')
     const state$ = copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem, old.fileSystem)
     const fill = (disk: OpenDisk): Observable<never> => concat(kind$.pipe(mergeMap((kind) => copy(disk, kind))), state$, more)
@@ -113,7 +115,9 @@ export const recoverCluster = (
   const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(former, changed)
     const first = [...newHistory('KeyValue', historyName(identity)), ...given(rootGroup), ...knownToMap(shards, rootGroup)]
-    const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, emptyRoot(shards, configuration), configuration, first), more)
+    const empty = emptyRoot(shards, configuration)
+    const begins = termOfNewHistory(empty.recovered.log.lastTerm, versionOf(configuration), historyName(identity))
+    const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, empty, configuration, first, begins), more)
     return makeFilled(directory, identity, configuration, fill, fileSystem)
   }
   const makeOthers = (usable: Usable, identity: Identity): Observable<never> =>
@@ -149,9 +153,15 @@ export const recoverCluster = (
   )
 }
 
-/** A key/value store names its history by itself, and a map of shards knows the terms of its groups. */
-const firstTerm = ({ recovered: { log } }: OpenDisk, identity: Identity, kind: LogKind): number | undefined =>
-  kind === 'KeyValue' ? undefined : termOfNewHistory(log.lastTerm, historyName(identity))
+/**
+ * A map of shards takes no report of a term before the last one that it knows, and this replica may have missed that.
+ * A group that the map tells to bootstrap again keeps its term, or it would seem to have done so.
+ */
+const firstTerm = (log: Log, identity: Identity, { sharded }: Usable): number | undefined => {
+  const inMap = sharded === null ? undefined : groupIn(sharded.shards, identity.group ?? rootGroup)
+  if (inMap?.refounded !== undefined && inMap.replicas[identity.id] === 'Founder') return undefined
+  return termOfNewHistory(term(Math.max(log.lastTerm, inMap?.toldAt.term ?? 0)), versionOf(log.configuration), historyName(identity))
+}
 
 /**
  * The directory of an autopilot begins a founding of its own. It is the only founder, unless an operator made the old
@@ -199,13 +209,14 @@ const successorOf = (clusterId: string): string => {
 }
 
 /**
- * The server, with the addresses that it had in the old cluster unless it has moved. The data was written by commands
- * of the old cluster's version.
+ * The server, with the addresses that it had in the old cluster unless it has moved. It keeps the versions of the old
+ * cluster, whose release can then open the result.
  */
 const onlyMember = ({ id, configuration }: Holdings, { peerAddress, clientAddress }: Changed): Configuration => {
   const former = memberOf(configuration, id)
   const [peers, clients] = [peerAddress ?? former?.peerAddress, clientAddress ?? former?.clientAddress]
-  const only = votersOnly([{ id, ...(peers && { peerAddress: peers }), ...(clients && { clientAddress: clients }) }])
+  const member = { id, ...(peers && { peerAddress: peers }), ...(clients && { clientAddress: clients }) }
+  const only = { ...votersOnly([member]), version: versionOf(configuration) }
   const stateMachineVersion = stateMachineVersionOf(configuration)
   return stateMachineVersion === 1 ? only : { ...only, stateMachineVersion }
 }

@@ -13,10 +13,10 @@ import { logIndex } from '../../../src/raft/ids.js'
 export const committedStays: CheckOf = (record) => ({
   name: 'what is committed never changes (§5.4)',
   moved: Moved.commitIndex | Moved.started | Moved.log | Moved.roleOrSnapshots,
-  see: ({ before, after: { id, role, log, commitIndex, snapshots } }) => {
+  see: ({ before, after: { id, refused, log, commitIndex, snapshots } }) => {
     // A server does not let a leader replace committed entries. In a cluster without strangers, no leader tries.
-    if (role._tag === 'Follower' && role.disbelieved !== undefined && before.role !== role)
-      return `${role.disbelieved} leads, and would replace what ${id} knows to be committed, up to ${commitIndex}`
+    if (refused !== undefined && refused !== before.refused)
+      return `${refused.leader} leads, and would replace what ${id} knows to be committed, up to ${commitIndex}`
     const { conflict } = record
     if (conflict !== null)
       return `${id} has ${conflict.is === null ? 'no entry' : `an entry of term ${conflict.is}`} committed at ${conflict.index}, where one of term ${conflict.was} is committed`

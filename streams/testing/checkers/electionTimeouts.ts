@@ -52,7 +52,9 @@ const putsOff = ({ event, effects }: Inspection): boolean =>
   event._tag === 'ElectionTimedOut' && effects.some((it) => it._tag === 'ArmElectionTimer' && it.soon === true)
 
 const startsAlone = ({ event, after: { id, settings, log } }: Inspection): boolean =>
-  event._tag === 'Started' && settings.standsAtOnce === true && isMajority(log.configuration, (voter) => voter.id === id)
+  (event._tag === 'Started' || event._tag === 'HoldChanged') &&
+  settings.standsAtOnce === true &&
+  isMajority(log.configuration, (voter) => voter.id === id)
 
 /** False if this server knows that another one than `peer` leads, or has voted for another one. */
 const mayWaitFor = ({ role, votedFor }: Server, peer: NodeId): boolean =>

@@ -35,6 +35,7 @@ const movedByEvent = (event: Inspection['event']): number => {
     case 'Ended':
     case 'Paused':
     case 'LagChanged':
+    case 'HoldChanged':
       return Moved.timers
     case 'RunHeard':
       return event.isArriving === true ? Moved.timers : 0

@@ -1,6 +1,6 @@
 import { map, type ObservableInput, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
-import { createRaft, type Raft } from '../../raft/server/createRaft.js'
+import { createWiredRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import type { Snapshot } from '../../raft/storage/storage.js'
 import { utf8 } from '../../raft/wire/codec.js'
@@ -16,7 +16,10 @@ export class Register implements Program {
 
   createServer(parts: ServerParts, everyEntries: number | null): Raft<string> {
     const { stateMachine, take } = this
-    return createRaft({ ...parts, codec: utf8, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries, take } }) })
+    return createWiredRaft(
+      { ...parts, codec: utf8, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries, take } }) },
+      { countsTerms: true },
+    )
   }
 
   commandOf(sign: string): string {

@@ -77,7 +77,7 @@ export const silencesOf = ({ heartbeats }: { readonly heartbeats: number }): num
 const canonicalRole = (role: Role, relative: (seq: WriteSeq) => WriteSeq, silences: number): Role => {
   switch (role._tag) {
     case 'Follower':
-      return role.disbelieved === undefined ? follower : role
+      return follower
     case 'PreCandidate':
       return new PreCandidate(byName(role.votes))
     case 'Candidate':

@@ -48,6 +48,8 @@ const numberOfEvent = (tag: RaftEvent['_tag']): number => {
       return 18
     case 'LagChanged':
       return 19
+    case 'HoldChanged':
+      return 20
     case 'MembershipRequested':
       return 0
   }

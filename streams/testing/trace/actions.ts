@@ -89,6 +89,7 @@ const happened = ({ event, before, after, effects }: Inspection): ReadonlyArray<
     case 'ReadRequested':
     case 'Paused':
     case 'LagChanged':
+    case 'HoldChanged':
     case 'HeartbeatDue':
     case 'TransferRequested':
     case 'Flush':

@@ -1,8 +1,8 @@
-import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { Entry } from '../../../src/raft/state/entry.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type Incarnation, logIndex, nodeId, term } from '../../../src/raft/ids.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
+import type { LogBase } from '../../../src/raft/state/log.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { defaultSettings } from '../../../src/raft/settings.js'
@@ -70,10 +70,7 @@ export const serverOf = (id: string, { recovered, firstMessage, settings }: Trac
       currentTerm: term(currentTerm),
       votedFor: votedFor === null ? null : nodeId(votedFor),
       commitIndex: logIndex(commitIndex),
-      log: logFrom(
-        { index: logIndex(base.index), term: term(base.term), configuration: base.configuration as Configuration },
-        entries.map(entryOf),
-      ),
+      log: logFrom(base as LogBase, entries.map(entryOf)),
       snapshot: snapshot as Recovered['snapshot'],
       lastRuns: lastRuns as Required<Recovered>['lastRuns'],
     },

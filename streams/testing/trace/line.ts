@@ -36,7 +36,7 @@ export type TraceMember = t.TypeOf<typeof TraceMember>
 const Half = t.intersection([
   t.type({ _tag: t.literal('Simple'), voters: list(TraceMember), learners: list(TraceMember) }),
   versions,
-  t.partial({ expelled: list(incarnation) }),
+  t.partial({ expelled: list(incarnation), removed: list(name) }),
 ])
 const TraceConfiguration = t.union([Half, t.type({ _tag: t.literal('Joint'), old: Half, new: Half })])
 /** The members of the cluster (§6). */
@@ -112,7 +112,10 @@ const TraceRecovered = t.intersection([
     currentTerm: index,
     votedFor: orNull(name),
     commitIndex: index,
-    base: t.type({ index, term: index, configuration: TraceConfiguration }),
+    base: t.intersection([
+      t.type({ index, term: index, configuration: TraceConfiguration }),
+      t.partial({ starts: list(t.tuple([index, index])) }),
+    ]),
     snapshot: orNull(t.type({ ref: index, size: index })),
     entries: list(TraceEntry),
   }),
@@ -142,6 +145,7 @@ const TraceEvent = t.union([
   t.type({ _tag: t.literal('ReadRequested'), request: t.number }),
   t.intersection([t.type({ _tag: t.literal('Paused'), forMs: t.number }), t.partial({ isAnnounced: t.literal(true) })]),
   t.type({ _tag: t.literal('LagChanged'), lagMs: t.number }),
+  t.type({ _tag: t.literal('HoldChanged'), isHeld: t.boolean }),
   t.type({ _tag: t.literal('MembershipRequested'), request: t.number, change: TraceChange }),
   t.type({ _tag: t.literal('TransferRequested'), request: t.number, to: orNull(name) }),
   t.type({ _tag: t.literal('Flush') }),

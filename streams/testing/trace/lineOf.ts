@@ -139,7 +139,7 @@ const recoveredLine = (
   currentTerm,
   votedFor,
   commitIndex,
-  base: { index: log.base.index, term: log.base.term, configuration: log.base.configuration },
+  base: log.base,
   snapshot: snapshots.current === null ? null : { ref: snapshots.current.ref, size: snapshots.current.size },
   entries: log.from(after(log.base.index)).map(entryLine(bytesLine)),
 })

@@ -2,8 +2,8 @@ import { ignoreElements, map, merge, type Observable, of, Subject, Subscription,
 import { type ClusterRecord, noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
 import { defaultHealing } from '../../../src/raft/autopilot/healing.js'
 import { logIndex, type NodeId } from '../../../src/raft/ids.js'
+import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { present } from '../../../streams/base/rx/present.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { healthOf, type ReplicaHealth } from '../../../streams/open/health.js'
 import { defaultPort } from '../../../streams/open/peers.js'
@@ -53,6 +53,9 @@ export class Process {
   words: string[] = []
   /** True once a snapshot has replaced words that it had applied. */
   hasLostWords = false
+  /** Null once it has stopped. */
+  server: Server | null = null
+  stopReason: string | undefined
   /** Its rejections, and why it has stopped. */
   readonly reports: string[] = []
   /** The packets that it has sent. The network takes them out. */
@@ -81,14 +84,30 @@ export class Process {
       storage: withNonce(this.storage, seed.toString(16).padStart(32, '0')),
       record: { read: () => of(this.record), write: (record) => of((this.record = record)) },
     })
-    const { network, storage, holdsElection } = this.autopilot
+    const { network, storage, isHeld$ } = this.autopilot
     const snapshots = { everyEntries: snapshotEvery, take: () => of({ index: this.index, data: utf8.encode(this.words.join()) }) }
     this.raft = createWiredRaft(
-      { id, network, storage, scheduler, random, snapshots, codec: utf8, stateMachine: this.stateMachine, forwardProposals: true },
-      { conditions, holdsElection, standsAtOnce: true, warn: () => undefined },
+      {
+        id,
+        network,
+        storage,
+        scheduler,
+        random,
+        snapshots,
+        codec: utf8,
+        stateMachine: this.stateMachine,
+        forwardProposals: true,
+        step: checkedStep,
+      },
+      { conditions, isHeld$, standsAtOnce: true, warn: () => undefined },
     )
     this.raft.rejected$.subscribe(({ reason }) => this.reports.push(reason))
-    this.raft.stopped$.subscribe((reason) => 'message' in reason && this.reports.push(reason.message))
+    this.raft.inspect$.subscribe(({ after }) => (this.server = this.stopReason === undefined ? after : null))
+    this.raft.stopped$.subscribe((reason) => {
+      this.server = null
+      this.stopReason = reason._tag
+      if ('message' in reason) this.reports.push(reason.message)
+    })
     this.autopilot.steer(this.raft)
     this.raft.start()
   }
@@ -116,15 +135,6 @@ export class Process {
 
   get health(): ReplicaHealth {
     return healthOf(this.autopilot, this.raft)
-  }
-
-  /** Null once it has stopped. */
-  get server(): Server | null {
-    return present(this.raft.stopped$) === null ? present(this.raft.state$) : null
-  }
-
-  get stopReason(): string | undefined {
-    return present(this.raft.stopped$)?._tag
   }
 
   /** True if a packet of another replica has reached it. */

@@ -35,7 +35,7 @@ export interface Searched {
 }
 
 /** After this time without faults, every server has heard of every other one. */
-const calmMs = 8_000
+const calmMs = 5_000
 
 class Search {
   readonly story: string[] = []
@@ -56,9 +56,10 @@ class Search {
 
   run(): void {
     const { machines, random } = this
-    if (random() < 0.25) this.beginAlone()
+    const grows = random() < 0.25
+    if (grows) this.beginAlone()
     for (const machine of machines.all) machine.start()
-    this.busy(6_000)
+    this.busy(grows ? 4_000 : 3_000)
     for (let rounds = whole(random, { min: 1, max: 2 }); rounds > 0; rounds--) {
       this.faults(() => this.take(this.some()))
       this.faults(() => undefined)
@@ -68,9 +69,9 @@ class Search {
     for (const machine of machines.all) machine.isCutOff = false
     for (let ms = 0; ms < calmMs; ms += 1_000) {
       for (const machine of machines.all) machine.start()
-      this.busy(1_000)
+      this.busy(1_000, 400)
     }
-    machines.pass(3_000)
+    machines.pass(1_500)
     this.checkEnd()
   }
 
@@ -130,9 +131,8 @@ class Search {
   }
 
   /** Clients write at any server. */
-  private busy(ms: number): void {
+  private busy(ms: number, pauseMs = oneOf(this.random, [60, 200, 600])): void {
     const { machines, random } = this
-    const pauseMs = oneOf(random, [40, 150, 600])
     for (const until = machines.nowMs + ms; machines.nowMs < until;) {
       oneOf(random, machines.all).running?.take(`w${++this.words}`)
       machines.pass(Math.min(until - machines.nowMs, whole(random, { min: 1, max: pauseMs })))

@@ -142,9 +142,13 @@ export class ClusterByHand extends Cluster {
 export const isReady = (machine: AppMachine): boolean => machine.whyNotReady() === null
 
 /** Plays a history in virtual time. Resolves with its failure; null if there is none. */
-export const playByHand = async (seed: number, history: (cluster: ClusterByHand) => Promise<void>): Promise<string | null> => {
+export const playByHand = async (
+  seed: number,
+  history: (cluster: ClusterByHand) => Promise<void>,
+  startsAt = 0,
+): Promise<string | null> => {
   const time = new Time()
-  const run: Run = { seed, time, story: new Story(time), startsAt: 0 }
+  const run: Run = { seed, time, story: new Story(time), startsAt }
   await inVirtualTime(run, (operator) => history(new ClusterByHand(run, operator)))
   const { failure } = run.story
   return failure && `${failure.rule} at ${failure.atMs} ms: ${failure.message}`

@@ -81,6 +81,13 @@ const changes = (cluster: ClusterByHand): ReadonlyArray<string> =>
   ['Readmitted', 'Added', 'Promoted', 'Demoted', 'Removed'].flatMap((tag) => said(cluster, tag))
 const stateOf = (machine: Machine): unknown => storeOf(machine).getState()['writes']
 
+/** Gives the number of terms that a machine has entered since this call. */
+const countTerms = (cluster: ClusterByHand, machine: Machine): (() => number) => {
+  const terms = new Set([machine.server!.currentTerm])
+  cluster.onState = ({ currentTerm }, at) => void (at === machine && terms.add(currentTerm))
+  return () => terms.size - 1
+}
+
 const replace = (...machines: ReadonlyArray<Machine>): void => {
   for (const machine of machines) machine.wipe()
   for (const machine of machines) start(machine)
@@ -723,13 +730,12 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
 
   'a leader that lacks a slice pauses its hand-overs while no other voter can win': async (cluster) => {
     const n1 = await runningWithBilling(cluster)
-    const termOf = (): number => present(storeOf(n1).raft.state$)!.currentTerm
-    const before = termOf()
+    const termsPassed = countTerms(cluster, n1)
     const others = ['b2', ...founders]
     for (const one of others) for (const other of others) if (one < other) cluster.network.cut(one, other)
     await cluster.wait(12_000)
     equal(cluster.leader()?.id, 'b1')
-    ok(termOf() - before < 15, `${termOf() - before} terms have passed`)
+    ok(termsPassed() < 15, `${termsPassed()} terms have passed`)
     cluster.network.heal()
     await cluster.until(() => founders.includes(cluster.leader()?.id ?? ''), 10_000)
     await expectWrite(cluster, n1, 'b')
@@ -737,13 +743,13 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
 
   'a leader that lacks a slice pauses its hand-overs while its successors hand back': async (cluster) => {
     const n1 = await runningWithBilling(cluster)
-    const before = n1.server!.currentTerm
+    const termsPassed = countTerms(cluster, n1)
     for (let ms = 0; ms < 2_000; ms += 20) {
       const leader = cluster.leader()
       if (leader !== null && leader.id !== 'b1') storeOf(leader).raft.transferLeadership('b1')
       await cluster.wait(20)
     }
-    const terms = n1.server!.currentTerm - before
+    const terms = termsPassed()
     ok(terms >= 3 && terms <= 5, `${terms} terms have passed`)
     ok(await cluster.until(() => founders.includes(cluster.leader()?.id ?? ''), 3_000))
     await expectWrite(cluster, n1, 'b')
@@ -770,8 +776,9 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     cluster.passes = (from, to, message) =>
       passes(from, to, message) && (message?._tag !== 'AppendEntries' || from.id === 'b1' || message.term <= term)
     storeOf(last).raft.transferLeadership('b1')
-    ok(await cluster.until(() => leaders.has(term + 2)))
-    kill(cluster.machines.find(({ id }) => id === leaders.get(term + 2))!)
+    const later = (): ReadonlyArray<string> => [...leaders].flatMap(([its, id]) => (its > term ? id : []))
+    ok(await cluster.until(() => later().length >= 2))
+    kill(cluster.machines.find(({ id }) => id === later()[1])!)
     cluster.passes = passes
     await cluster.wait(1_500)
     match([...leaders.values()].join(' '), /b1 n\d b1 n\d$/)

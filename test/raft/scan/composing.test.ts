@@ -10,7 +10,7 @@ import { follow } from '../../../src/scan/follow.js'
 import { firstReplica } from '../../../src/scan/replica.js'
 import { restoreReplica, snapshotOf } from '../../../src/scan/snapshot.js'
 import { userCodeOf } from '../../../streams/raft/scan/userCode.js'
-import { seen } from '../server/cluster.js'
+import { now, seen } from '../server/cluster.js'
 import { scanCluster } from './cluster.js'
 
 describe('the outcomes of a reducer', () => {
@@ -87,7 +87,7 @@ describe('whileLeading with a scanMachine', () => {
     })
     network.heal()
     run(3_000)
-    expect(works.flat()).toEqual([[2, sum]])
+    expect(works.flat()).toEqual([[now(servers[0]!.state$)!.currentTerm, sum]])
   })
 })
 

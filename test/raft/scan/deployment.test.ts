@@ -50,7 +50,7 @@ describe('an upgrade from cluster version 5', () => {
     const { log } = disks[0]!.stored()
     const commands = [...log].flatMap(({ kind, command }, i) => (kind === 'command' && i > 0 ? { command, index: logIndex(i + 1) } : []))
     const seen = commands.map(({ command, index }) => `${versionOf(log.configurationAt(index))} ${lacksOutcome(command)}`)
-    expect([...new Set(seen)]).toEqual(['8 false'])
+    expect([...new Set(seen)]).toEqual(['9 false'])
   })
 
   it('gives servers that differ the state of the leader, and says so', () => {
@@ -182,9 +182,11 @@ describe('a server whose codec cannot decode the state', () => {
   it('passes the lead on less and less often while no voter can', () => {
     const { servers, run, deploy } = mixed()
     const termsIn = (ms: number) => {
-      const before = now(servers[0]!.state$)!.currentTerm
+      const terms = new Set<number>()
+      const watch = servers[0]!.state$.subscribe(({ currentTerm }) => terms.add(currentTerm))
       run(ms)
-      return now(servers[0]!.state$)!.currentTerm - before
+      watch.unsubscribe()
+      return terms.size - 1
     }
     deploy(older)
     run(20_000)

@@ -36,7 +36,8 @@ import {
   withDisk,
 } from './support.js'
 
-const alone = votersOnly([nodeId('n1')])
+/** A recovery keeps the version of its source, and these directories are of the first one. */
+const alone = { ...votersOnly([nodeId('n1')]), version: 1 }
 const names = { clusterId: 'test-2', incarnation: 'f'.repeat(32) }
 /** The names that the first leader of the old cluster recorded. */
 const named = withIncarnations(
@@ -119,7 +120,7 @@ describe('a cluster that is recovered from one directory', () => {
       })
     expect(logs).toEqual([
       [['a', 'b', 'c', 'anew 0'], alone],
-      [['seven', 'anew 7'], alone],
+      [['seven', 'anew 7'], votersOnly([nodeId('n1')])],
     ])
   })
 

@@ -179,7 +179,9 @@ const breaches: ReadonlyArray<Breach> = [
   {
     what: 'I8: a leader would replace entries that a server knows to be committed; the server ignores it',
     check: committedStays,
-    steps: [stepOf(given('n1', { log: [1], commit: 1 }), { ...given('n1', { log: [1], commit: 1 }), role: new Follower(null, n2) })],
+    steps: [
+      stepOf(given('n1', { log: [1], commit: 1 }), { ...given('n1', { log: [1], commit: 1 }), refused: { leader: n2, term: term(1) } }),
+    ],
     message: 'n2 leads, and would replace what n1 knows to be committed, up to 1',
   },
   {

@@ -118,7 +118,7 @@ const mistakes: ReadonlyArray<[does: string, says: string, parts: () => Parts]> 
   ['does not pass on the run', 'the run of a received message', () => ({ receive: (event) => ({ ...event, run: null }) })],
   [
     'changes the versions in a run',
-    'version must be 8',
+    'version must be 9',
     () => ({ receive: (event) => ({ ...event, run: { ...event.run!, version: 1 } }) }),
   ],
   ['gives all senders one incarnation', 'the incarnation of a received message', cachingIncarnations(() => 'all')],

@@ -298,9 +298,9 @@ describe('liveness', () => {
   })
 
   it('a cluster that elects no leader after healing is a violation', () => {
-    // Every timeout is in the same millisecond, so each server votes for itself, forever.
-    const tuning = { electionTimeoutMs: { min: 300, max: 300 }, heartbeatMs: 100, preVote: false }
-    const { violation } = simulate(1, { servers: 5, forMs: 3_000, faults: {}, tuning })
+    // Each election times out before its votes can arrive.
+    const tuning = { electionTimeoutMs: { min: 2, max: 2 }, heartbeatMs: 1, preVote: false }
+    const { violation } = simulate(1, { servers: 5, forMs: 100, faults: {}, tuning })
     expect(violation).toMatchObject({ name: expect.stringContaining('(liveness)'), message: expect.stringContaining('no leader') })
   })
 })

@@ -31,7 +31,7 @@ describe('docs/inside/traces.md', () => {
       for (const { actions } of played) for (const action of actions) seen.add(action)
     }
     const network = ['DuplicateMessage', 'DropMessage', 'ReturnToFollowerState', 'rxraft/Ignored', 'rxraft/Ended']
-    expect([...rows].sort()).toEqual([...seen, ...network, 'rxraft/LagChanged'].sort())
+    expect([...rows].sort()).toEqual([...seen, ...network, 'rxraft/LagChanged', 'rxraft/HoldChanged'].sort())
   })
 
   it('has a row for every field of a line, and no other', () => {

@@ -4,6 +4,7 @@ import { Configuration } from '../../../../src/raft/state/configuration.js'
 import type { HardState, SnapshotPointer } from '../../../../src/raft/effect.js'
 import { configurationOf, type Entry } from '../../../../src/raft/state/entry.js'
 import { Incarnation, LogIndex, logIndex, NodeId, SnapshotRef, snapshotRef, Term, term } from '../../../../src/raft/ids.js'
+import { WithStarts } from '../../../../src/raft/state/termStarts.js'
 import { readEntries } from '../../wire/entries.js'
 import { formatOf, Group } from './formats.js'
 import { u48Bytes } from './record.js'
@@ -16,7 +17,7 @@ import { u48Bytes } from './record.js'
  *   truncation   from u48
  *   entries      firstIndex u48 | entries as on the wire (streams/raft/wire/entries.ts)
  *   commit       commitIndex u48
- *   pointer      ref u48 | size u48 | base.index u48 | base.term u48 | keepsSuffix u8 | base.configuration, JSON
+ *   pointer      ref u48 | size u48 | base.index u48 | base.term u48 | keepsSuffix u8 | base.configuration, JSON, with base.starts
  */
 
 /**
@@ -24,7 +25,7 @@ import { u48Bytes } from './record.js'
  * recovery can check that it continues them. `base` and `snapshot` are the snapshot pointer: the snapshot with that
  * number holds everything up to `base.index`. `snapshot` is null while there is none.
  */
-export const Base = t.readonly(t.strict({ index: LogIndex, term: Term, configuration: Configuration }))
+export const Base = t.readonly(t.exact(t.intersection([t.type({ index: LogIndex, term: Term, configuration: Configuration }), WithStarts])))
 
 export const SegmentHeader = t.readonly(
   t.strict({
@@ -81,7 +82,8 @@ export const readIndex = (payload: Buffer): LogIndex | null =>
 
 const pointerBytes = 4 * u48Bytes + 1
 
-const configurationJson = ({ base: { configuration } }: SnapshotPointer): string => JSON.stringify(Configuration.encode(configuration))
+const configurationJson = ({ base: { configuration, starts } }: SnapshotPointer): string =>
+  JSON.stringify({ ...Configuration.encode(configuration), starts })
 
 export const pointerByteLength = (pointer: SnapshotPointer): number => pointerBytes + configurationJson(pointer).length
 
@@ -99,7 +101,12 @@ export const readPointer = (payload: Buffer): SnapshotPointer | null => {
   return {
     ref: snapshotRef(ref),
     size,
-    base: { index: logIndex(index), term: term(baseTerm), configuration },
+    base: {
+      index: logIndex(index),
+      term: term(baseTerm),
+      configuration,
+      ...decodeJson(t.exact(WithStarts), payload.subarray(pointerBytes)),
+    },
     keepsSuffix: payload[pointerBytes - 1] !== 0,
   }
 }

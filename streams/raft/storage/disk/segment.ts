@@ -32,7 +32,7 @@ export const encodeSegment = (
     segment,
     currentTerm,
     votedFor,
-    base: { index: base.index, term: base.term, configuration: base.configuration },
+    base,
     snapshot: snapshot === null ? null : { ref: snapshot.ref, size: snapshot.size },
     lastIndex,
     commitIndex,

@@ -3,6 +3,7 @@ import * as t from 'io-ts'
 import { crc32 } from '../../../../src/crc32.js'
 import { Incarnation, LogIndex, NodeId, SnapshotRef, Term } from '../../../../src/raft/ids.js'
 import { Configuration } from '../../../../src/raft/state/configuration.js'
+import { WithStarts } from '../../../../src/raft/state/termStarts.js'
 import { writeU32, writeU64, Reader } from '../../wire/bytes.js'
 import { json, utf8 } from '../../wire/codec.js'
 import type { RecordWrite } from './records.js'
@@ -49,7 +50,7 @@ export const State = t.strict({
   run: t.number,
   currentTerm: Term,
   votedFor: t.union([NodeId, t.null]),
-  base: t.strict({ index: LogIndex, term: Term, configuration: Configuration }),
+  base: t.exact(t.intersection([t.type({ index: LogIndex, term: Term, configuration: Configuration }), WithStarts])),
   lastIndex: LogIndex,
   commitIndex: LogIndex,
   snapshot: t.union([t.strict({ ref: SnapshotRef, size: t.number }), t.null]),

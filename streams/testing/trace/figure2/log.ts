@@ -85,13 +85,18 @@ export const diskNameOf = (log: ModelLog, id: string): string | null =>
 /** True if the configuration does not name the disk of some voter. */
 export const isAnonymous = (log: ModelLog): boolean => voterLists(log).some((voters) => voters.some((id) => diskNameOf(log, id) === null))
 
-/** The entry with which a first leader names the disks of all. */
-export const namingEntry = (log: ModelLog, term: number, disks: ReadonlyMap<string, string | null>): TraceEntry => {
+/** The entry with which a first leader names the disks of all. It has a version that all of them know. */
+export const namingEntry = (log: ModelLog, term: number, disks: ReadonlyMap<string, string | null>, known = Infinity): TraceEntry => {
   const named = (member: TraceMember): TraceMember => ({ ...member, incarnation: member.incarnation ?? disks.get(member.id) ?? null })
   const configuration = configurationAt(log, lastIndex(log))
   must(configuration._tag === 'Simple', 'a first leader is elected by a configuration that is not joint')
   const { voters, learners } = configuration
-  const opening = { ...configuration, voters: voters.map(named), learners: learners.map(named) }
+  const opening = {
+    ...configuration,
+    ...(known < (configuration.version ?? 1) && { version: known }),
+    voters: voters.map(named),
+    learners: learners.map(named),
+  }
   return configurationEntry(opening, term)
 }
 

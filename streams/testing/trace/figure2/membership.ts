@@ -105,7 +105,13 @@ const changed = (
   for (const { incarnation = null, ...named } of add) votes.set(named.id, [{ ...named, incarnation }, false])
   const sorted = [...votes.values()].sort(([a], [b]) => (a.id < b.id ? -1 : 1))
   const those = (vote: boolean): ReadonlyArray<TraceMember> => sorted.filter(([, votes]) => votes === vote).map(([member]) => member)
-  return { ...before, ...expelled(before, mayReturn ? [] : remove), voters: those(true), learners: those(false) }
+  return {
+    ...before,
+    ...expelled(before, mayReturn ? [] : remove),
+    ...removed(before, remove, add),
+    voters: those(true),
+    learners: those(false),
+  }
 }
 
 /** From version 3 on, a configuration lists the last 64 disks that were removed for good and have not come back. */
@@ -114,6 +120,13 @@ const expelled = (before: Simple, removed: ReadonlyArray<string>): Pick<Simple, 
   const stayOut = (before.expelled ?? []).filter((disk) => ![...disks.values()].includes(disk))
   const all = [...stayOut, ...removed.flatMap((id) => disks.get(id) ?? [])]
   return (before.version ?? 1) < 3 || (all.length === 0 && before.expelled === undefined) ? {} : { expelled: all.slice(-64) }
+}
+
+/** From version 9 on, it also lists the last 64 names that have left with a known disk, and have not come back. */
+const removed = (before: Simple, remove: ReadonlyArray<string>, add: ReadonlyArray<TraceMember>): Pick<Simple, 'removed'> => {
+  const leaving = remove.filter((name) => membersOf(before).some(({ id, incarnation = null }) => id === name && incarnation !== null))
+  const all = [...(before.removed ?? []), ...leaving].filter((name) => add.every(({ id }) => id !== name))
+  return (before.version ?? 1) < 9 || (all.length === 0 && before.removed === undefined) ? {} : { removed: all.slice(-64) }
 }
 
 const only = (a: Simple, b: Simple): ReadonlyArray<TraceMember> => a.voters.filter(({ id }) => !b.voters.some((voter) => voter.id === id))

@@ -38,6 +38,10 @@ export interface ModelServer {
   readonly settings: ThesisSettings
   /** Busy event loops lengthen the shortest timeout by three times this, and the longest by six times. */
   lagMs?: number
+  /** True while it must not stand. */
+  isHeld?: boolean
+  /** For a candidate: the lowest cluster version that one of its voters knows. */
+  votersVersion?: number
   disk: Disk
   /** Snapshots on their way to the disk, by their number there. */
   storing: ReadonlyMap<number, Storing>
@@ -60,6 +64,8 @@ export interface ThesisSettings {
   readonly holdsVersion: boolean
   readonly oneWayCommits: boolean
   readonly tolerateSlowness: boolean
+  /** True if it expects copies of disks and of machines. */
+  readonly drawsTerms: boolean
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { TraceMessageOf } from '../line.js'
+import type { TraceLine, TraceMessageOf } from '../line.js'
 import { remembers } from './disk.js'
 import { preVoted } from './elections.js'
 import { lastIndex, lastTerm } from './log.js'
@@ -7,7 +7,8 @@ import { isStalled, lacksLeader } from './thesis.js'
 
 /* The question before an election (thesis §9.6): how a server answers it, and which answers count. */
 
-export const preVote = (server: ModelServer, rpc: TraceMessageOf<'PreVote'>, disk: string | null, at: number): Done => {
+export const preVote = (server: ModelServer, rpc: TraceMessageOf<'PreVote'>, disk: string | null, line: TraceLine): Done => {
+  const { at } = line
   const { id, currentTerm, log } = server
   const upToDate = rpc.lastLogTerm > lastTerm(log) || (rpc.lastLogTerm === lastTerm(log) && rpc.lastLogIndex >= lastIndex(log))
   const isVoting = server.role === 'Candidate' && !remembers(server.disk, currentTerm, id) && lacksLeader(server, at)
@@ -18,7 +19,7 @@ export const preVote = (server: ModelServer, rpc: TraceMessageOf<'PreVote'>, dis
   // question as a vote. In all other cases a follower gives up its own question.
   const isEqual = rpc.term === currentTerm + 1 && rpc.lastLogTerm === lastTerm(log) && rpc.lastLogIndex === lastIndex(log)
   if (isEqual && id < rpc.from && isAsking(server) && lacksLeader(server, at)) {
-    const { actions } = preVoted(server, rpc.from, disk)
+    const { actions } = preVoted(server, rpc.from, disk, line)
     return done(actions, null, { ...refusal, term: server.currentTerm })
   }
   if (server.role === 'Follower') server.preVotes = null

@@ -75,14 +75,19 @@ export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEn
   // 2. "Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm."
   const { log } = server
   const matches = rpc.prevLogIndex < log.baseIndex || termAt(log, rpc.prevLogIndex) === rpc.prevLogTerm
+  // Not in the paper: a server that draws its terms asks for its last committed entry and all later ones. It may do so
+  // although the terms match.
+  const again = { term: null, index: Math.max(server.commitIndex, log.baseIndex + 1) }
+  const said = line.send.map(({ message }) => message).find((message) => message._tag === 'AppendEntriesReply')
+  if (server.settings.drawsTerms && (!matches || (said?.success === false && rpc.prevLogIndex >= again.index)))
+    return done(actions, null, { ...refusal, conflict: again })
   if (!matches) return done(actions, null, { ...refusal, conflict: conflictAt(log, rpc.prevLogIndex) })
 
   if (server.settings.oneWayCommits && rpc.seq === 0 && rpc.entries.length === 0) {
     learnCommit(server, null, rpc.leaderCommit, rpc.prevLogIndex, line)
     return done(actions)
   }
-  const said = line.send.map(({ message }) => message).find(({ _tag }) => _tag === 'AppendEntriesReply')
-  must(said?._tag === 'AppendEntriesReply' && said.success, 'it does not say that its log matches')
+  must(said?.success === true, 'it does not say that its log matches')
   const offered = rpc.prevLogIndex + rpc.entries.length
   const takes = said.matchIndex === offered
   const lastNew = takes ? offered : rpc.prevLogIndex
@@ -99,7 +104,11 @@ export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEn
   must(change === null || change.from > server.commitIndex, 'what is committed would be deleted')
 
   learnCommit(server, change, rpc.leaderCommit, lastNew, line)
-  return done(actions, change, { ...answer, success: true, matchIndex: said.matchIndex, conflict: null })
+  // Not in the paper: it names a commit of this term that the request does not know.
+  const { commitIndex, settings } = server
+  const isAhead = settings.drawsTerms && commitIndex > rpc.leaderCommit && termAt(log, commitIndex) === rpc.term
+  const conflict = isAhead ? { term: rpc.term, index: commitIndex } : null
+  return done(actions, change, { ...answer, success: true, matchIndex: said.matchIndex, conflict })
 }
 
 /** 5. "If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry)." */

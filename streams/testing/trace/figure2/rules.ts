@@ -68,6 +68,9 @@ export const happen = (model: Model, server: ModelServer, line: TraceLine): Done
     case 'LagChanged':
       server.lagMs = event.lagMs
       return done()
+    case 'HoldChanged':
+      server.isHeld = event.isHeld
+      return done()
     case 'Paused':
       if (event.isAnnounced === true) server.heardAt = new Map([...server.heardAt.keys()].map((id) => [id, line.at]))
       return done()
@@ -149,9 +152,13 @@ const written = (model: Model, server: ModelServer, seq: number, line: TraceLine
  * Such a message has no effect, except that a server without a leader raises its term part of the way to an absurd one.
  */
 const followed = (server: ModelServer, { after }: TraceLine): Done => {
-  if (after.currentTerm === server.currentTerm + 2 ** 32) followIn(server, after.currentTerm)
+  if (after.currentTerm === maxCredibleTerm(server)) followIn(server, after.currentTerm)
   return done()
 }
+
+/** A restore may take any term up to 2⁴⁷ from its clock. */
+const maxCredibleTerm = ({ currentTerm, settings }: ModelServer): number =>
+  Math.max(currentTerm, settings.drawsTerms ? 2 ** 47 : 0) + 2 ** 32
 
 const followIn = (server: ModelServer, term: number): void => {
   server.currentTerm = term
@@ -168,7 +175,7 @@ const followIn = (server: ModelServer, term: number): void => {
 const isBelieved = (server: ModelServer, message: TraceMessage, incarnation: string | null): boolean => {
   const isOfMembers = 're' in message || message._tag === 'Propose'
   const isOfOtherDisk = isOfMembers && ![null, incarnation].includes(diskNameOf(server.log, message.from))
-  return !isOfOtherDisk && message.term - server.currentTerm <= 2 ** 32
+  return !isOfOtherDisk && message.term <= maxCredibleTerm(server)
 }
 
 const received = (model: Model, server: ModelServer, line: TraceLine, event: TraceEventOf<'Received'>): Done => {
@@ -195,10 +202,10 @@ const handled = (model: Model, server: ModelServer, message: TraceMessage, incar
     case 'RequestVote':
       return requestVote(server, message, line)
     case 'PreVote':
-      return preVote(server, message, incarnation, line.at)
+      return preVote(server, message, incarnation, line)
     case 'PreVoteReply': {
       if (message.term < server.currentTerm) return done(['DropStaleResponse'])
-      return isWanted(server, message) ? preVoted(server, message.from, incarnation) : done()
+      return isWanted(server, message) ? preVoted(server, message.from, incarnation, line) : done()
     }
     case 'AppendEntries':
       return appendEntries(server, message, line)
@@ -221,6 +228,8 @@ const handled = (model: Model, server: ModelServer, message: TraceMessage, incar
     case 'RequestVoteReply': {
       const said = requestVoteReply(server, message)
       if (!said.granted) return done(said.actions)
+      const known = line.event._tag === 'Received' ? line.event.run?.version : undefined
+      server.votersVersion = Math.min(server.votersVersion ?? Infinity, known ?? Infinity)
       const { actions, change } = counted(server, message.from, incarnation, line)
       return done([...said.actions, ...actions], change)
     }
@@ -244,6 +253,8 @@ const counted = (server: ModelServer, voter: string, disk: string | null, { afte
   server.disks = new Map()
   server.heardAt = new Map(membersOf(configurationAt(log, lastIndex(log))).map((member) => [member.id, at]))
   const opens = isFirst || after.last.index === lastIndex(log) + 1
-  const opening = isFirst ? namingEntry(log, currentTerm, votes) : ({ term: currentTerm, kind: 'noop', command: '' } as const)
+  const opening = isFirst
+    ? namingEntry(log, currentTerm, votes, server.votersVersion)
+    : ({ term: currentTerm, kind: 'noop', command: '' } as const)
   return done(['BecomeLeader'], opens ? { _tag: 'Entries', from: lastIndex(log) + 1, entries: [opening] } : null)
 }

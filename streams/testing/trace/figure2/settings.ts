@@ -18,6 +18,7 @@ export const thesisSettings = ({
   holdsVersion,
   oneWayCommits,
   tolerateSlowness,
+  drawsTerms,
 }: TraceEventOf<'Started'>['settings']): ThesisSettings => ({
   preVote: preVote === true,
   checkQuorum: checkQuorum === true,
@@ -27,5 +28,6 @@ export const thesisSettings = ({
   holdsVersion: holdsVersion === true,
   oneWayCommits: oneWayCommits === true,
   tolerateSlowness: tolerateSlowness === true,
+  drawsTerms: drawsTerms === true,
   ...(isSpan(electionTimeoutMs) ? electionTimeoutMs : { min: 0, max: 0 }),
 })

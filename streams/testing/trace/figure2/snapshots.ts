@@ -37,7 +37,8 @@ export const installSnapshot = (server: ModelServer, rpc: TraceMessageOf<'Instal
   must(server.role !== 'Leader', 'two lead in one term')
   server.role = 'Follower'
   hearLeader(server, rpc, line.at)
-  if (isHeld(server, index, term)) return installed(server, { index, term, configuration, from, bytes: 0 }, rpc.seq)
+  if (isHeld(server, index, term, answer(line)?.matchIndex !== index))
+    return installed(server, { index, term, configuration, from, bytes: 0 }, rpc.seq, false)
 
   // 2. "Create new snapshot file if first chunk." 3. "Write data into snapshot file at given offset."
   for (const piece of line.store) {
@@ -78,7 +79,7 @@ export const snapshotStored = (server: ModelServer, line: TraceLine, { ref, size
   const { index, from } = stored
   if (from !== null) {
     const said = answer(line)
-    return said === null ? done() : installed(server, stored, said.re)
+    return said === null ? done() : installed(server, stored, said.re, line.after.base.index === index)
   }
   const forgets = line.after.base.index === index && index > server.log.baseIndex
   return forgets ? done([], { _tag: 'Snapshot', ...stored, keepsSuffix: true, kept: Number.POSITIVE_INFINITY }) : done()
@@ -96,17 +97,24 @@ export const snapshotRefused = (server: ModelServer, { ref }: TraceEventOf<'Snap
 
 /**
  * 6. "If existing log entry has same index and term as snapshot's last included entry": or if that entry is committed
- *    here.
+ *    here. Not in the paper: a server that draws its terms may want the snapshot although the terms are the same.
  */
-const isHeld = ({ log, commitIndex }: ModelServer, index: number, term: number): boolean =>
-  index <= commitIndex || termAt(log, index) === term
+const isHeld = ({ log, commitIndex, settings }: ModelServer, index: number, term: number, isWanted: boolean): boolean =>
+  index <= commitIndex || (termAt(log, index) === term && !(settings.drawsTerms && isWanted))
 
-const installed = (server: ModelServer, { index, term, configuration, from }: Storing, re: number): Done => {
+const installed = (server: ModelServer, { index, term, configuration, from }: Storing, re: number, isWanted: boolean): Done => {
   const { id, currentTerm, commitIndex } = server
   const reply: TraceMessage = { _tag: 'InstallSnapshotReply', from: id, to: from!, re, term: currentTerm, offset: 0, matchIndex: index }
   // 7. "Discard the entire log." The snapshot includes everything that is committed here.
-  const discards: LogChange = { _tag: 'Snapshot', index, term, configuration, keepsSuffix: false, kept: commitIndex }
-  const held = isHeld(server, index, term)
+  const discards: LogChange = {
+    _tag: 'Snapshot',
+    index,
+    term,
+    configuration,
+    keepsSuffix: termAt(server.log, index) === term,
+    kept: commitIndex,
+  }
+  const held = isHeld(server, index, term, isWanted)
   server.commitIndex = Math.max(commitIndex, index)
   return done([], held ? null : discards, reply)
 }

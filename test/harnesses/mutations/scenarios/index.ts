@@ -58,6 +58,7 @@ import { stranger } from './stranger.js'
 import { streams } from './streams.js'
 import { successors } from './successors.js'
 import { sweeps } from './sweeps.js'
+import { restoredDisks, revertedMachines } from './putBack.js'
 import { twoHistories } from './twoHistories.js'
 import { unknownVoter } from './unknownVoter.js'
 import { pageBans, pageConnections, pageCrowds, pageDatabases, pageSteps } from './pages.js'
@@ -102,6 +103,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   olderCopy,
   copies,
   twoHistories,
+  restoredDisks,
+  revertedMachines,
   stranger,
   streams,
   replicatedScan,
