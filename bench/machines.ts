@@ -3,6 +3,7 @@ import { tell } from './report.js'
 import { served } from './served.js'
 import { settledShards, sumsAt } from './shards.js'
 import { type Limit, withLimits } from './share.js'
+import { electionsBetween } from './elections.js'
 
 /** What a sharded store does on so many machines of a fixed size. */
 export interface MachinesRow {
@@ -70,7 +71,7 @@ const measured = (limit: Limit, shards: number, shares: ReadonlyArray<number>): 
             writesPerSecond,
             p99Ms,
             failed,
-            elections: after.terms - before.terms,
+            elections: electionsBetween(before.terms, after.terms),
             leadersPercent: Math.round((100 * (after.cpuSeconds - before.cpuSeconds)) / usable),
             clientsPercent,
           })

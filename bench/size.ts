@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { keepUnderWay } from './measure.js'
 import { tell } from './report.js'
 import { answerTo, leaderAmong, post, type Servers, statusAt } from './stores.js'
+import { electionsBetween } from './elections.js'
 
 /** What a cluster does with so many keys in it. */
 export interface SizeRow {
@@ -95,5 +96,5 @@ export const emptied = async (servers: Servers): Promise<Emptied> => {
     await post(port, 'kv/deleterange', { key: base64('size/'), range_end: base64('size0') })
     await Promise.all(servers.ports.map((each) => answerTo(each, 'kv/range', { key: keyOf(0) }, (answer) => !hasKey(answer))))
   })
-  return { deleteMs, elections: (await term()) - before }
+  return { deleteMs, elections: electionsBetween(before, await term()) }
 }

@@ -3,6 +3,7 @@ import { builtClient, measureAt } from './etcd.js'
 import type { Measured } from './askOwn.js'
 import { pause } from './served.js'
 import { answerTo, leaderAmong, post, type Servers, statusAt } from './stores.js'
+import { electionsBetween } from './elections.js'
 
 /** Minutes of puts by etcd's client, 256 in flight, without a fault. */
 export const steadyLoad = (servers: Servers, minutes: number): Promise<Measured & { readonly elections: number }> =>
@@ -11,7 +12,7 @@ export const steadyLoad = (servers: Servers, minutes: number): Promise<Measured 
     const term = async (): Promise<number> => Number((await statusAt(servers.ports[await leaderAmong(servers)]!)).raftTerm)
     const before = await term()
     const measured = await measureAt(client, servers.ports, { operation: 'put', clients: 256, seconds: 60 * minutes })
-    return { ...measured, elections: (await term()) - before }
+    return { ...measured, elections: electionsBetween(before, await term()) }
   })
 
 const clients = 16

@@ -14,6 +14,7 @@ import { type Replicas, startReplicas } from './replicas.js'
 import { orderIn, ratio, ratiosOf, type RoundsOptions } from './rounds.js'
 import { type Service, type Turn, withServices } from './service.js'
 import { workloads } from './workloads.js'
+import { electionsBetween } from '../elections.js'
 
 /* What an archive costs: beside a store without one, when a moment becomes a backup, and while the store is idle. */
 
@@ -72,7 +73,7 @@ const compareLoad = async (plain: Service, archived: Service<Replicas>, { rows, 
   return {
     'throughput / without': ratiosOf('perSecond', withArchive, without).median,
     'CPU / without': ratiosOf('cpuUs', withArchive, without).median,
-    elections: (await readTerm()) - term,
+    elections: electionsBetween(term, await readTerm()),
   }
 }
 

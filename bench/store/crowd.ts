@@ -9,6 +9,7 @@ import type { PostTimes, Serving } from './chatReplica.js'
 import { conditionOf, leaderFirst, type Replica, withChatReplicas } from './chatReplicas.js'
 import { ask } from './front.js'
 import { helloOf } from './hello.js'
+import { electionsBetween } from '../elections.js'
 
 /*
  * The processor time that one write costs a leader whose pages all follow the same thing. The pages are bare sockets,
@@ -86,7 +87,7 @@ const playScenes = async (serving: Serving, leader: Replica): Promise<ReadonlyAr
         costs.push(await crowd.post())
       }
       const usOf = (cost: keyof Cost): number => median(costs.slice(warmingWrites).map((one) => one[cost]))
-      const elections = (await conditionOf(leader)).term - term
+      const elections = electionsBetween(term, (await conditionOf(leader)).term)
       runs.push({ scene, serving, inAllUs: usOf('inAllUs'), beforeAnswerUs: usOf('beforeAnswerUs'), elections })
     }
     return runs

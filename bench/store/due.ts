@@ -8,6 +8,7 @@ import { end, until } from './children.js'
 import type { Condition } from './dueReplica.js'
 import { ask } from './front.js'
 import { type Load, load } from './load.js'
+import { electionsBetween } from '../elections.js'
 
 /* `due` on three processes, while so many rows wait for next year. */
 
@@ -73,7 +74,7 @@ const burst = async (ports: Ports, rows: number): Promise<Figures> => {
   return {
     seconds,
     'rows/s': Math.round((1_000 * rows) / (performance.now() - begunAt)),
-    elections: seen.at(-1)!.term - before!.term,
+    elections: electionsBetween(before!.term, seen.at(-1)!.term),
     'longest turn ms': Math.max(...seen.map(({ longestTurnMs }) => longestTurnMs)),
     'other commands, least /s': Math.min(...loads.map(({ perSecond }) => perSecond)),
     'other commands, worst p99 ms': Math.max(...loads.map(({ p99Ms }) => p99Ms)),

@@ -5,6 +5,7 @@ import type { Usage } from './replica.js'
 import { type Replicas, startReplicas } from './replicas.js'
 import { type Service, type Turn, withServices } from './service.js'
 import { workloads } from './workloads.js'
+import { electionsBetween } from '../elections.js'
 
 /* What a large state costs: under a steady load, when a replica comes back, and for pages. */
 
@@ -49,7 +50,7 @@ export const costsOf = async (replicas: Service<Replicas>, { rows, minutes }: La
     'p99 ms': p99Ms,
     'CPU µs of a request': cpuUs,
     failed,
-    elections: most('term') - before[0]!.term,
+    elections: electionsBetween(before[0]!.term, most('term')),
     'snapshots of one': snapshots.size,
     'longest turn ms': most('longestTurnMs'),
     'peak memory MiB': Math.round(most('maxRssBytes') / 2 ** 20),

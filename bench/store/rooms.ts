@@ -6,6 +6,7 @@ import { chat, type queriesOf, roomOf, rooms, users } from './chat.js'
 import { conditionOf, leaderFirst, type Replica, withChatReplicas } from './chatReplicas.js'
 import { until } from './children.js'
 import { ask } from './front.js'
+import { electionsBetween } from '../elections.js'
 
 /* Live queries on three processes: 1,000 pages in 100 rooms, each with the last 50 messages of its room. */
 
@@ -87,7 +88,7 @@ const move = async (pages: ReadonlyArray<Page>, to: Replica, replicas: ReadonlyA
   return {
     'until all are live, ms': ms,
     'CPU ms at the leader': cpuMs,
-    elections: most('term') - before!.term,
+    elections: electionsBetween(before!.term, most('term')),
     'longest turn ms': most('longestTurnMs'),
   }
 }

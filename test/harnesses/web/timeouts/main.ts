@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { maxTermStep } from '../../../../src/raft/ids.js'
 import { count, tool } from '../../../../bench/tool.js'
 import { defaultTuning } from '../../../../streams/raft/server/options.js'
 import { freePorts, killAll, run, Running } from '../../../e2e/processes.js'
@@ -74,7 +75,7 @@ const startAll = async (archive?: string): Promise<number> => {
 
 /** A turn as long as an election timeout is a fault also at a follower, because that replica could have led. */
 const judge = (phase: string, firstTerm: number, reports: ReadonlyArray<Report>): void => {
-  const elections = termOf(reports) - firstTerm
+  const elections = Math.ceil((termOf(reports) - firstTerm) / maxTermStep) // At least so many.
   const workMs = Math.max(...reports.map(({ longestWorkMs }) => longestWorkMs))
   console.log(`${phase}: ${elections} elections since the start, and at most ${workMs} ms of processor time in a turn.`)
   console.table(reports)
