@@ -1,6 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { deepStrictEqual as equal, match, ok } from 'node:assert'
 import { versionOf } from '../../../src/raft/state/configuration.js'
+import { backupStream, contentsIn } from '../../../streams/open/backup/format.js'
+import { inMemory } from '../../../streams/raft/storage/disk/largeBytes.js'
 import type { AppMachine } from '../../../streams/testing/app/cluster/machine.js'
 import { copyOf, recoveredVolume, restoredVolume } from '../../../streams/testing/app/cluster/volume.js'
 import { type ClusterByHand, isReady, playByHand, writes } from './byHand.js'
@@ -85,6 +87,24 @@ const histories: Readonly<Record<string, (cluster: ClusterByHand) => Promise<voi
       terms.every((term, i) => i === 0 || (term > terms[i - 1]! && term > 10 ** 11)),
       terms.join(),
     )
+  },
+
+  'a restore keeps the cluster version of its backup, and its first leader raises that': async (cluster) => {
+    const [n1, n2, n3] = await three(cluster)
+    const contents = contentsIn(inMemory(await backupOf(n1)))
+    for (const [clusterVersion, begins] of [
+      [8, 8],
+      [undefined, 7],
+    ]) {
+      const backup = Buffer.concat(await backupStream(() => Promise.resolve({ ...contents, clusterVersion }), undefined).toArray())
+      for (const machine of [n1, n2, n3]) machine.wipe()
+      n1.volume = (await restoredVolume(n1.name, backup)).volume
+      ok(await cluster.until(() => start(n1).server !== null))
+      equal(versionOf(n1.server!.log.configuration), begins)
+      ok(n1.server!.currentTerm < 2 ** 31)
+      start(n2)
+      ok(await cluster.until(() => isReady(n1) && versionOf(n1.server!.log.configuration) === 9))
+    }
   },
 
   'a recovered replica does not serve beside the former cluster, which names it': async (cluster) => {
