@@ -130,5 +130,7 @@ const made = (directory: string, cluster: string, id: string, peers: ReadonlyArr
   return `${directory} is ${id} of the new cluster ${cluster}. Now: rxraft serve --id ${id} --cluster ${cluster} --peers … --data ${directory}\n${together}`
 }
 
-/** The backup names no cluster version, so the last release must be able to open the result. The first leader raises it. */
+/**
+ * The backup names no cluster version, so the last release must be able to open the result. The first leader raises it.
+ */
 const membersIn = (peers: ReadonlyArray<Peer>): Simple => ({ ...configurationOf(peers), version: oldestPeerVersion })

@@ -7,8 +7,9 @@ import { namesText } from './status.js'
 import { recentMs } from './timing.js'
 
 /*
- * Not in the paper. No other vote checks an only voter, and its directory may be a restored one, or a copy from the time
- * when it was alone. So its `peers` check it. A time limit instead would lose writes whenever the copy starts first.
+ * Not in the paper. No other vote checks an only voter, and its directory may be a restored one, or a copy from the
+ * time when it was alone. So its `peers` check it. A time limit instead would lose writes whenever the copy starts
+ * first.
  */
 
 /** True while the server must not stand. */

@@ -32,7 +32,9 @@ export const refusedLeader = ({ refused, log, commitIndex }: Server): NodeId | n
 /** A follower asks for its last committed entry and all later ones, so that it can compare their bytes. */
 export const firstToCompare = ({ log, commitIndex }: ServerDraft): LogIndex => maxIndex(commitIndex, after(log.base.index))
 
-/** True if the terms of its entries do not convince this server, and the request would leave some of them uncompared. */
+/**
+ * True if the terms of its entries do not convince this server, and the request would leave some of them uncompared.
+ */
 export const skipsDoubtful = (server: ServerDraft, { prevLogIndex }: AppendEntries): boolean =>
   server.isInDoubt === true && prevLogIndex >= firstToCompare(server)
 

@@ -75,7 +75,8 @@ const startAll = async (archive?: string): Promise<number> => {
 
 /** A turn as long as an election timeout is a fault also at a follower, because that replica could have led. */
 const judge = (phase: string, firstTerm: number, reports: ReadonlyArray<Report>): void => {
-  const elections = Math.ceil((termOf(reports) - firstTerm) / maxTermStep) // At least so many.
+  // Each election adds a random step, so there were at least so many.
+  const elections = Math.ceil((termOf(reports) - firstTerm) / maxTermStep)
   const workMs = Math.max(...reports.map(({ longestWorkMs }) => longestWorkMs))
   console.log(`${phase}: ${elections} elections since the start, and at most ${workMs} ms of processor time in a turn.`)
   console.table(reports)
