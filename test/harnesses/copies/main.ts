@@ -20,14 +20,15 @@ if (!Number.isInteger(from) || !Number.isInteger(seeds)) throw new Error('--from
 if (chosen.length === 0) throw new Error(`--kind is one of ${kinds.join(', ')}.`)
 
 for (const kind of chosen) {
-  let [failed, forked] = [0, 0]
+  let [failed, forked, limited] = [0, 0, 0]
   for (let seed = from; seed < from + seeds; seed++) {
-    const { violations, hasForked, story } = searchCopies(seed, kind)
+    const { violations, hasForked, hasMetLimit, story } = searchCopies(seed, kind)
     if (values.verbose) console.log(story.join('\n'))
     for (const { rule, why } of violations) console.log(`--kind ${kind} --from ${seed} --seeds 1 [${rule}] ${why}`)
     failed += Number(violations.length > 0)
     forked += Number(hasForked)
+    limited += Number(hasMetLimit)
   }
-  console.log(`${kind}: ${failed} of ${seeds} runs have failed, and ${forked} end with two histories.`)
+  console.log(`${kind}: ${failed} of ${seeds} runs have failed. ${forked} end with two histories, ${limited} of them unnoticed.`)
   if (failed > 0) process.exitCode = 1
 }

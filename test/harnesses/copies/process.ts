@@ -46,6 +46,12 @@ export interface Memory {
   readonly nowMs: number
 }
 
+export interface Commit {
+  readonly command: string
+  readonly index: number
+  readonly term: number
+}
+
 export const isPrefix = (words: ReadonlyArray<string>, of: ReadonlyArray<string>): boolean => words.every((word, i) => word === of[i])
 
 /** A replica with an autopilot, whose state is a list of words. It has a clock of its own, which can be set back. */
@@ -58,6 +64,8 @@ export class Process {
   stopReason: string | undefined
   /** Its rejections, and why it has stopped. */
   readonly reports: string[] = []
+  /** The words that it has committed as the leader of their term. The search takes them out. */
+  readonly commits: Commit[] = []
   /** The packets that it has sent. The network takes them out. */
   readonly outbox: Packet[] = []
   private readonly inputs: [atMs: number, input: Input][] = []
@@ -121,6 +129,7 @@ export class Process {
     }
     process.scheduler.runUntil(nowMs)
     process.outbox.length = 0
+    process.commits.length = 0
     return process
   }
 
@@ -161,6 +170,7 @@ export class Process {
     this.index = snapshot?.index ?? logIndex(0)
     return apply$.pipe(
       tap(({ index, command }) => ((this.index = index), words.push(command))),
+      tap((commit) => this.server?.role._tag === 'Leader' && this.server.currentTerm === commit.term && this.commits.push(commit)),
       map(({ index }) => ({ index, result: null })),
     )
   }

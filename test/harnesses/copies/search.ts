@@ -2,7 +2,7 @@ import { voterSets } from '../../../src/raft/state/configuration.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
 import { type Copy, ids, type Machine, Machines } from './machines.js'
-import { isPrefix, type Process } from './process.js'
+import { type Commit, isPrefix, type Process } from './process.js'
 
 /*
  * Puts back copies of any disks, or of whole machines with their memory, at any moment, among kills and cuts. Such a
@@ -31,6 +31,8 @@ export interface Searched {
   readonly violations: ReadonlyArray<Violation>
   /** True if the servers end with different states, so that the rules had something to find. */
   readonly hasForked: boolean
+  /** True if ready servers differ within the documented limit of reverts with memory. */
+  readonly hasMetLimit: boolean
   readonly story: ReadonlyArray<string>
 }
 
@@ -41,6 +43,11 @@ class Search {
   readonly story: string[] = []
   readonly violations = new Map<Violation['rule'], string>()
   readonly machines: Machines
+  hasMetLimit = false
+  /**
+   * Each word that the leader of its term has committed, in their order. A revert makes another process of a leader.
+   */
+  private readonly commits = new Map<string, Commit & { readonly by: Process }>()
   private readonly random: () => number
   private readonly copies = new Map<Machine, Copy[]>()
   private words = 0
@@ -142,6 +149,7 @@ class Search {
   private checkProcess(process: Process): void {
     const { origin, server, stopReason, hasLostWords } = process
     const { id, peers } = origin
+    for (const commit of process.commits.splice(0)) this.commits.set(commit.command, { ...commit, by: process })
     if (stopReason !== undefined && stopReason !== 'NetworkFailed') this.fail(rules.noCrash, process.reports.at(-1)!)
     // After a revert with memory, a snapshot of the same term may replace committed entries.
     if (hasLostWords && this.kind !== 'memory') this.fail(rules.keepsCommitted, `${id} has lost words that it had applied`)
@@ -159,11 +167,26 @@ class Search {
       if (other === undefined) continue
       const at = one.words.findIndex((word, i) => word !== other.words[i])
       const why = `word ${at + 1} is ${one.words[at]} at ${one.origin.id}, and ${other.words[at]} at ${other.origin.id}`
-      if (ready.includes(one)) this.fail(rules.sameStates, why)
+      if (this.hasOvertaken(one, other, at) || this.hasOvertaken(other, one, at)) this.hasMetLimit = true
+      else if (ready.includes(one)) this.fail(rules.sameStates, why)
       else if (reports.length === 0) this.fail(rules.named, why)
     }
     if (this.kind === 'nothing' && (ready.length < ids.length || reports.length > 0))
       this.fail(rules.noFalseAlarm, reports[0] ?? `only ${ready.length} are ready`)
+  }
+
+  /**
+   * The limit in docs/guarantees.md: a reverted leader has committed in its old term again, at least as far as the
+   * words that `loser` has from before the revert, and compaction may have prevented their comparison.
+   */
+  private hasOvertaken(winner: Process, loser: Process, at: number): boolean {
+    const [anew, lost] = [winner, loser].map(({ words }) => this.commits.get(words[at]!))
+    if (anew === undefined || lost === undefined || anew.term !== lost.term || this.kind !== 'memory') return false
+    const all = [...this.commits.values()]
+    const end = ({ words }: Process, by: Process): number =>
+      Math.max(...all.flatMap((one) => (one.by === by && one.term === anew.term && words.includes(one.command) ? one.index : [])))
+    const compacts = winner.origin.snapshotEvery < winner.words.length
+    return compacts && all.indexOf(anew) > all.indexOf(lost) && end(winner, anew.by) >= end(loser, lost.by)
   }
 
   private fail(rule: Violation['rule'], why: string): void {
@@ -194,6 +217,7 @@ export const searchCopies = (seed: number, kind: Kind): Searched => {
   return {
     violations: [...search.violations].map(([rule, why]) => ({ rule, why })),
     hasForked: processes.some((one) => processes.some((other) => differ(one, other))),
+    hasMetLimit: search.hasMetLimit,
     story: search.story,
   }
 }
