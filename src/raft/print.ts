@@ -94,8 +94,7 @@ export const printMessage = (m: Message): string => {
  * A configuration in a few words: its voters, and its learners after a +.
  *
  * @example
- * printConfiguration({ ...votersOnly([nodeId('n1'), nodeId('n2')]), learners: [{ id: nodeId('n3'), incarnation: null }]
- * }) // 'n1 n2 +n3'
+ * printConfiguration({ ...votersOnly([nodeId('n1'), nodeId('n2')]), learners: [{ id: nodeId('n3'), incarnation: null }] }) // 'n1 n2 +n3'
  */
 export const printConfiguration = (c: Configuration): string =>
   c._tag === 'Joint'
@@ -113,8 +112,8 @@ const printChange = ({ add = [], promote = [], demote = [], remove = [], move = 
  *
  * @example
  * const hardState = { currentTerm: term(1), votedFor: nodeId('n1') }
- * printWrite({ snapshot: null, hardState, truncateFrom: null, firstIndex: logIndex(1), entries: [], commitIndex:
- * logIndex(0) }) // 'T1 vote n1'
+ * printWrite({ snapshot: null, hardState, truncateFrom: null, firstIndex: logIndex(1), entries: [], commitIndex: logIndex(0) })
+ * // 'T1 vote n1'
  */
 export const printWrite = ({ snapshot, hardState, truncateFrom, firstIndex, entries }: Write): string =>
   [

@@ -36,7 +36,10 @@ export interface Reporter {
   readonly by?: { readonly group: number; readonly machine: string }
 }
 
-/** Former members of a recovered group may find a majority again, and their terms may be any. So no word of theirs counts. */
+/**
+ * Former members of a recovered group may find a majority again, and their terms may be any. So no word of theirs
+ * counts.
+ */
 const isOfStaleLeader = (map: ShardMap, report: Report & Reporter): boolean => {
   const by = report._tag === 'Settled' ? { group: report.group, machine: report.leader } : report.by
   return map.groups.some((group) => group.group === by?.group && isStale(group, by.machine))

@@ -51,8 +51,8 @@ export type Simple = t.TypeOf<typeof Simple>
  * The old members and the new ones, while the new ones replace the old (§6).
  *
  * @example
- * const joint: Joint = { _tag: 'Joint', old: votersOnly([nodeId('n1')]), new: votersOnly([nodeId('n1'), nodeId('n2')])
- * } voterSets(joint) // [['n1'], ['n1', 'n2']]
+ * const joint: Joint = { _tag: 'Joint', old: votersOnly([nodeId('n1')]), new: votersOnly([nodeId('n1'), nodeId('n2')]) }
+ * voterSets(joint) // [['n1'], ['n1', 'n2']]
  */
 export const Joint = t.readonly(t.strict({ _tag: t.literal('Joint'), old: Simple, new: Simple }), 'Joint')
 /** Joint consensus, C-old,new: agreement needs a majority of both halves (§6). */

@@ -70,8 +70,8 @@ export interface Log extends Iterable<Entry> {
  * The last index up to which two logs of one server are equal, found by binary search (guarantee 3).
  *
  * @example
- * const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) },
- * [noopEntry(term(1))]) commonPrefix(log.append([noopEntry(term(1))]), log.append([noopEntry(term(2))])) // 1
+ * const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }, [noopEntry(term(1))])
+ * commonPrefix(log.append([noopEntry(term(1))]), log.append([noopEntry(term(2))])) // 1
  */
 export const commonPrefix = (a: Log, b: Log): LogIndex => lastShared(a, b, (index) => a.termAt(index) === b.termAt(index))
 

@@ -29,8 +29,9 @@ const leap = { former: 1_000_000, present: 2 ** 30 }
 
 /**
  * The term in which a cluster begins that continues a copy of a log. The old cluster has gone on from there, and so may
- * other copies. A term from the clock is above all of theirs, so fencing tokens rise. Without a clock that is ahead, the
- * term leaps. It also depends on the new cluster's random name, so an index and a term still name only one entry (§5.3).
+ * other copies. A term from the clock is above all of theirs, so fencing tokens rise. Without a clock that is ahead,
+ * the term leaps. It also depends on the new cluster's random name, so an index and a term still name only one entry
+ * (§5.3).
  */
 export const termOfNewHistory = (last: Term, version: ClusterVersion, name: string, wallMs = wallNowOf(defaultClock)()): Term => {
   const [kept, chance] = [recoveredTerm(last, version), crc32(utf8.encode(name))]

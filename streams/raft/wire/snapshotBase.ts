@@ -4,7 +4,10 @@ import { configurationBytes, configurationOf } from '../../../src/raft/state/ent
 import type { LogBase } from '../../../src/raft/state/log.js'
 import { TermStarts } from '../../../src/raft/state/termStarts.js'
 
-/* InstallSnapshot has the JSON of its configuration. From cluster version 9 on, `starts` is the last field of that JSON. */
+/*
+ * InstallSnapshot has the JSON of its configuration. From cluster version 9 on, `starts` is the last field of that
+ * JSON.
+ */
 
 type Described = Pick<LogBase, 'configuration' | 'starts'>
 

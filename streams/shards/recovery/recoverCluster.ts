@@ -76,9 +76,9 @@ export interface RecoveredCluster extends Identity {
  * It makes a new directory, and the old one does not change. The cluster has a new name, so it lets no server of the
  * old cluster in. It also has a history of its own: a store ends all sessions, and the log goes on in a much later
  * term, which comes from the clock. Entries that name the members of the old cluster become no-ops. Terms that only a
- * stranger can have caused are lowered. Snapshot and log are copied in pieces of about 1 MiB. So is a store on the disk (`diskState`),
- * but only `rxraft recover` checks it first. The identity file is written last: after a crash the directory is
- * complete, or it is `NotBootstrapped` and can be removed.
+ * stranger can have caused are lowered. Snapshot and log are copied in pieces of about 1 MiB. So is a store on the disk
+ * (`diskState`), but only `rxraft recover` checks it first. The identity file is written last: after a crash the
+ * directory is complete, or it is `NotBootstrapped` and can be removed.
  *
  * Errors: those of `from.open()`, and then nothing was made; `WrongIdentity` if both clusters have the same name, if
  * the directory is not empty, or if group 0 is on other machines; `Unreadable`, `StorageFull`, `StorageFailed`. Throws

@@ -17,7 +17,7 @@ import { u48Bytes } from './record.js'
  *   truncation   from u48
  *   entries      firstIndex u48 | entries as on the wire (streams/raft/wire/entries.ts)
  *   commit       commitIndex u48
- *   pointer      ref u48 | size u48 | base.index u48 | base.term u48 | keepsSuffix u8 | base.configuration and starts, JSON
+ *   pointer      ref u48 | size u48 | base.index u48 | base.term u48 | keepsSuffix u8 | configuration and starts, JSON
  */
 
 /**
