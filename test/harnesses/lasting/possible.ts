@@ -16,10 +16,14 @@ export const reaches = ({ linkFaults }: Scene, a: Position, b: Position): boolea
 const counts = (scene: Scene, position: Position): boolean =>
   stores(scene, position) && !scene.faults.some(({ at, condition }) => at === position && condition.holdsLead === true)
 
-/** A take-over needs followers that reach each other promptly, and that wait alike. One busy follower may wait alone. */
+/**
+ * A take-over needs followers that reach each other promptly, and whose reads both wait for the leader. One busy
+ * follower may wait alone, and the read of a hung one waits for its own state machine.
+ */
 const keepsThinLeader = ({ faults, linkFaults }: Scene): boolean => {
   const slowed = faults.filter(({ condition }) => condition.slowsByMs !== undefined)
-  const areUnequal = slowed.length === 1 && slowed[0]!.at !== 'leader'
+  const hung = faults.filter(({ name }) => name === 'hungMachine')
+  const areUnequal = [slowed, hung].some((such) => such.length === 1 && such[0]!.at !== 'leader')
   const areApart = linkFaults.some(({ between }) => !between.includes('leader'))
   return faults.some(({ at, condition }) => at === 'leader' && condition.holdsLead === true) && (areUnequal || areApart)
 }
