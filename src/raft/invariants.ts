@@ -114,7 +114,7 @@ export const invariants: ReadonlyArray<Invariant> = [
   },
   {
     name: 'what the state machine was not given is forgotten only for a leader’s snapshot, with all the log (§7)',
-    reads: ['log', 'applyingIndex'],
+    reads: ['log', 'applyingIndex', 'isInDoubt'],
     // A server in doubt keeps the entries after that snapshot.
     holds: (a, b) =>
       b.log.base.index <= a.applyingIndex || a.log.base === b.log.base || b.log.base.index === b.log.lastIndex || a.isInDoubt === true,
