@@ -24,7 +24,7 @@ export { type HttpTransport, httpTransport, type HttpTransportOptions } from './
 export { httpUsers, type HttpUsers, type HttpUsersOptions } from './kv/client/http/httpUsers.js'
 export type { HttpCredentials } from './base/http/credentials.js'
 export type { KvHttpOptions, KvHttpTuning } from './api/rest/options.js'
-export { type Meter, type MeterCallback, type MeterInstrument, reportMetrics } from './raft/server/openTelemetry.js'
+export { type Meter, type MeterCallback, type MeterInstrument, reportMetrics } from './raft/server/metrics/openTelemetry.js'
 export type { Address } from '../src/raft/state/address.js'
 export type { PeerMetrics, TcpMetrics } from './raft/network/tcp/metrics.js'
 export type { Constants, TcpNetworkOptions } from './raft/network/tcp/options.js'

@@ -6,8 +6,8 @@
  */
 export type { Aborted, Call, Signal, WaitOptions } from './base/abort.js'
 export type { Disposing } from './base/dispose.js'
-export type { Change, ChangesOptions } from './raft/server/changes.js'
-export { ChangesError } from './raft/server/changesError.js'
+export type { Change, ChangesOptions } from './raft/server/changes/changes.js'
+export { ChangesError } from './raft/server/changes/changesError.js'
 export type { NewLeader } from './raft/sinks/leadershipTransfer.js'
 export type { IoTsCodec } from './raft/wire/checkedJson.js'
 

@@ -1,5 +1,5 @@
 import { type Activity, type Interval, scanReducer } from '../../streams/open/admin/dashboard.js'
-import type { Durations } from '../../streams/raft/server/durations.js'
+import type { Durations } from '../../streams/raft/server/metrics/durations.js'
 import { growthOf, type Sample, totalOf } from './samples.js'
 import type { Survey } from './survey.js'
 

@@ -7,7 +7,7 @@ import type { PastCommand, Path, Remark, SearchEvent } from '../../streams/open/
 import type { SinkAccess } from '../../streams/open/archive/access.js'
 import { type ArchivedChange, parseSelection, replayChanges } from '../../streams/open/archive/changes.js'
 import { ArchiveReader, isArchiveFault } from '../../streams/open/archive/reader.js'
-import { positionIn, statePosition } from '../../streams/raft/server/position.js'
+import { positionIn, statePosition } from '../../streams/raft/server/changes/position.js'
 import { showBoth, showValue } from '../archive/values.js'
 import { count } from '../view/format.js'
 

@@ -6,7 +6,7 @@ import { healthOf } from '../../streams/open/health.js'
 import type { TunedReplica } from '../../streams/open/options.js'
 import type { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
 import type { AdmitAdmin } from '../../streams/raft/network/tcp/options.js'
-import { defaultClock as scheduler } from '../../streams/raft/server/options.js'
+import { defaultClock as scheduler } from '../../streams/raft/server/options/options.js'
 
 const otherwise = refused('NotUnderstood', 'It is a server of `rxraft serve`: name its HTTP port in --endpoints.')
 

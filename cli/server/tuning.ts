@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type { CompactionPolicy } from '../../streams/kv/server/housekeeping.js'
 import type { KvServerOptions } from '../../streams/kv/server/kvServer.js'
-import type { Tuning } from '../../streams/raft/server/options.js'
+import type { Tuning } from '../../streams/raft/server/options/options.js'
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
 import type { Settings } from '../config/settings.js'
 import type { Outcome } from '../outcome.js'

@@ -1,7 +1,7 @@
 import { combineLatest, distinctUntilChanged, EMPTY, filter, map, type Observable, switchMap } from 'rxjs'
 import { rootGroup } from '../../src/kv/part.js'
 import type { KvServer } from '../../streams/kv/server/kvServer.js'
-import { defaultTuning } from '../../streams/raft/server/options.js'
+import { defaultTuning } from '../../streams/raft/server/options/options.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
 import { fitInMap } from '../../streams/shards/users.js'
 import { tooLittleMemory } from './firstLimits.js'

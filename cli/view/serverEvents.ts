@@ -3,7 +3,7 @@ import { leaderOf, type Server } from '../../src/raft/state/server.js'
 import { happenings } from '../../streams/api/eventLog/serverEvents.js'
 import type { Severity } from '../../streams/kv/dashboard/event.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
-import { defaultClock } from '../../streams/raft/server/options.js'
+import { defaultClock } from '../../streams/raft/server/options/options.js'
 import type { Row } from './model.js'
 import type { ViewEvent } from './reduce.js'
 

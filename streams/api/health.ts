@@ -3,7 +3,7 @@ import { present } from '../base/rx/present.js'
 import type { Gateway } from '../kv/gateway/gateway.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import type { ReplicaHealth } from '../open/health.js'
-import type { Raft } from '../raft/server/raftServer.js'
+import type { Raft } from '../raft/server/contract/raftServer.js'
 
 /** What a key/value server knows of its health without asking another one. REST and etcd only put it in their words. */
 export interface ServerHealth extends Pick<ReplicaHealth, 'isLive' | 'reason'> {

@@ -1,4 +1,4 @@
-import type { Membership } from '../raft/server/membershipRequest.js'
+import type { Membership } from '../raft/server/contract/membershipRequest.js'
 
 /**
  * Refused: the map of a sharded store decides which machines a group has, and which one leads. It would undo a change

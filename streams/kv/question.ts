@@ -4,7 +4,7 @@ import { requestUserCodec } from '../../src/kv/auth/codec.js'
 import type { RequestUser } from '../../src/kv/auth/commands.js'
 import { type BadBytes, Reader, Writer } from '../../src/kv/bytes.js'
 import { ascii, bytes, type Codec, nullable, tagged } from '../../src/kv/codec.js'
-import type { Membership } from '../raft/server/membershipRequest.js'
+import type { Membership } from '../raft/server/contract/membershipRequest.js'
 
 /*
  * Questions of one server to another on behalf of a client (`raft.ask`). The server that answers checks the rights of

@@ -1,7 +1,7 @@
 import { defer, Observable, type ObservableInput, type SchedulerLike, type Subscriber } from 'rxjs'
 import { fn, scheduler as isScheduler, whole } from '../../src/options/checks.js'
 import { checked } from '../../src/options/given.js'
-import { defaultClock } from '../raft/server/options.js'
+import { defaultClock } from '../raft/server/options/options.js'
 import type { PeerEnd } from './requestResponse.js'
 
 /**

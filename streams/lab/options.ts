@@ -3,7 +3,7 @@ import { checkedStep } from '../../src/raft/invariants.js'
 import { fn, having, scheduler, span, whole } from '../../src/options/checks.js'
 import { checked } from '../../src/options/given.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
-import { defaultClock } from '../raft/server/options.js'
+import { defaultClock } from '../raft/server/options/options.js'
 import { type Codec, json } from '../raft/wire/codec.js'
 
 /**

@@ -1,6 +1,6 @@
 import type { Observable, ObservableInput, Observer, SchedulerLike } from 'rxjs'
 import type { Rejected } from '../raft/network/network.js'
-import type { StopReason } from '../raft/server/stopReason.js'
+import type { StopReason } from '../raft/server/life/stopReason.js'
 import type { ApplyMsg } from './applyMsg.js'
 import type { Persister } from './persister.js'
 import type { PeerEnd } from './requestResponse.js'

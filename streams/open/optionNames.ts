@@ -1,7 +1,7 @@
 import { known } from '../../src/options/given.js'
 import { without } from '../../src/options/names.js'
 import { checkSnapshotLimits, checkSnapshots, raftNames, serverAdvice } from '../raft/server/optionNames.js'
-import type { RaftOptions } from '../raft/server/options.js'
+import type { RaftOptions } from '../raft/server/options/options.js'
 import type { ScanRaftOptions } from '../raft/server/scanRaft.js'
 import { isScanMachine } from '../raft/stateMachine/scanDefinition.js'
 import { storeAdvice, storeNames, type StoreOptions } from '../store/options.js'

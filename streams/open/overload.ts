@@ -1,7 +1,7 @@
 import { distinctUntilChanged, interval, map, type Observable, ReplaySubject, scan, switchMap, tap } from 'rxjs'
 import type { Condition } from '../../src/raft/conditions.js'
 import { noOverload, overloadCondition, type Sample, sampleEveryMs, stepOverload } from '../../src/raft/overload.js'
-import type { CommandQueue, QueueWatch } from '../raft/server/wiring.js'
+import type { CommandQueue, QueueWatch } from '../raft/server/contract/wiring.js'
 import type { Part } from './part.js'
 import type { Site } from './site.js'
 

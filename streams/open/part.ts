@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
 import type { Condition } from '../../src/raft/conditions.js'
-import type { MetricFamily } from '../raft/server/metricFamilies.js'
+import type { MetricFamily } from '../raft/server/metrics/metricFamilies.js'
 import type { ReplicaHealth } from './health.js'
 
 /** One feature of a replica. It is made first, and gets the server and the internals of that server as arguments. */

@@ -1,10 +1,10 @@
 import { firstValueFrom } from 'rxjs'
 import { conditionTags } from '../../src/raft/conditions.js'
 import type { ReportBug } from '../base/http/bugs.js'
-import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../raft/server/metricFamilies.js'
-import { prometheusText, prometheusType } from '../raft/server/prometheusText.js'
+import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../raft/server/metrics/metricFamilies.js'
+import { prometheusText, prometheusType } from '../raft/server/metrics/prometheusText.js'
 import { processText } from '../recorder/processMetrics.js'
-import type { Raft } from '../raft/server/raftServer.js'
+import type { Raft } from '../raft/server/contract/raftServer.js'
 import type { ReplicaHealth } from './health.js'
 
 /** A request and a response of `node:http` or `node:http2`, by their structure. */

@@ -1,7 +1,7 @@
 import { present } from '../base/rx/present.js'
 import { clockOf } from '../base/time/defaultClock.js'
 import type { Protocol } from '../raft/loop/router.js'
-import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
+import { hashAlarmFamily } from '../raft/server/metrics/metricFamilies.js'
 import { agesFile, historyFile, restartSnapshotFile, wrongIndexesFile } from '../raft/storage/disk/layout.js'
 import { textFile } from '../raft/storage/disk/textFile.js'
 import type { Store } from '../store/createStore.js'

@@ -2,7 +2,7 @@ import { type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import { Observable, share } from 'rxjs'
 import { realClock } from '../base/time/clock.js'
 import { type Look, loopWatchOf } from '../base/time/loopWatch.js'
-import { Histogram } from '../raft/server/durations.js'
+import { Histogram } from '../raft/server/metrics/durations.js'
 import { stopwatchOf } from '../base/time/stopwatch.js'
 import { type Blame, Culprits } from './culprits.js'
 

@@ -1,6 +1,6 @@
 import { processStartedAtMs } from '../base/time/clock.js'
-import { counter, gauge, histogram, type MetricFamily } from '../raft/server/metricFamilies.js'
-import { prometheusText } from '../raft/server/prometheusText.js'
+import { counter, gauge, histogram, type MetricFamily } from '../raft/server/metrics/metricFamilies.js'
+import { prometheusText } from '../raft/server/metrics/prometheusText.js'
 import { eventLoopTimes } from './eventLoop.js'
 
 /** The metrics of this process in Prometheus' text format. */

@@ -2,7 +2,7 @@ import { filter, interval, map, type Observable, scan, type SchedulerLike } from
 import type { Expire } from '../../src/service/caller.js'
 import type { Clients } from '../../src/service/sessions.js'
 import type { Role } from '../../src/raft/state/role.js'
-import { duringLead } from '../raft/server/whileLeading.js'
+import { duringLead } from '../raft/server/life/whileLeading.js'
 
 /** How many times per time to live the leader checks. So a session lasts at most an eighth too long. */
 const checksPerTtl = 8

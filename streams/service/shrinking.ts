@@ -1,6 +1,6 @@
 import { catchError, first, from, mergeMap, type Observable, type ObservableInput, of } from 'rxjs'
 import type { LogIndex } from '../../src/raft/ids.js'
-import type { Raft } from '../raft/server/raftServer.js'
+import type { Raft } from '../raft/server/contract/raftServer.js'
 import type { Snapshot } from '../raft/storage/storage.js'
 
 /**

@@ -8,7 +8,7 @@ import { heirs, type Members, membersChange, successor } from '../../src/shards/
 import { groupIn, isStale, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { KvServer } from '../kv/server/kvServer.js'
-import { duringLead } from '../raft/server/whileLeading.js'
+import { duringLead } from '../raft/server/life/whileLeading.js'
 import { present } from '../base/rx/present.js'
 import { moving } from './moving.js'
 import { stepwise } from './stepwise.js'

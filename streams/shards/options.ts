@@ -5,7 +5,7 @@ import { check, type Check, having, orNull, record, scheduler, whole } from '../
 import type { Founders } from '../raft/storage/hostStorage.js'
 import { known, withDefaults } from '../../src/options/given.js'
 import { without } from '../../src/options/names.js'
-import { defaultClock, defaultTuning } from '../raft/server/options.js'
+import { defaultClock, defaultTuning } from '../raft/server/options/options.js'
 import { serverAdvice } from '../raft/server/optionNames.js'
 
 /**

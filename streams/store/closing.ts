@@ -1,10 +1,10 @@
 import { concat, defer, merge, NEVER, type Observable, ReplaySubject, Subscription, switchMap, takeUntil, timer } from 'rxjs'
 import { outsideRequests } from '../base/asyncContext.js'
-import { closingCondition, settleAroundWork } from '../raft/server/closing.js'
-import { settle } from '../raft/server/settle.js'
-import { defaultTuning } from '../raft/server/options.js'
-import type { Raft } from '../raft/server/raftServer.js'
-import type { StopReason } from '../raft/server/stopReason.js'
+import { closingCondition, settleAroundWork } from '../raft/server/calls/closing.js'
+import { settle } from '../raft/server/life/settle.js'
+import { defaultTuning } from '../raft/server/options/options.js'
+import type { Raft } from '../raft/server/contract/raftServer.js'
+import type { StopReason } from '../raft/server/life/stopReason.js'
 import type { Commands } from './commands.js'
 import type { Jobs } from './jobs/jobs.js'
 import type { TunedStore } from './options.js'
@@ -31,7 +31,7 @@ export interface StoreClosing {
  *
  *   runs        --^--|               the runs of jobs and the work that listens to `closing$` end, and may dispatch
  *   commands    -----^--|            jobs stop for good, the commands in flight end, and then all work. New ones fail
- *   server      --------^--|         raft/server/closing.ts. The storage of `openStore` writes a restart snapshot
+ *   server      --------^--|         raft/server/calls/closing.ts. The storage of `openStore` writes a restart snapshot
  *   afterStop$  --------------|      the archive of `openStore` uploads the last changes
  *   stopped$    --------------(c|)
  */

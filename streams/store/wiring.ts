@@ -1,8 +1,8 @@
 import type { MonoTypeOperatorFunction, Observable } from 'rxjs'
 import type { Protocol } from '../raft/loop/router.js'
-import type { reporting } from '../raft/server/reports.js'
-import type { takingOver } from '../raft/server/takeOver.js'
-import type { QueueWatch, SharedWiring } from '../raft/server/wiring.js'
+import type { reporting } from '../raft/server/members/reports.js'
+import type { takingOver } from '../raft/server/lead/takeOver.js'
+import type { QueueWatch, SharedWiring } from '../raft/server/contract/wiring.js'
 import type { Snapshot } from '../raft/storage/storage.js'
 import type { createStoreMachine } from './log/machine.js'
 

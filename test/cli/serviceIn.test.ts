@@ -9,7 +9,7 @@ import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
-import { Conditions } from '../../streams/raft/server/conditions.js'
+import { Conditions } from '../../streams/raft/server/life/conditions.js'
 import { diskStorage, type DiskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readHoldings } from '../../streams/raft/storage/disk/holdings.js'
 

@@ -113,6 +113,13 @@ describe('the rooms of streams/raft', () => {
   })
 })
 
+it('the rooms of streams/raft/server import one way, and none imports the files that make a server', () => {
+  const order = ['metrics', 'life', 'options', 'changes', 'contract', 'members', 'lead', 'machine', 'calls', '']
+  const floorOf = (path: string): number => order.findIndex((name) => path.startsWith(`streams/raft/server/${name}${name && '/'}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+  expect(sourcesIn('streams/raft/server').flatMap(leadsUp)).toEqual([])
+})
+
 it('the rooms of streams/store import one way', () => {
   const order = ['define', 'log', 'dispatch', 'lead', 'read', 'versions', 'jobs', 'page', 'serve']
   const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `streams/store/${name}`))

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { root } from '../../src/kv/auth/state.js'
 import { key } from '../../src/service/key.js'
-import { defaultTuning } from '../../streams/raft/server/options.js'
+import { defaultTuning } from '../../streams/raft/server/options/options.js'
 import { last, record } from '../kv/server/cluster.js'
 import { coldKeys, keysIn, prefix, runDivide, victims, withKeys } from './division.js'
 import { ann, enabling, put, withShards } from './storeUsers.js'

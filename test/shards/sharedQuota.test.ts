@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { Subject } from 'rxjs'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
-import type { Metrics } from '../../streams/raft/server/metrics.js'
+import type { Metrics } from '../../streams/raft/server/metrics/metrics.js'
 import { SharedQuota } from '../../streams/shards/sharedQuota.js'
 
 it('a group counts the files of the other groups of its machine, until they stop', () => {

@@ -1,6 +1,6 @@
 import { count } from '../../streams/api/eventLog/format.js'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
-import type { Durations } from '../../streams/raft/server/durations.js'
+import type { Durations } from '../../streams/raft/server/metrics/durations.js'
 import { Panel } from '../look/panel.js'
 import { BarChart } from './barChart.js'
 import { groupOfPage } from './links.js'

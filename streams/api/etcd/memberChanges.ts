@@ -2,7 +2,7 @@ import { mergeMap, type Observable } from 'rxjs'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { StoreUsers } from '../../kv/auth/storeUsers.js'
 import type { ReportedStage } from '../../kv/reportedStage.js'
-import type { Membership } from '../../raft/server/membershipRequest.js'
+import type { Membership } from '../../raft/server/contract/membershipRequest.js'
 import { failure } from './status.js'
 
 /** Begins a change of members for the user of a token. Emits its stages. Fails with a `Status` if no leader took it. */

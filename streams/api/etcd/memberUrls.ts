@@ -1,6 +1,6 @@
 import { NodeId } from '../../../src/raft/ids.js'
 import { type Address, isAddress, Port } from '../../../src/raft/state/address.js'
-import type { ServerToAdd } from '../../raft/server/membershipRequest.js'
+import type { ServerToAdd } from '../../raft/server/contract/membershipRequest.js'
 import { originOf, urlAt as originUrl } from '../../base/http/connector.js'
 import { failure, other } from './status.js'
 

@@ -5,7 +5,7 @@ import type { HttpCredentials } from '../../base/http/credentials.js'
 import { checkUsers, type KvUser } from '../../kv/auth/access.js'
 import type { ClientPortTuning } from '../../kv/auth/clientPort.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
-import { defaultClock } from '../../raft/server/options.js'
+import { defaultClock } from '../../raft/server/options/options.js'
 import { checkCredentials, type Renewable } from '../../base/tls/credentials.js'
 import { warn } from '../../base/warn.js'
 

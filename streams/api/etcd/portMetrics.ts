@@ -1,5 +1,5 @@
-import { Histogram } from '../../raft/server/durations.js'
-import { byLabel, counter, gauge, histogram, type MetricFamily } from '../../raft/server/metricFamilies.js'
+import { Histogram } from '../../raft/server/metrics/durations.js'
+import { byLabel, counter, gauge, histogram, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
 
 /** The calls of one method. */
 export interface MethodCounts {

@@ -1,5 +1,5 @@
 import { Observable, type OperatorFunction, type SchedulerLike } from 'rxjs'
-import { defaultClock } from '../../raft/server/options.js'
+import { defaultClock } from '../../raft/server/options/options.js'
 import type { Rejected } from '../../raft/network/network.js'
 import { count, duration } from './format.js'
 

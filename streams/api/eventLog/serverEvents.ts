@@ -1,6 +1,6 @@
 import { catchError, EMPTY, map, merge, mergeMap, type Observable, type SchedulerLike, scan } from 'rxjs'
 import type { Raft } from '../../raft/server/createRaft.js'
-import { defaultClock } from '../../raft/server/options.js'
+import { defaultClock } from '../../raft/server/options/options.js'
 import type { Happened } from '../../kv/dashboard/event.js'
 import { refusals } from './refusals.js'
 import { emptyEventLog, afterStep } from './stepEvents.js'

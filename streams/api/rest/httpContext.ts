@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { IsUnproven } from '../../kv/auth/clientPort.js'
 import type { Observable } from 'rxjs'
-import type { Histogram } from '../../raft/server/durations.js'
+import type { Histogram } from '../../raft/server/metrics/durations.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { Access } from '../../kv/auth/access.js'
 import type { StoreUsers } from '../../kv/auth/storeUsers.js'

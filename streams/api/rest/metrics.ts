@@ -9,9 +9,9 @@ import {
   ofGroup,
   raftFamilies,
   toleranceFamily,
-} from '../../raft/server/metricFamilies.js'
-import type { Metrics } from '../../raft/server/metrics.js'
-import { prometheusText } from '../../raft/server/prometheusText.js'
+} from '../../raft/server/metrics/metricFamilies.js'
+import type { Metrics } from '../../raft/server/metrics/metrics.js'
+import { prometheusText } from '../../raft/server/metrics/prometheusText.js'
 import { processText } from '../../recorder/processMetrics.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import { portMetricsOf } from '../etcd/portMetrics.js'

@@ -8,15 +8,15 @@ import { shardsOf } from '../../kv/json/shards.js'
 import { alarmsOf, failureOf } from '../../shards/health.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { present } from '../../base/rx/present.js'
-import type { Metrics } from '../../raft/server/metrics.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import type { Metrics } from '../../raft/server/metrics/metrics.js'
+import type { Raft } from '../../raft/server/contract/raftServer.js'
 import { type HttpAnswer, json } from '../../base/http/answer.js'
 import { notRunning } from './refused.js'
 import type { HttpContext } from './httpContext.js'
 import { metricsText } from './metrics.js'
 import { hashAlarmsOf } from './outvoted.js'
 import type { Asked } from './route.js'
-import { prometheusType } from '../../raft/server/prometheusText.js'
+import { prometheusType } from '../../raft/server/metrics/prometheusText.js'
 
 /** How long a server that is opening its storage may take to answer its status. */
 const metricsWaitMs = 1_000

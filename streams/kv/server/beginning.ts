@@ -12,7 +12,7 @@ import type { Proposal } from '../../raft/sinks/proposal.js'
 import { randomId } from '../../service/randomId.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import type { LeaderWork } from './leaderWork.js'
-import { duringLead } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/life/whileLeading.js'
 
 export interface BeginningOptions extends LeaderWork {
   readonly readIndex: () => Observable<ReadEvent<unknown>>

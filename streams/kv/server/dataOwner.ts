@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { decodeRequest } from '../../../src/kv/requestCodec.js'
-import type { DataOwner } from '../../raft/server/foreignData.js'
+import type { DataOwner } from '../../raft/server/contract/foreignData.js'
 
 /** With `diskState`, the key/value store is a durable state machine itself. */
 export const dataOwner: DataOwner = {

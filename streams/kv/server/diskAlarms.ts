@@ -7,7 +7,7 @@ import type { KvStore } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
 import { present } from '../../base/rx/present.js'
 import type { Raft } from '../../raft/server/createRaft.js'
-import type { Metrics } from '../../raft/server/metrics.js'
+import type { Metrics } from '../../raft/server/metrics/metrics.js'
 
 /** An alarm ends below this part of the quota. So it does not come and go with single writes. */
 const endsBelow = 0.9

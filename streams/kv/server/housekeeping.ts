@@ -6,7 +6,7 @@ import type { KvResult } from '../../../src/kv/result.js'
 import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
 import { expiry } from '../../service/expiry.js'
 import type { LeaderWork } from './leaderWork.js'
-import { duringLead } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/life/whileLeading.js'
 import { present } from '../../base/rx/present.js'
 
 /**

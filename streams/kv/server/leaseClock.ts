@@ -8,7 +8,7 @@ import type { KvResult } from '../../../src/kv/result.js'
 import type { KvStore } from '../../../src/kv/store.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import { asRoot, type LeaderWork } from './leaderWork.js'
-import { duringLead } from '../../raft/server/whileLeading.js'
+import { duringLead } from '../../raft/server/life/whileLeading.js'
 import { LeaseTimes } from './leaseTimes.js'
 
 export interface LeaseClockOptions extends LeaderWork {

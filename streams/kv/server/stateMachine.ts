@@ -10,7 +10,7 @@ import { type StateMachine, stateMachineFailed } from '../../raft/stateMachine/s
 import { fn, optional, scheduler as isScheduler, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { defaultClock } from '../../raft/server/options.js'
+import { defaultClock } from '../../raft/server/options/options.js'
 import type { Snapshot } from '../../raft/storage/storage.js'
 import { kvLimits } from './limits.js'
 import { timeSlicedMachine, type TimeSlicedMachineOptions } from '../../raft/stateMachine/timeSlicedMachine.js'

@@ -1,7 +1,7 @@
 import { EMPTY, map, type ObservableInput, Observable, of, type SchedulerLike, type Subscriber, timeout } from 'rxjs'
 import { check, fn, orNull, scheduler as isScheduler, whole } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
-import { defaultClock } from '../../raft/server/options.js'
+import { defaultClock } from '../../raft/server/options/options.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import type { ApplyMsg } from '../applyMsg.js'
 import { make as makeRaft } from '../make.js'

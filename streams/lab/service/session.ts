@@ -1,7 +1,7 @@
 import { defer, finalize, type Observable, type SchedulerLike, tap } from 'rxjs'
 import { fn, scheduler as isScheduler } from '../../../src/options/checks.js'
 import { checked } from '../../../src/options/given.js'
-import { defaultClock } from '../../raft/server/options.js'
+import { defaultClock } from '../../raft/server/options/options.js'
 import type { Stamp } from './sessions.js'
 
 /** The options of `makeClerk`, `makeShardCtrlerClerk` and `makeShardKvClerk`. */

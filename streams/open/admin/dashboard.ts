@@ -1,4 +1,4 @@
-import type { Durations } from '../../raft/server/durations.js'
+import type { Durations } from '../../raft/server/metrics/durations.js'
 
 /* What `rxraft dashboard` sends to its page. The users' values are short texts, which the page never interprets. */
 

@@ -3,7 +3,7 @@ import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica
 import { declinedProblem } from '../../../src/store/reduce/rootReducer.js'
 import { toJson } from '../../../src/store/values/json.js'
 import type { LiveChange, LiveScan } from '../../raft/scan/live.js'
-import { positionText } from '../../raft/server/position.js'
+import { positionText } from '../../raft/server/changes/position.js'
 import { scanReducer } from './dashboard.js'
 import { scanNotation } from './notations.js'
 import type { RequestOf } from './protocol.js'

@@ -6,7 +6,7 @@ import { type ArchivedEntry, isBeginning, type Replayed, timeOfChange } from '..
 import type { ReplicaChange } from '../../../src/store/log/replica.js'
 import type { State } from '../../../src/store/values/state.js'
 import type { WaitOptions } from '../../base/abort.js'
-import { isAfter, type Position, statePosition } from '../../raft/server/position.js'
+import { isAfter, type Position, statePosition } from '../../raft/server/changes/position.js'
 import { changesIn, type TimedChange } from '../../store/read/changes.js'
 import { checkPosition, gapError, migrationError, parsePosition, parseTime, positionOf, readBaseFor } from './moments.js'
 import { type ArchiveReader, isUnreadable, linkOf } from './reader.js'

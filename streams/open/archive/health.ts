@@ -1,7 +1,7 @@
 import { checksumOf } from '../../../src/store/archive/tail.js'
 import { unsavedSince, type WriterState } from '../../../src/store/archive/writerState.js'
-import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
-import { positionText } from '../../raft/server/position.js'
+import { gauge, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
+import { positionText } from '../../raft/server/changes/position.js'
 
 /** The condition of a store's archive, as one replica knows it. */
 export interface ArchiveHealth {

@@ -14,7 +14,7 @@ import {
 } from '../../../src/store/archive/ranges.js'
 import { type ArchivedEntry, type Link, type Replayed, timeOfChange } from '../../../src/store/archive/replay.js'
 import type { ReplicaChange } from '../../../src/store/log/replica.js'
-import { type Position, positionIn, positionText } from '../../raft/server/position.js'
+import { type Position, positionIn, positionText } from '../../raft/server/changes/position.js'
 import { mayBeSameTerm } from '../../raft/storage/recoveredTerm.js'
 import { WithheldObject } from './access.js'
 import { type ArchiveReader, isUnreadable, linkOf, readAny } from './reader.js'

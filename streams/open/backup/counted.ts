@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream'
 import type { WaitOptions } from '../../base/abort.js'
-import { counter, type MetricFamily } from '../../raft/server/metricFamilies.js'
+import { counter, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
 
 type Backup = (options?: WaitOptions) => Readable
 

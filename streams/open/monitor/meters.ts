@@ -1,7 +1,7 @@
 import { blockingMs } from '../../../src/store/log/attempts.js'
 import { printable } from '../../base/text/printable.js'
-import { Histogram } from '../../raft/server/durations.js'
-import { counter, histogram, type MetricFamily } from '../../raft/server/metricFamilies.js'
+import { Histogram } from '../../raft/server/metrics/durations.js'
+import { counter, histogram, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
 import type { Culprits } from '../../recorder/culprits.js'
 import { Repeats } from './repeats.js'
 

@@ -1,7 +1,7 @@
 import { type Observable, type SchedulerLike, Subject, takeUntil } from 'rxjs'
 import type { AnyQuery } from '../../../src/store/query/query.js'
 import { isRealTime, stopwatchOf } from '../../base/time/stopwatch.js'
-import type { MetricFamily } from '../../raft/server/metricFamilies.js'
+import type { MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
 import { culprits, stall$ } from '../../recorder/eventLoop.js'
 import type { CodeMonitor } from '../../store/codeMonitor.js'
 import type { Store } from '../../store/createStore.js'

@@ -1,4 +1,4 @@
-import { counter, type MetricFamily } from '../../raft/server/metricFamilies.js'
+import { counter, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
 import type { CodeMonitor, RefusalReason } from '../../store/codeMonitor.js'
 import type { MeterContext } from './meters.js'
 import { Repeats } from './repeats.js'

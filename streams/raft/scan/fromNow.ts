@@ -1,6 +1,6 @@
 import { defer, first, map, type Observable, repeat, type SchedulerLike, timer } from 'rxjs'
 import { canSnapshot, snapshotOf } from '../../../src/scan/snapshot.js'
-import type { LogSources } from '../server/logCursor.js'
+import type { LogSources } from '../server/changes/logCursor.js'
 import type { Snapshot } from '../storage/storage.js'
 import { whyUnreadable } from './readability.js'
 import type { RunningScan } from './runningScan.js'

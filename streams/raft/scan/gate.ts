@@ -11,7 +11,7 @@ import { type ClientAnswer, copyOfResent, firstMessageOf, noResend, type ResendE
 import { isWorkDone } from '../../../src/scan/slowWork.js'
 import type { Arrived, Protocol, Screens } from '../loop/router.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
-import { ElectionWaiting } from '../server/electionWaiting.js'
+import { ElectionWaiting } from '../server/life/electionWaiting.js'
 import { expiryDue } from './keyUpkeep.js'
 import { Leading, type LeadingOptions, type LeadingPorts } from './leading.js'
 import { lossAnswers } from './lossAnswers.js'

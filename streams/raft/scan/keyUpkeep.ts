@@ -3,7 +3,7 @@ import { whole } from '../../../src/options/checks.js'
 import { checkNames } from '../../../src/options/names.js'
 import { defaultKeyLimits, generationMs, type KeyLimits } from '../../../src/scan/keys/admit.js'
 import { bytesOf, countOf } from '../../../src/scan/keys/table.js'
-import type { KeyMetrics } from '../server/metrics.js'
+import type { KeyMetrics } from '../server/metrics/metrics.js'
 import type { ScanRaftOptions } from '../server/scanRaft.js'
 import type { RunningScan } from './runningScan.js'
 

@@ -7,7 +7,7 @@ import * as Kind from '../../../src/raft/annotatedKinds.js'
 import type { Verdict } from '../../../src/scan/annotation.js'
 import type { Code } from '../../../src/scan/code.js'
 import { patchesBetween } from '../../../src/scan/patches.js'
-import { entryPosition, statePosition } from '../server/position.js'
+import { entryPosition, statePosition } from '../server/changes/position.js'
 import type { AppliedEntry, RunningScan } from './runningScan.js'
 import { messageOf } from '../../../src/thrown.js'
 

@@ -1,7 +1,7 @@
 import { mergeMap, type Observable, of } from 'rxjs'
 import { headerBytes } from '../../../src/raft/annotated.js'
 import { annotationStartOf, withoutKeys } from '../../../src/scan/snapshot.js'
-import type { ReadPart } from '../server/stateLocation.js'
+import type { ReadPart } from '../server/options/stateLocation.js'
 
 /** The JSON of a snapshot is longer only if it holds the pieces of an entry. */
 const usualJsonBytes = 4_096

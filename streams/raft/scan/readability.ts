@@ -3,7 +3,7 @@ import { auditTime, distinctUntilChanged, map, type Observable, type SchedulerLi
 import type { Condition } from '../../../src/raft/conditions.js'
 import { printable } from '../../base/text/printable.js'
 import { describeThrown } from '../../base/text/thrown.js'
-import type { Warn } from '../server/warnings.js'
+import type { Warn } from '../server/life/warnings.js'
 import { ReadError } from '../sinks/reading.js'
 import type { RunningScan } from './runningScan.js'
 

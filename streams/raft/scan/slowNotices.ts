@@ -5,8 +5,8 @@ import { noSlowWork, type SlowEvent, type SlowNotice, stepSlowWork } from '../..
 import { maxGraceMs } from '../../../src/service/grace.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 import type { Protocol } from '../loop/router.js'
-import type { ElectionWaiting } from '../server/electionWaiting.js'
-import type { ProtocolContext } from '../server/runProtocol.js'
+import type { ElectionWaiting } from '../server/life/electionWaiting.js'
+import type { ProtocolContext } from '../server/life/runProtocol.js'
 
 /*
  * The notices about slow work travel beside Raft. They are not in the log, because they must not shift its indexes.

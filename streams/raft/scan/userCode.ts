@@ -1,6 +1,6 @@
 import type { Code } from '../../../src/scan/code.js'
 import { printable } from '../../base/text/printable.js'
-import type { Warn } from '../server/warnings.js'
+import type { Warn } from '../server/life/warnings.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import { type Codec, json } from '../wire/codec.js'
 import { commandCheckOf } from './commandCheck.js'

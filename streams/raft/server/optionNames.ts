@@ -2,7 +2,7 @@ import { known } from '../../../src/options/given.js'
 import { checkNames, namesIn, without, type Wording } from '../../../src/options/names.js'
 import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import { isScanMachine } from '../stateMachine/scanDefinition.js'
-import { defaultTuning, type RaftOptions } from './options.js'
+import { defaultTuning, type RaftOptions } from './options/options.js'
 import type { ScanRaftOptions } from './scanRaft.js'
 
 /*

@@ -8,10 +8,10 @@ import type { ReadOptions } from '../sinks/reads.js'
 import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import type { ScanMachine } from '../stateMachine/scanDefinition.js'
 import type { Codec } from '../wire/codec.js'
-import type { Change, ChangesOptions } from './changes.js'
-import type { RaftOptions } from './options.js'
-import type { Raft } from './raftServer.js'
-import type { Wiring } from './wiring.js'
+import type { Change, ChangesOptions } from './changes/changes.js'
+import type { RaftOptions } from './options/options.js'
+import type { Raft } from './contract/raftServer.js'
+import type { Wiring } from './contract/wiring.js'
 
 /** The options of a server with a `scanMachine`. */
 export interface ScanRaftOptions<C, S, R = S, Input = C, E = never> extends Omit<

@@ -10,11 +10,11 @@ import type { Protocol } from '../loop/router.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { heartbeat } from '../sinks/heartbeat.js'
-import type { ClientSinks } from './clientSinks.js'
-import type { ServerConfig } from './config.js'
-import { ElectionWaiting } from './electionWaiting.js'
-import type { LifecycleOptions } from './lifecycle.js'
-import type { MachineSinks } from './machineSinks.js'
+import type { ClientSinks } from './calls/clientSinks.js'
+import type { ServerConfig } from './contract/config.js'
+import { ElectionWaiting } from './life/electionWaiting.js'
+import type { LifecycleOptions } from './life/lifecycle.js'
+import type { MachineSinks } from './machine/machineSinks.js'
 
 interface LoopParts<C, R> {
   readonly clients: ClientSinks<R>

@@ -21,7 +21,7 @@ import { type Configuration, members, voterSets } from '../../../src/raft/state/
 import { freeNameIn } from '../network/tabs/freeName.js'
 import { check, fn, text } from '../../../src/options/checks.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
-import type { RaftOptions } from '../server/options.js'
+import type { RaftOptions } from '../server/options/options.js'
 import { leading, type TabRaft } from './leading.js'
 import { announced, lookMs, tabs$ } from './presence.js'
 import { founder, names, type Site, siteOf } from './site.js'

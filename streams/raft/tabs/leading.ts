@@ -12,9 +12,9 @@ import {
   withLatestFrom,
 } from 'rxjs'
 import { type Configuration, members, voterSets } from '../../../src/raft/state/configuration.js'
-import type { Membership } from '../server/membershipRequest.js'
-import type { Raft } from '../server/raftServer.js'
-import { duringLead } from '../server/whileLeading.js'
+import type { Membership } from '../server/contract/membershipRequest.js'
+import type { Raft } from '../server/contract/raftServer.js'
+import { duringLead } from '../server/life/whileLeading.js'
 import type { Tabs } from './presence.js'
 
 /** The part of a `Raft` that a cluster of tabs uses. It is the same for all commands. */

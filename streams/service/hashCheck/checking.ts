@@ -26,7 +26,7 @@ import { leads } from '../../../src/raft/state/server.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { present } from '../../base/rx/present.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import type { Raft } from '../../raft/server/contract/raftServer.js'
 import { paced } from './paced.js'
 
 /** The state of a state machine that takes part in hash checks. */

@@ -3,7 +3,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { memberOf } from '../../../src/raft/state/configuration.js'
 import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import type { Protocol } from '../../raft/loop/router.js'
-import type { ServerStates } from '../../raft/server/milestones.js'
+import type { ServerStates } from '../../raft/server/life/milestones.js'
 import type { HashChecked } from './checking.js'
 
 /*

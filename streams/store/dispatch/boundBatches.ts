@@ -4,7 +4,7 @@ import type { Response } from '../../../src/store/dispatch/outbox.js'
 import { findAnswer, isFence } from '../../../src/store/log/batches.js'
 import { isReduce, type LoggedReduce, reduceEntry } from '../../../src/store/log/entry.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { milestonesOf, type ServerStates } from '../../raft/server/milestones.js'
+import { milestonesOf, type ServerStates } from '../../raft/server/life/milestones.js'
 import type { Execute } from './executor.js'
 import type { Send } from './outbox.js'
 

@@ -1,8 +1,8 @@
 import { signalIn, type WaitOptions } from '../../base/abort.js'
 import { outsideRequests } from '../../base/asyncContext.js'
-import { Abortable } from '../../raft/server/abortable.js'
-import { checkedId } from '../../raft/server/options.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import { Abortable } from '../../raft/server/calls/abortable.js'
+import { checkedId } from '../../raft/server/options/options.js'
+import type { Raft } from '../../raft/server/contract/raftServer.js'
 import { LeadershipTransfer, transferKind } from '../../raft/sinks/leadershipTransfer.js'
 import type { Runs } from './runs.js'
 

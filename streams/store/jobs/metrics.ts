@@ -1,4 +1,4 @@
-import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
+import { gauge, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
 import type { StoreInternals } from '../internals.js'
 
 /** The metrics of `schedule`. Only the holder of a job knows its run, so the other replicas say 0. */

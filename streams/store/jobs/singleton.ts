@@ -23,8 +23,8 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { HostSignal } from '../../base/abort.js'
 import { type AsyncContext, presentContext, within } from '../../base/asyncContext.js'
 import { once } from '../../base/once.js'
-import { milestonesOf, type ServerStates } from '../../raft/server/milestones.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import { milestonesOf, type ServerStates } from '../../raft/server/life/milestones.js'
+import type { Raft } from '../../raft/server/contract/raftServer.js'
 import type { ProposeJob } from './log.js'
 
 /** What the work of every job receives. */

@@ -14,7 +14,7 @@ import { type ClockVerdict, isUsable } from '../../../src/store/lead/clockVerdic
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Arrived, Protocol } from '../../raft/loop/router.js'
-import { type ProtocolContext, type RunningProtocol, runProtocol } from '../../raft/server/runProtocol.js'
+import { type ProtocolContext, type RunningProtocol, runProtocol } from '../../raft/server/life/runProtocol.js'
 
 /** Runs `stepClockCheck`, and tells the rest of the store whether it may trust its wall clock. */
 export class ClockCheck {

@@ -3,8 +3,8 @@ import { type Condition, ranks } from '../../../src/raft/conditions.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { ClockVerdict } from '../../../src/store/lead/clockVerdict.js'
 import { duration } from '../../base/text/duration.js'
-import { gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import { gauge, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
+import type { Raft } from '../../raft/server/contract/raftServer.js'
 import type { ClockCheck } from './clockCheck.js'
 
 type Wrong = Extract<ClockVerdict, { readonly _tag: 'Wrong' }>

@@ -2,7 +2,7 @@ import { EMPTY, filter, map, merge, type Observable, type SchedulerLike, skipWhi
 import { inMiB, stateIsFull } from '../../../src/store/format/size.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import type { Raft } from '../../raft/server/contract/raftServer.js'
 import type { RootReducer } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { codeSkewWarning, pendingSkew } from '../../../src/store/log/former/codeSkew.js'

@@ -7,7 +7,7 @@ import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica
 import { addChanges, noChangesSince } from '../../../src/store/log/recentChanges.js'
 import { addFootprint } from '../../../src/store/changes/footprint.js'
 import { freeze, type Patch } from 'immer'
-import { positionText } from '../../raft/server/position.js'
+import { positionText } from '../../raft/server/changes/position.js'
 import type { LoggedCommand } from '../../../src/store/format/command.js'
 import { forReaders } from '../../../src/store/values/forReaders.js'
 

@@ -1,5 +1,5 @@
 import { closeCodes } from '../../../src/store/page/messages.js'
-import { counter, gauge, type MetricFamily } from '../../raft/server/metricFamilies.js'
+import { counter, gauge, type MetricFamily } from '../../raft/server/metrics/metricFamilies.js'
 import type { PageCounts } from '../internals.js'
 
 export const countReason = (counts: Record<string, number>, reason: string): void => void (counts[reason] = (counts[reason] ?? 0) + 1)

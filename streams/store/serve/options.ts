@@ -7,7 +7,7 @@ import { checked } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkQueries, type Queries } from '../../../src/store/query/query.js'
 import type { State } from '../../../src/store/values/state.js'
-import { defaultClock } from '../../raft/server/options.js'
+import { defaultClock } from '../../raft/server/options/options.js'
 import { neverThrowing, warn } from '../../base/warn.js'
 import type { Authenticated, PartOf, UserOf } from './user.js'
 

@@ -1,6 +1,6 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
-import type { ServerStates } from '../../raft/server/milestones.js'
-import type { Raft } from '../../raft/server/raftServer.js'
+import type { ServerStates } from '../../raft/server/life/milestones.js'
+import type { Raft } from '../../raft/server/contract/raftServer.js'
 import type { Execute } from '../dispatch/executor.js'
 import type { AppCode } from '../../../src/store/versions/migration.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'

@@ -15,7 +15,7 @@ import {
 } from 'rxjs'
 import { type SnapshotRequestEvent, snapshotRequestProtocol } from '../../../src/raft/beside/snapshotRequests.js'
 import type { Protocol } from '../../raft/loop/router.js'
-import { type ProtocolContext, runProtocol } from '../../raft/server/runProtocol.js'
+import { type ProtocolContext, runProtocol } from '../../raft/server/life/runProtocol.js'
 
 interface SnapshotRequestOptions extends ProtocolContext {
   /** True while this server needs the leader's snapshot. Emits at once. */

@@ -2,7 +2,7 @@ import { AsyncSubject, EMPTY, filter, ignoreElements, map, merge, type Observabl
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { isInProgress } from '../../../src/store/versions/rollout.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
-import { defaultTuning } from '../../raft/server/options.js'
+import { defaultTuning } from '../../raft/server/options/options.js'
 import { awaitReadIndex } from '../read/linearizableReads.js'
 import type { ReadIndex } from '../log/machine.js'
 import { type ActivationApi, createActivationApi } from './activation.js'

@@ -1,5 +1,5 @@
 import type { KvServerOptions } from '../../kv/server/options.js'
-import type { Tuning } from '../../raft/server/options.js'
+import type { Tuning } from '../../raft/server/options/options.js'
 import { oneOf } from '../simulate/random.js'
 
 /** Sessions that end while their clients are cut off, in a quarter of the runs. */

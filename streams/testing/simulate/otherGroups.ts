@@ -3,7 +3,7 @@ import { type Configuration, membersOf, type Simple } from '../../../src/raft/st
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import { createRaft, type Raft } from '../../raft/server/createRaft.js'
-import type { Membership } from '../../raft/server/membershipRequest.js'
+import type { Membership } from '../../raft/server/contract/membershipRequest.js'
 import type { Storage } from '../../raft/storage/storage.js'
 import { allChecks } from '../checkers/all.js'
 import { Checks } from '../checkers/checker.js'

@@ -1,6 +1,6 @@
 import type { Observable, SchedulerLike } from 'rxjs'
 import type { Raft } from '../../raft/server/createRaft.js'
-import type { RaftOptions } from '../../raft/server/options.js'
+import type { RaftOptions } from '../../raft/server/options/options.js'
 import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import type { Applier } from './applier.js'
 import type { Gate } from './gate.js'

@@ -1,4 +1,4 @@
-import { LogCompacted } from '../../raft/server/applyFrom.js'
+import { LogCompacted } from '../../raft/server/changes/applyFrom.js'
 import { WatchInOrder } from '../checkers/watchInOrder.js'
 import type { SimulationContext } from './context.js'
 import { oneOf } from './random.js'

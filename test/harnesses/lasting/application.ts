@@ -4,9 +4,9 @@ import type { Administered } from '../../../streams/open/admin/raftAnswers.js'
 import type { ReplicaOptions } from '../../../streams/open/options.js'
 import type { Replica } from '../../../streams/open/replica.js'
 import type { Platform } from '../../../streams/open/runtime.js'
-import type { Raft } from '../../../streams/raft/server/raftServer.js'
-import type { StopReason } from '../../../streams/raft/server/stopReason.js'
-import type { WhileLeading } from '../../../streams/raft/server/whileLeading.js'
+import type { Raft } from '../../../streams/raft/server/contract/raftServer.js'
+import type { StopReason } from '../../../streams/raft/server/life/stopReason.js'
+import type { WhileLeading } from '../../../streams/raft/server/life/whileLeading.js'
 
 /* The application is a shop that sells numbered tickets. It exists as a store and as a scan. */
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { z } from 'zod'
 import { createMonitor, type Monitor } from '../../../streams/open/monitor/monitor.js'
-import { prometheusText } from '../../../streams/raft/server/prometheusText.js'
+import { prometheusText } from '../../../streams/raft/server/metrics/prometheusText.js'
 import { decline, slice, table } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { ids, storeCluster } from '../../store/cluster.js'

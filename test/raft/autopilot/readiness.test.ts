@@ -8,7 +8,7 @@ import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { createRaft, type StateMachine } from '../../../streams/index.js'
 import { Autopilot } from '../../../streams/raft/autopilot/autopilot.js'
 import { type ClusterRecord, noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
-import { Conditions } from '../../../streams/raft/server/conditions.js'
+import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 
 /** A single replica whose state machine needs 20 ms for a command. `start` keeps its disk. */

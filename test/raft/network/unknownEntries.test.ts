@@ -5,7 +5,7 @@ import { commandEntry } from '../../../src/raft/state/entry.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import { createRaft } from '../../../streams/raft/server/createRaft.js'
-import type { StopReason } from '../../../streams/raft/server/stopReason.js'
+import type { StopReason } from '../../../streams/raft/server/life/stopReason.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 

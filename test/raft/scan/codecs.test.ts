@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { besideIn, messageTo } from '../../../src/raft/beside/messages.js'
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
-import { Conditions } from '../../../streams/raft/server/conditions.js'
+import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { now } from '../server/cluster.js'
 import { asReplica, scanCluster, thisRelease } from './cluster.js'
 

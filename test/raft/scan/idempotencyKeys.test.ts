@@ -7,10 +7,10 @@ import { annotationIn, kindIn } from '../../../src/raft/annotated.js'
 import { KeyedResent } from '../../../src/raft/annotatedKinds.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { decodeUtf8 } from '../../../src/platform.js'
-import { raftFamilies } from '../../../streams/raft/server/metricFamilies.js'
+import { raftFamilies } from '../../../streams/raft/server/metrics/metricFamilies.js'
 import { now } from '../server/cluster.js'
 import { type Create, ids, scanCluster, thisRelease } from './cluster.js'
-import { isForBackup } from '../../../streams/raft/server/changes.js'
+import { isForBackup } from '../../../streams/raft/server/changes/changes.js'
 
 const seen = <T, S = T>(stream$: Observable<T>, print = (value: T) => value as unknown as S): S[] => {
   const values: S[] = []

@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { filter, firstValueFrom, lastValueFrom } from 'rxjs'
-import { tuned } from '../../../streams/raft/server/options.js'
+import { tuned } from '../../../streams/raft/server/options/options.js'
 import { defaultSnapshots } from '../../../streams/raft/sinks/snapshotPolicy.js'
 import { server } from './example.js'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { Histogram, IndexWaits } from '../../../streams/raft/server/durations.js'
+import { Histogram, IndexWaits } from '../../../streams/raft/server/metrics/durations.js'
 
 describe('Histogram', () => {
   it('counts a duration at its bound and at each longer one', () => {

@@ -4,9 +4,9 @@ import { logIndex, term } from '../../../src/raft/ids.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { figure2Settings } from '../../../src/raft/settings.js'
 import { restart, type Server } from '../../../src/raft/state/server.js'
-import type { Durations } from '../../../streams/raft/server/durations.js'
-import { counting, metricsOf } from '../../../streams/raft/server/metrics.js'
-import { Observed } from '../../../streams/raft/server/observed.js'
+import type { Durations } from '../../../streams/raft/server/metrics/durations.js'
+import { counting, metricsOf } from '../../../streams/raft/server/metrics/metrics.js'
+import { Observed } from '../../../streams/raft/server/life/observed.js'
 import {
   appendEntries,
   appendEntriesReply,

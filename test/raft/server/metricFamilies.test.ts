@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { of, throwError } from 'rxjs'
-import { raftFamilies } from '../../../streams/raft/server/metricFamilies.js'
-import type { Metrics } from '../../../streams/raft/server/metrics.js'
-import { reportMetrics } from '../../../streams/raft/server/openTelemetry.js'
+import { raftFamilies } from '../../../streams/raft/server/metrics/metricFamilies.js'
+import type { Metrics } from '../../../streams/raft/server/metrics/metrics.js'
+import { reportMetrics } from '../../../streams/raft/server/metrics/openTelemetry.js'
 import { seen } from './cluster.js'
 
 /** Each figure has another value, so that none can replace another. */

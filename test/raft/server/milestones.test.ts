@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { distinctUntilChanged, map, type Observable, withLatestFrom } from 'rxjs'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { milestonesOf, ServerStates } from '../../../streams/raft/server/milestones.js'
+import { milestonesOf, ServerStates } from '../../../streams/raft/server/life/milestones.js'
 import { alone, cluster, type ClusterOptions, leading, now, seen } from './cluster.js'
 import { seededRandom } from '../../virtualTime.js'
 

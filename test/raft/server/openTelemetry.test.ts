@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { AggregationTemporality, InMemoryMetricExporter, MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics'
-import { reportMetrics } from '../../../streams/raft/server/openTelemetry.js'
+import { reportMetrics } from '../../../streams/raft/server/metrics/openTelemetry.js'
 import { alone } from './cluster.js'
 
 it('reports to a meter of OpenTelemetry what /metrics says, for as long as it is subscribed to', async () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from '@jest/globals'
 import { NEVER } from 'rxjs'
 import { createRaft } from '../../../streams/raft/server/createRaft.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { defaultTuning, tuned, type Tuning } from '../../../streams/raft/server/options.js'
+import { defaultTuning, tuned, type Tuning } from '../../../streams/raft/server/options/options.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { alone, type Options, story } from './cluster.js'
 

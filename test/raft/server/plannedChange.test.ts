@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { defer, EMPTY, finalize, interval, last, map, mergeMap, NEVER, of, repeat, take, timer } from 'rxjs'
-import { duringLead } from '../../../streams/raft/server/whileLeading.js'
+import { duringLead } from '../../../streams/raft/server/life/whileLeading.js'
 import { counter, storeCluster } from '../../store/cluster.js'
 import { now, seen } from './cluster.js'
 import { scanWithLeader, tagOf } from './plannedChanges.js'

@@ -1,6 +1,6 @@
 import { interval, last, mergeMap, type Observable, take } from 'rxjs'
 import { scanMachine, type ScanServer } from '../../../streams/index.js'
-import { leavingGently } from '../../../streams/raft/server/leaving.js'
+import { leavingGently } from '../../../streams/raft/server/lead/leaving.js'
 import { cluster, now, seen } from './cluster.js'
 
 type Sum = ScanServer<number, number>

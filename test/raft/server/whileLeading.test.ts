@@ -20,7 +20,7 @@ import {
 } from 'rxjs'
 import { createRaft, json, memoryStorage, type Raft, scanMachine, type WhileLeading } from 'rxraft'
 import { createStore } from 'rxraft/store'
-import { maxHeldCalls } from '../../../streams/raft/server/leaderWork.js'
+import { maxHeldCalls } from '../../../streams/raft/server/life/leaderWork.js'
 import { counter } from '../../store/cluster.js'
 import { seededRandom, virtualTime } from '../../virtualTime.js'
 import { now, seen } from './cluster.js'

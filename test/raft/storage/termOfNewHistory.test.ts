@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { logIndex, maxClockTerm, maxTerm, maxTermLead, term } from '../../../src/raft/ids.js'
-import { isContradicted, positionIn, statePosition } from '../../../streams/raft/server/position.js'
+import { isContradicted, positionIn, statePosition } from '../../../streams/raft/server/changes/position.js'
 import { termOfNewHistory } from '../../../streams/raft/storage/recoveredTerm.js'
 import { follower } from '../servers.js'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { NEVER, startWith } from 'rxjs'
-import { Conditions } from '../../../streams/raft/server/conditions.js'
+import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { slice, type StateOf, table } from '../../../streams/store.js'
 import type { Store } from '../../../streams/store/createStore.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'

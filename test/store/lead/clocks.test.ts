@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { judgeClock } from '../../../src/store/lead/clockVerdict.js'
-import { prometheusText } from '../../../streams/raft/server/prometheusText.js'
+import { prometheusText } from '../../../streams/raft/server/metrics/prometheusText.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { clockFamily } from '../../../streams/store/lead/wrongClock.js'
 import { ids, storeCluster } from '../cluster.js'

@@ -7,7 +7,7 @@ import { votersOnly, withIncarnations } from '../../../src/raft/state/configurat
 import { commandEntry, configurationEntry, type Entry } from '../../../src/raft/state/entry.js'
 import { decodeEntry, encodeEntry, rolloutEntry, type StoreEntry } from '../../../src/store/log/entry.js'
 import { memoryStorage } from '../../../streams/index.js'
-import { Conditions } from '../../../streams/raft/server/conditions.js'
+import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { slice, type StoreOptions } from '../../../streams/store.js'
 import { internalsOfStore } from '../../../streams/store/internals.js'
 import { formerFormatCondition } from '../../../streams/store/log/formerFormat.js'

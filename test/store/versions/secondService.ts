@@ -8,7 +8,7 @@ import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorag
 import { configurationOf } from '../../../streams/raft/storage/configurationOf.js'
 import type { Storage } from '../../../streams/raft/storage/storage.js'
 import { storeOf, type Store } from '../../../streams/store/createStore.js'
-import { ServerStates } from '../../../streams/raft/server/milestones.js'
+import { ServerStates } from '../../../streams/raft/server/life/milestones.js'
 import { createAbstention } from '../../../streams/store/versions/abstention.js'
 import { last } from '../../kv/server/cluster.js'
 import { seededRandom } from '../../virtualTime.js'

@@ -15,7 +15,7 @@ import { type Configuration, isVoter, membersOf } from '../../../../src/raft/sta
 import { isFailure } from '../../../kv/json/members.js'
 import type { ReportedFailure, ReportedStage } from '../../../kv/reportedStage.js'
 import { present } from '../../../base/rx/present.js'
-import type { Membership } from '../../../raft/server/membershipRequest.js'
+import type { Membership } from '../../../raft/server/contract/membershipRequest.js'
 import { membershipFailure } from '../../../raft/sinks/membershipProgress.js'
 import type { ClientUrls } from '../clientUrls.js'
 import { type EtcdContext, headerAt, idOf } from '../context.js'

@@ -1,7 +1,7 @@
 import { above, rankOf } from '../../../../src/store/rows/lines.js'
 import { headOfValue } from '../../../../src/store/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
-import { counter, gauge, type MetricFamily } from '../../../raft/server/metricFamilies.js'
+import { counter, gauge, type MetricFamily } from '../../../raft/server/metrics/metricFamilies.js'
 import type { StoreInternals } from '../../internals.js'
 import { firstOf, timeOf } from './queue.js'
 

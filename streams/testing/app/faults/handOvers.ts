@@ -1,5 +1,5 @@
 import { present } from '../../../base/rx/present.js'
-import { defaultTuning } from '../../../raft/server/options.js'
+import { defaultTuning } from '../../../raft/server/options/options.js'
 import type { Dispatched } from '../../../store/dispatch/dispatch.js'
 import { internalsOfStore, missingSlicesOf } from '../../../store/internals.js'
 import { oneOf, whole } from '../../simulate/random.js'

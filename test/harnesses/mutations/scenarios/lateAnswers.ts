@@ -1,7 +1,7 @@
 import type { Effect } from '../../../../src/raft/effect.js'
 import { memoryNetwork } from '../../../../streams/raft/network/memory/memoryNetwork.js'
 import { createRaft } from '../../../../streams/raft/server/createRaft.js'
-import { defaultTuning } from '../../../../streams/raft/server/options.js'
+import { defaultTuning } from '../../../../streams/raft/server/options/options.js'
 import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
 import { seeded } from '../../../../streams/testing/random.js'
 import { VirtualScheduler } from '../../../../streams/base/time/heapScheduler.js'

@@ -1,7 +1,7 @@
 import { concatMap, interval, map, timer } from 'rxjs'
 import { memoryNetwork } from '../../../../streams/raft/network/memory/memoryNetwork.js'
 import { createRaft } from '../../../../streams/raft/server/createRaft.js'
-import { defaultTuning } from '../../../../streams/raft/server/options.js'
+import { defaultTuning } from '../../../../streams/raft/server/options/options.js'
 import type { StateMachine } from '../../../../streams/raft/stateMachine/stateMachine.js'
 import { memoryStorage } from '../../../../streams/raft/storage/memory/memoryStorage.js'
 import { checking, electionTimeouts } from '../../../../streams/testing.js'
