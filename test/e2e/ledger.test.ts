@@ -36,7 +36,7 @@ it('the programs of docs/scan.md print what their comments say', () => {
     '500 500',
     'eve has outbid ann',
     '{ ann: { cents: 5 } }',
-    '{"name":"ann","phone":"555"}',
+    '{"users":[{"name":"ann"}]}',
     '{"1":{"33":{"a":5}}}',
   ])
 }, 120_000)

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
-import { setImmediate as files } from 'node:timers/promises'
+import { setImmediate } from 'node:timers/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { anonymous } from '../../src/kv/command.js'
@@ -15,6 +15,12 @@ beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'rxraft-steps-'))
 })
 afterEach(() => rmSync(directory, { recursive: true, force: true }))
+
+/** The recorder never waits for the disk, so the test does. */
+const files = async () => {
+  do await setImmediate()
+  while (process.getActiveResourcesInfo().includes('FSReqCallback'))
+}
 
 /** A machine with three groups, of which one has all the work. */
 it('all groups of a machine are recorded, in the disk budget of one server', async () => {
