@@ -39,6 +39,7 @@ const parts = {
   role: 64,
   writeProgress: 128,
   snapshots: 256,
+  isInDoubt: 512,
 } as const satisfies Partial<Record<keyof Server, number>>
 type Part = keyof typeof parts
 
@@ -51,7 +52,8 @@ const changed = (a: Server, b: Server): number =>
   (a.lastApplied === b.lastApplied ? 0 : parts.lastApplied) |
   (a.role === b.role ? 0 : parts.role) |
   (a.writeProgress === b.writeProgress ? 0 : parts.writeProgress) |
-  (a.snapshots === b.snapshots ? 0 : parts.snapshots)
+  (a.snapshots === b.snapshots ? 0 : parts.snapshots) |
+  (a.isInDoubt === b.isInDoubt ? 0 : parts.isInDoubt)
 
 /**
  * The properties that hold after every step, each with its name.
