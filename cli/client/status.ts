@@ -7,6 +7,7 @@ import * as t from 'io-ts'
 import { Problem } from '../../streams/kv/json/problem.js'
 import { ReplicaStatus } from '../../streams/kv/json/replicas.js'
 import { Shards } from '../../streams/kv/json/shards.js'
+import { copyNotes } from '../view/copies.js'
 import { count } from '../view/format.js'
 import { hungSentence } from './hung.js'
 import { decoded } from './memberLines.js'
@@ -117,11 +118,7 @@ export const statusTable = (asked: ReadonlyArray<Asked>): string => {
     .join('')
 }
 
-export const copiesIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<string> =>
-  [...new Set(statuses.flatMap(({ copies = [] }) => copies))].sort().map((copy) => {
-    const by = statuses.filter(({ copies = [] }) => copies.includes(copy)).map(({ id }) => id)
-    return `${copy} runs from a copy of its data directory, and is refused by ${by.join(', ')}. Their logs say what to do.\n`
-  })
+export const copiesIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<string> => copyNotes(statuses).map((note) => `${note}\n`)
 
 /** Servers that run, and that the leader does not count among the members. */
 const strangersIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<string> => {

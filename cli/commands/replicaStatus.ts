@@ -14,6 +14,7 @@ import { withCluster } from '../replicas/cluster.js'
 import { consequenceNotes } from '../replicas/conditionNotes.js'
 import { type Asked, askMembers, newestFirst, notesOf } from '../replicas/status.js'
 import { columns } from '../view/columns.js'
+import { copyNotes } from '../view/copies.js'
 import { count, size } from '../view/format.js'
 
 /** `rxraft status --replicas`. */
@@ -28,7 +29,7 @@ export const status: Command = (call) =>
     const hanging = [...new Set(members.flatMap(hungRunsOf))]
     const failing = failuresSinceStart(activitiesAt(members))
     const details = { leader, servers: asked.map(detailsOf), advice, failing, hanging }
-    const notes = new Set([...asked.flatMap(notesOf), ...answers.flatMap(consequenceNotes)])
+    const notes = new Set([...copyNotes(answers), ...asked.flatMap(notesOf), ...answers.flatMap(consequenceNotes)])
     const pointer = failing.length === 0 ? [] : [whereErrorsAre]
     const text =
       columns([titles, ...asked.map(cellsOf)]) +

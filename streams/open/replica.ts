@@ -11,6 +11,7 @@ import type { Piloted } from '../raft/autopilot/autopilot.js'
 import type { AdmitAdmin } from '../raft/network/tcp/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import type { MetricFamily } from '../raft/server/metrics/metricFamilies.js'
+import { RefusedCopies } from '../raft/server/life/refusedCopies.js'
 import { describeFailure } from '../raft/server/life/stopReason.js'
 import { stall$ } from '../recorder/eventLoop.js'
 import { accessOf } from './admin/access.js'
@@ -138,11 +139,14 @@ const adminOf = <S extends Startable, Internals>(
   { raft, readIndex, answers }: Service<S, Internals>,
   replica: Pick<Administered, 'health' | 'metrics' | 'backup' | 'countBackup'>,
 ): AdmitAdmin => {
+  const copies = new RefusedCopies(scheduler)
+  raft.rejected$.subscribe(copies.note)
   const administered = {
     ...replica,
     raft,
     readIndex,
     isUnable: (other: string) => autopilot.isUnable(other),
+    refusedCopies: copies.names,
     options: shown(options),
     scheduler,
   }

@@ -133,7 +133,11 @@ export const Status = t.intersection([
     /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
     options: orNull(t.type({ peers: t.readonlyArray(NodeId), mayFound: t.boolean, heals: t.boolean, mayVote: t.boolean })),
   }),
-  t.partial({ archive: t.intersection([t.type({ problem: orNull(t.string), lagMs: t.number }), t.partial({ history: t.string })]) }),
+  t.partial({
+    archive: t.intersection([t.type({ problem: orNull(t.string), lagMs: t.number }), t.partial({ history: t.string })]),
+    /** The replicas that it refuses, because they run from a copy of their data directory. Release 0.8.0 leaves them out. */
+    copies: t.readonlyArray(t.string),
+  }),
 ])
 export type Status = t.TypeOf<typeof Status>
 

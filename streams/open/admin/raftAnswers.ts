@@ -27,6 +27,7 @@ export interface Administered {
   readonly health: () => ReplicaHealth
   /** True if that member has said that it cannot lead. */
   readonly isUnable: (id: string) => boolean
+  readonly refusedCopies: () => ReadonlyArray<string>
   readonly metrics: () => Promise<string>
   readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
   readonly countBackup: () => void
@@ -42,7 +43,8 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
     const progress = { term, commitIndex, lastApplied, formerCode, options: replica.options }
     const kind = { store: store(), isScan: replica.raft.live !== undefined }
     const versions = kind.store === null ? commandsVersionOf(serverOf(replica)) : { version, activation }
-    return done({ id: replica.raft.id, ...health, ...progress, ...versions, addresses: addressesOf(replica), ...kind } satisfies Status)
+    const others = { addresses: addressesOf(replica), copies: replica.refusedCopies() }
+    return done({ id: replica.raft.id, ...health, ...progress, ...versions, ...others, ...kind } satisfies Status)
   },
   Metrics: async (_, { write }) => {
     await write(await replica.metrics())

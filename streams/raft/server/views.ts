@@ -86,7 +86,7 @@ const metrics = <C, R>(
         proposals: clients.proposals.counts(),
         reads: clients.reads.counts(),
         counts: observed.counters.counts(),
-        copies: observed.refusedCopies(),
+        copies: observed.copies.names(),
         storageBytes: observed.openStorage?.sizeBytes() ?? 0,
         nowMs: scheduler.now(),
         idempotencyKeys: wiring.scan?.keyMetrics(),

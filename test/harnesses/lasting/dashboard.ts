@@ -38,6 +38,7 @@ const askStatus = async ({ raft, replica, answers }: Shop, { scheduler }: Proces
     backup: (options) => replica.backup(options),
     countBackup: () => undefined,
     isUnable: () => false,
+    refusedCopies: () => [],
     options: { peers: founders, mayFound: true, mayVote: true, heals: true },
   }).Status!({ _tag: 'Status' }, {} as Caller)
   const status: unknown = ending._tag === 'Done' && JSON.parse(JSON.stringify(ending.result))

@@ -160,11 +160,11 @@ describe('the metrics of a state', () => {
     nowMs = 1
     refuse('n2')
     nowMs = 10_000
-    expect(observed.refusedCopies()).toEqual(['n2', 'n3'])
+    expect(observed.copies.names()).toEqual(['n2', 'n3'])
     nowMs = 10_001
-    expect(observed.refusedCopies()).toEqual(['n2'])
+    expect(observed.copies.names()).toEqual(['n2'])
     nowMs = 10_002
-    expect(observed.refusedCopies()).toEqual([])
+    expect(observed.copies.names()).toEqual([])
     expect(observed.counters.counts().rejected).toBe(4)
   })
 })

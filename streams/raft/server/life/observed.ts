@@ -1,5 +1,5 @@
 import type { Observable, SchedulerLike } from 'rxjs'
-import { byCodeUnit, maxTermLead } from '../../../../src/raft/ids.js'
+import { maxTermLead } from '../../../../src/raft/ids.js'
 import { type Configuration, versionOf } from '../../../../src/raft/state/configuration.js'
 import type { Run } from '../../../../src/raft/state/runs.js'
 import { leads, type Server } from '../../../../src/raft/state/server.js'
@@ -11,6 +11,7 @@ import type { RunningStorage } from '../../storage/runningStorage.js'
 import { LeaderWork } from './leaderWork.js'
 import { counting } from '../metrics/metrics.js'
 import { ServerStates } from './milestones.js'
+import { RefusedCopies } from './refusedCopies.js'
 
 /** The facts that the other servers get with each run. */
 type Known = Pick<Run, 'version' | 'stateMachineVersion' | 'answers'>
@@ -21,9 +22,6 @@ const withKnown = ({ number, nonce, found, written }: Run, { version, stateMachi
     ? { number, nonce, found, written, version, stateMachineVersion, answers }
     : { number, nonce, found, written, version, stateMachineVersion }
 
-/** A copy calls about every second. */
-const copyReportedMs = 10_000
-
 /** The state, the storage, the refusals and the steps of a server. It is made before the parts that read them. */
 export class Observed {
   /** Null until `start()` has opened the storage. */
@@ -33,15 +31,16 @@ export class Observed {
   readonly configuration$: Observable<Configuration>
   readonly lastRuns$: Observable<Server['lastRuns']>
   readonly counters = counting()
-  readonly #copies = new Map<string, number>()
+  readonly copies: RefusedCopies
 
   /** `group` is the number of its group. */
   constructor(
-    private readonly scheduler: Pick<SchedulerLike, 'now'>,
+    scheduler: Pick<SchedulerLike, 'now'>,
     readonly group = 0,
     readonly state$ = new ServerStates(),
     readonly work = new LeaderWork(),
   ) {
+    this.copies = new RefusedCopies(scheduler)
     this.configuration$ = state$.milestone$.pipe(changesOf(({ log }) => log.configuration))
     this.lastRuns$ = state$.milestone$.pipe(changesOf(({ lastRuns }) => lastRuns))
   }
@@ -71,14 +70,7 @@ export class Observed {
 
   readonly onRejected = (what: Rejected): void => {
     this.counters.rejected()
-    if (what.kind === 'copy' && what.from !== null) this.#copies.set(what.from, this.scheduler.now())
+    this.copies.note(what)
     this.rejected$.next(what)
-  }
-
-  /** The servers that call again and again from a copy of their data directory. */
-  refusedCopies(): ReadonlyArray<string> {
-    const since = this.scheduler.now() - copyReportedMs
-    for (const [id, at] of this.#copies) if (at < since) this.#copies.delete(id)
-    return [...this.#copies.keys()].sort(byCodeUnit)
   }
 }
