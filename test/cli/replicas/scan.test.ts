@@ -108,13 +108,21 @@ describe('rxraft state --backup of a scan', () => {
   const payments = Array.from({ length: 7 }, (_, i) => ({ to: i % 2 === 0 ? 'Zoë' : '$bob', cents: i - 1 }))
 
   it.each([
-    ['without a snapshot', undefined, 1_000],
-    ['with a snapshot', undefined, 4],
-    ['with a codec that writes JSON', json(z.record(z.string(), z.number())), 4],
-  ])('follows the changes %s', async (_, codec, everyEntries) => {
+    ['without a snapshot', undefined, 1_000, ''],
+    ['with a snapshot', undefined, 4, ''],
+    ['with a schema that only checks', json(z.record(z.string(), z.number())), 4, ''],
+    [
+      'with a codec that writes JSON',
+      {
+        encode: (state: object) => Buffer.from(JSON.stringify(state)),
+        decode: (bytes: Uint8Array) => JSON.parse(Buffer.from(bytes).toString()) as never,
+      },
+      4,
+      saying('as its codec has encoded it'),
+    ],
+  ])('follows the changes %s', async (_, codec, everyEntries, err) => {
     const { propose, stateOfBackup } = await open(codec, everyEntries)
     await propose(...payments)
-    const err = codec === undefined ? '' : saying('as its codec has encoded it')
     expect(await stateOfBackup()).toMatchObject({ code: 0, value: { Zoë: 9, $$bob: 6 }, err })
     expect(await stateOfBackup('Zoë ')).toMatchObject({ out: '9\n' })
   })

@@ -308,8 +308,9 @@ describe('the pulse of the lock', () => {
     const changes = new Set<number>()
     for (let turn = 0; turn < turns; turn++) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, turnMs)
-      await new Promise(setImmediate)
+      // The thread pool has had the whole turn for the last pulse.
       changes.add(statSync(join(lock, 'holder')).ctimeMs)
+      await new Promise(setImmediate)
     }
     expect(changes.size).toBeGreaterThan(3)
   })
