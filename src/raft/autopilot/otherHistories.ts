@@ -1,28 +1,32 @@
 import type { Condition } from '../conditions.js'
 import type { NodeId } from '../ids.js'
 import { refusedLeader } from '../rules/otherHistory.js'
-import { members, voterSets } from '../state/configuration.js'
+import { isVoter, members, voterSets } from '../state/configuration.js'
 import { contradicts } from '../state/contradiction.js'
 import { leaderOf, type Server } from '../state/server.js'
 import { heardWithin } from './discovery.js'
-import { committedMembers } from './readiness.js'
 import { type AutopilotState, hasData } from './state.js'
 import { namesText, type Status } from './status.js'
 import { keptMs, recentMs } from './timing.js'
 
 /* What a replica knows of histories that cannot be its own: from a leader that it has refused, and from statuses. */
 
-export const isOnlyVoter = ({ id, log }: Pick<Server, 'id' | 'log'>): boolean =>
-  voterSets(log.configuration).every((voters) => voters.length === 1 && voters[0] === id)
+/** A new directory is not the only voter, although it may read the log of a time when its name was. */
+export const isOnlyVoter = ({ id, incarnation, log: { configuration } }: Pick<Server, 'id' | 'incarnation' | 'log'>): boolean =>
+  isVoter(configuration, { id, incarnation }) && voterSets(configuration).every((voters) => voters.length === 1 && voters[0] === id)
 
 /**
- * The other names in `peers`, without those that the committed log records as removed. A founder that is no member was
- * removed too, perhaps by a release that did not record names.
+ * The other names in `peers`, without those that the log records as removed. A founder that is no member was removed
+ * too, perhaps by a release that did not record names.
+ *
+ * The latest configuration counts, because a commitIndex may be behind for as long as nobody leads. An only voter loses
+ * nothing by that: its own disk commits the entry, and the former voters have committed the joint one before it (§6).
  */
 export const countedPeers = ({ settings, server, record }: AutopilotState): ReadonlyArray<NodeId> => {
-  const committed = committedMembers(server)
-  const former = [...(committed.removed ?? []), ...(record.founding?.founders ?? []).map(({ id }) => id)]
-  return [...settings.peers.keys()].filter((id) => id !== server.id && (members(committed).includes(id) || !former.includes(id)))
+  const { configuration } = server.log
+  const { removed = [] } = configuration._tag === 'Joint' ? configuration.old : configuration
+  const former = [...removed, ...(record.founding?.founders ?? []).map(({ id }) => id)]
+  return [...settings.peers.keys()].filter((id) => id !== server.id && (members(configuration).includes(id) || !former.includes(id)))
 }
 
 /** `OtherHistory` if this replica must not serve because of one, `OtherHistoryHeard` if it serves on, or else null. */

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { deepStrictEqual as equal, match, ok } from 'node:assert'
-import { versionOf } from '../../../src/raft/state/configuration.js'
+import { versionOf, voterSets } from '../../../src/raft/state/configuration.js'
 import { backupStream, contentsIn } from '../../../streams/open/backup/format.js'
 import { inMemory } from '../../../streams/raft/storage/disk/largeBytes.js'
 import type { AppMachine } from '../../../streams/testing/app/cluster/machine.js'
@@ -15,6 +15,7 @@ const conditionsAt = ({ running }: AppMachine) => running?.store.health().condit
 const has = (machine: AppMachine, tag: string): boolean => conditionsAt(machine).some(({ _tag }) => _tag === tag)
 const write = (machine: AppMachine, token: string) => storeOf(machine).dispatch(writes.made(token)).result()
 const stateOf = (machine: AppMachine): unknown => storeOf(machine).getState()['writes']
+const votersAt = ({ server }: AppMachine): number => voterSets(server!.log.configuration).flat().length
 
 type Three = readonly [AppMachine, AppMachine, AppMachine]
 
@@ -161,6 +162,44 @@ const histories: Readonly<Record<string, (cluster: ClusterByHand) => Promise<voi
     await cluster.wait(500)
     kill(...machines)
     ok(await cluster.until(() => isReady(start(last)), 2_000))
+  },
+
+  'a cluster that has shrunk to one restarts alone, also if nothing was written since': async (cluster) => {
+    const machines = await three(cluster, await startAlone(cluster))
+    const last = cluster.leader()!
+    await storeOf(last)
+      .raft.changeMembership({ remove: machines.filter((machine) => machine !== last).map(({ name }) => name) })
+      .result()
+    kill(...machines)
+    ok(await cluster.until(() => isReady(start(last)), 2_000))
+  },
+
+  'a follower that becomes the only voter leads, although the removed ones have stopped': async (cluster) => {
+    const machines = await three(cluster, await startAlone(cluster))
+    const leader = cluster.leader()!
+    const last = machines.find((machine) => machine !== leader)!
+    const others = machines.filter((machine) => machine !== last)
+    storeOf(leader).raft.changeMembership({ remove: others.map(({ name }) => name) })
+    cluster.passes = (_from, to) => to !== last || votersAt(last) > 1
+    await cluster.wait(100)
+    kill(...others)
+    await cluster.wait(10_000)
+    kill(last)
+    ok(await cluster.until(() => isReady(start(last)), 2_000))
+  },
+
+  'a new disk of the first replica raises no alarm while it reads the log of the time when that was alone': async (cluster) => {
+    const n1 = await startAlone(cluster)
+    const [, n2] = await three(cluster, n1, { maxEntriesPerMessage: 1, maxInflightMessages: 1 })
+    n1.wipe()
+    ok(await cluster.until(() => cluster.leader() !== null))
+    const isAlone = (): boolean => (n1.server?.log.lastIndex ?? 0) > 0 && votersAt(n1) === 1
+    cluster.passes = (_from, to, message) => to !== n1 || !isAlone() || message?._tag !== 'AppendEntries' || message.entries.length === 0
+    start(n1)
+    ok(await cluster.until(isAlone))
+    ok(!(await cluster.until(() => [n1, n2].some((one) => has(one, 'OtherHistory') || has(one, 'OtherHistoryHeard')), 12_000)))
+    cluster.passes = () => true
+    ok(await cluster.until(() => isReady(n1)))
   },
 
   'a learner that was added by its name alone gets ready': async (cluster) => {
