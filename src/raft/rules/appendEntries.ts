@@ -2,6 +2,7 @@ import type { Decision, Decisions } from '../decision.js'
 import { after, before, logIndex, type LogIndex, maxIndex, minIndex } from '../ids.js'
 import type { AppendEntries, AppendEntriesReply, Conflict } from '../messages.js'
 import { contradicts, contradictsEntries } from '../state/contradiction.js'
+import type { Entry } from '../state/entry.js'
 import { leads, type ServerDraft } from '../state/server.js'
 import { applyCommitted } from './allServers.js'
 import { needsNoAnswer } from './commitNotice.js'
@@ -35,7 +36,7 @@ export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at
     return [armed, answer(server, rpc, { success: false, conflict: conflictAt(server, rpc.prevLogIndex) })]
   if (server.isInDoubt === true) server.isInDoubt = undefined
 
-  const entries = canTakeEntries(server) ? rpc.entries : []
+  const entries = canTakeEntries(server) ? rpc.entries : alreadyHeld(server, rpc)
   const lastNew = logIndex(rpc.prevLogIndex + entries.length)
   // 3. If an existing entry conflicts with a new one (same index but different terms),
   //    delete the existing entry and all that follow it (§5.3).
@@ -83,6 +84,15 @@ const canTakeEntries = ({ commitIndex, lastApplied, writeProgress, log, settings
   commitIndex - lastApplied < settings.maxUnapplied &&
   writeProgress.pending.length < settings.maxPendingWrites &&
   log.bytes <= settings.maxLogBytes
+
+/**
+ * The first entries of a request, as far as the log has them. They need no room. After a mismatch they come again, and a
+ * full log that did not confirm them would never learn that they are committed, nor be compacted.
+ */
+const alreadyHeld = ({ log }: ServerDraft, { prevLogIndex, entries }: AppendEntries): ReadonlyArray<Entry> => {
+  const firstNew = entries.findIndex(({ term }, i) => log.termAt(after(prevLogIndex, i + 1)) !== term)
+  return firstNew < 0 ? entries : entries.slice(0, firstNew)
+}
 
 const answer = (
   { id, currentTerm }: ServerDraft,

@@ -195,6 +195,13 @@ describe('a machine that was reverted with its memory', () => {
     expect(answerOf(stepped)).toMatchObject({ success: false, conflict: { term: null, index: 2 } })
   })
 
+  it('confirms and commits the entries that come again, also if its log is too full for a new one', () => {
+    const three = received(appendEntries({ term: 1, entries: [entry(1, 'a'), entry(1, 'b'), entry(1, 'c')], leaderCommit: 1 }))
+    const full = after(drawing({ T: 1, settings: { maxLogBytes: 2 } }), three, persisted(1))
+    const stepped = on(full, received(appendEntries({ term: 2, entries: [...full.log, entry(2, 'new')], leaderCommit: 4 })))
+    expect([answerOf(stepped), stepped.server.commitIndex, stepped.server.log.lastIndex]).toMatchObject([{ matchIndex: 3 }, 3, 3])
+  })
+
   it('sends what it has appended again, if it is elected itself', () => {
     const deposed = after(draws(leader()), proposed(1, 'a', 'b'), received(requestVote({ term: 2 })), persisted(3))
     const standing = after(deposed, timeout(deposed.counters.electionTimer), persisted(4))

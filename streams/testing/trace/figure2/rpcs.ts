@@ -58,8 +58,8 @@ export const requestVoteReply = (
 })
 
 /**
- * The receiver may go one of two ways, and the trace says which. A full receiver takes none of the entries, and its
- * answer says so (docs/inside/divergences.md). It may acknowledge as much of a heartbeat's match as it likes, if that
+ * The receiver may go one of two ways, and the trace says which. A full receiver takes only entries that it has, and
+ * its answer says so (docs/inside/divergences.md). It may acknowledge as much of a heartbeat's match as it likes, if that
  * is on its disk. A commit notice has the number 0, and gets no answer.
  */
 export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEntries'>, line: TraceLine): Done => {
@@ -90,8 +90,10 @@ export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEn
   must(said?.success === true, 'it does not say that its log matches')
   const offered = rpc.prevLogIndex + rpc.entries.length
   const takes = said.matchIndex === offered
-  const lastNew = takes ? offered : rpc.prevLogIndex
-  if (!takes) must(said.matchIndex <= Math.min(rpc.prevLogIndex, durableIndex(server.disk)), 'it acknowledges more than is on its disk')
+  const lastNew = takes ? offered : Math.max(rpc.prevLogIndex, said.matchIndex)
+  const has = (index: number): boolean => termAt(log, index) === rpc.entries[index - rpc.prevLogIndex - 1]?.term
+  const bound = lastNew > rpc.prevLogIndex && has(lastNew) ? lastNew : Math.min(rpc.prevLogIndex, durableIndex(server.disk))
+  if (!takes) must(said.matchIndex <= bound, 'it acknowledges more than is on its disk')
 
   // 3. and 4. "If an existing entry conflicts with a new one, delete the existing entry and all that follow it";
   // "append any new entries".
