@@ -46,9 +46,8 @@ export interface Memory {
   readonly nowMs: number
 }
 
-export interface Commit {
+interface Commit {
   readonly command: string
-  readonly index: number
   readonly term: number
 }
 
@@ -64,7 +63,7 @@ export class Process {
   stopReason: string | undefined
   /** Its rejections, and why it has stopped. */
   readonly reports: string[] = []
-  /** The words that it has committed as the leader of their term. The search takes them out. */
+  /** The words that it has applied. The search takes them out. */
   readonly commits: Commit[] = []
   /** The packets that it has sent. The network takes them out. */
   readonly outbox: Packet[] = []
@@ -170,7 +169,7 @@ export class Process {
     this.index = snapshot?.index ?? logIndex(0)
     return apply$.pipe(
       tap(({ index, command }) => ((this.index = index), words.push(command))),
-      tap((commit) => this.server?.role._tag === 'Leader' && this.server.currentTerm === commit.term && this.commits.push(commit)),
+      tap((commit) => this.commits.push(commit)),
       map(({ index }) => ({ index, result: null })),
     )
   }

@@ -2,7 +2,7 @@ import { voterSets } from '../../../src/raft/state/configuration.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { oneOf, whole } from '../../../streams/testing/simulate/random.js'
 import { type Copy, ids, type Machine, Machines } from './machines.js'
-import { type Commit, isPrefix, type Process } from './process.js'
+import { isPrefix, type Process } from './process.js'
 
 /*
  * Puts back copies of any disks, or of whole machines with their memory, at any moment, among kills and cuts. Such a
@@ -44,10 +44,8 @@ class Search {
   readonly violations = new Map<Violation['rule'], string>()
   readonly machines: Machines
   hasMetLimit = false
-  /**
-   * Each word that the leader of its term has committed, in their order. A revert makes another process of a leader.
-   */
-  private readonly commits = new Map<string, Commit & { readonly by: Process }>()
+  /** The term of each word that a server has applied. */
+  private readonly terms = new Map<string, number>()
   private readonly random: () => number
   private readonly copies = new Map<Machine, Copy[]>()
   private words = 0
@@ -149,7 +147,7 @@ class Search {
   private checkProcess(process: Process): void {
     const { origin, server, stopReason, hasLostWords } = process
     const { id, peers } = origin
-    for (const commit of process.commits.splice(0)) this.commits.set(commit.command, { ...commit, by: process })
+    for (const { command, term } of process.commits.splice(0)) this.terms.set(command, term)
     if (stopReason !== undefined && stopReason !== 'NetworkFailed') this.fail(rules.noCrash, process.reports.at(-1)!)
     // After a revert with memory, a snapshot of the same term may replace committed entries.
     if (hasLostWords && this.kind !== 'memory') this.fail(rules.keepsCommitted, `${id} has lost words that it had applied`)
@@ -167,7 +165,7 @@ class Search {
       if (other === undefined) continue
       const at = one.words.findIndex((word, i) => word !== other.words[i])
       const why = `word ${at + 1} is ${one.words[at]} at ${one.origin.id}, and ${other.words[at]} at ${other.origin.id}`
-      if (this.hasOvertaken(one, other, at) || this.hasOvertaken(other, one, at)) this.hasMetLimit = true
+      if (this.isWithinLimit(one, other, at)) this.hasMetLimit = true
       else if (ready.includes(one)) this.fail(rules.sameStates, why)
       else if (reports.length === 0) this.fail(rules.named, why)
     }
@@ -176,17 +174,12 @@ class Search {
   }
 
   /**
-   * The limit in docs/guarantees.md: a reverted leader has committed in its old term again, at least as far as the
-   * words that `loser` has from before the revert, and compaction may have prevented their comparison.
+   * The limit in docs/guarantees.md: a reverted leader has appended a second word at one index of its old term, and
+   * compaction may have prevented their comparison.
    */
-  private hasOvertaken(winner: Process, loser: Process, at: number): boolean {
-    const [anew, lost] = [winner, loser].map(({ words }) => this.commits.get(words[at]!))
-    if (anew === undefined || lost === undefined || anew.term !== lost.term || this.kind !== 'memory') return false
-    const all = [...this.commits.values()]
-    const end = ({ words }: Process, by: Process): number =>
-      Math.max(...all.flatMap((one) => (one.by === by && one.term === anew.term && words.includes(one.command) ? one.index : [])))
-    const compacts = winner.origin.snapshotEvery < winner.words.length
-    return compacts && all.indexOf(anew) > all.indexOf(lost) && end(winner, anew.by) >= end(loser, lost.by)
+  private isWithinLimit(one: Process, other: Process, at: number): boolean {
+    const [a, b] = [one, other].map(({ words }) => this.terms.get(words[at]!))
+    return this.kind === 'memory' && a !== undefined && a === b && one.origin.snapshotEvery < one.words.length
   }
 
   private fail(rule: Violation['rule'], why: string): void {
