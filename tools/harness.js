@@ -18,6 +18,7 @@ const harnesses = {
   },
   'disk-faults': { file: 'test/harnesses/diskFaults.ts', needsBuild, does: 'crashes and damages disks' },
   'etcd-compare': { file: 'test/harnesses/etcdCompare/main.ts', does: 'compares the etcd API with a real etcd' },
+  'far-failover': { file: 'bench/farFailover.ts', needsBuild, does: 'times failovers over long round trips, in virtual time' },
   figure16: { file: 'bench/figure16.ts', does: 'measures elections as Figure 16 of the paper does' },
   'former-programs': {
     file: 'test/harnesses/formerPrograms/main.ts',
