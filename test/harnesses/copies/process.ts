@@ -8,6 +8,7 @@ import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { healthOf, type ReplicaHealth } from '../../../streams/open/health.js'
 import { defaultPort } from '../../../streams/open/peers.js'
 import { Autopilot } from '../../../streams/raft/autopilot/autopilot.js'
+import type { Inspection } from '../../../streams/raft/loop/run.js'
 import { Conditions } from '../../../streams/raft/server/life/conditions.js'
 import { createWiredRaft, type Raft } from '../../../streams/raft/server/createRaft.js'
 import type { StateMachine } from '../../../streams/raft/stateMachine/stateMachine.js'
@@ -58,6 +59,8 @@ export class Process {
   words: string[] = []
   /** True once a snapshot has replaced words that it had applied. */
   hasLostWords = false
+  /** True once it has led on, although an answer has named a commit of its term that it does not know. */
+  hasOverheardCommit = false
   /** Null once it has stopped. */
   server: Server | null = null
   stopReason: string | undefined
@@ -110,6 +113,7 @@ export class Process {
     )
     this.raft.rejected$.subscribe(({ reason }) => this.reports.push(reason))
     this.raft.inspect$.subscribe(({ after }) => (this.server = this.stopReason === undefined ? after : null))
+    this.raft.inspect$.subscribe((step) => (this.hasOverheardCommit ||= overhearsCommit(step)))
     this.raft.stopped$.subscribe((reason) => {
       this.server = null
       this.stopReason = reason._tag
@@ -185,6 +189,12 @@ export class Process {
     const process = { lifetime: new Subscription(), enter: (work: () => void) => work(), random }
     return new SimulatedPort(id, id, process as never, this.scheduler, { network: network as never, observer: { unreachable: 0 } })
   }
+}
+
+const overhearsCommit = ({ event, after, effects }: Inspection): boolean => {
+  if (event._tag !== 'Received' || event.message._tag !== 'AppendEntriesReply' || after.role._tag !== 'Leader') return false
+  const { conflict } = event.message
+  return conflict?.term === after.currentTerm && conflict.index > after.commitIndex && !effects.some(({ _tag }) => _tag === 'Ignored')
 }
 
 /** A process that is made again must have the same run. */

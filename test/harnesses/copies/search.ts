@@ -13,6 +13,7 @@ export const rules = {
   sameStates: 'no two ready servers have different states',
   named: 'a server with another state is named',
   keepsCommitted: 'no snapshot replaces what a server has committed',
+  stepsDown: 'a leader steps down when it hears of a commit that it has forgotten',
   asksPeers: 'an only voter leads only when one of its peers has answered',
   noFalseAlarm: 'without copies, all servers get ready and report nothing',
   noCrash: 'no server breaks an invariant',
@@ -151,6 +152,7 @@ class Search {
     if (stopReason !== undefined && stopReason !== 'NetworkFailed') this.fail(rules.noCrash, process.reports.at(-1)!)
     // After a revert with memory, a snapshot of the same term may replace committed entries.
     if (hasLostWords && this.kind !== 'memory') this.fail(rules.keepsCommitted, `${id} has lost words that it had applied`)
+    if (process.hasOverheardCommit) this.fail(rules.stepsDown, `${id} leads on`)
     const leadsAlone = server?.role._tag === 'Leader' && voterSets(server.log.configuration).flat().length === 1
     if (leadsAlone && peers.length === 3 && !process.hasHeardOthers) this.fail(rules.asksPeers, `${id} leads, and has heard nobody`)
   }
