@@ -86,8 +86,8 @@ const canTakeEntries = ({ commitIndex, lastApplied, writeProgress, log, settings
   log.bytes <= settings.maxLogBytes
 
 /**
- * The first entries of a request, as far as the log has them. They need no room. After a mismatch they come again, and a
- * full log that did not confirm them would never learn that they are committed, nor be compacted.
+ * The first entries of a request, as far as the log has them. They need no room. After a mismatch they come again, and
+ * a full log that did not confirm them would never learn that they are committed, nor be compacted.
  */
 const alreadyHeld = ({ log }: ServerDraft, { prevLogIndex, entries }: AppendEntries): ReadonlyArray<Entry> => {
   const firstNew = entries.findIndex(({ term }, i) => log.termAt(after(prevLogIndex, i + 1)) !== term)

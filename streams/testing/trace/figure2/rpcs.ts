@@ -59,8 +59,8 @@ export const requestVoteReply = (
 
 /**
  * The receiver may go one of two ways, and the trace says which. A full receiver takes only entries that it has, and
- * its answer says so (docs/inside/divergences.md). It may acknowledge as much of a heartbeat's match as it likes, if that
- * is on its disk. A commit notice has the number 0, and gets no answer.
+ * its answer says so (docs/inside/divergences.md). It may acknowledge as much of a heartbeat's match as it likes, if
+ * that is on its disk. A commit notice has the number 0, and gets no answer.
  */
 export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEntries'>, line: TraceLine): Done => {
   const actions = ['HandleAppendEntriesRequest']
