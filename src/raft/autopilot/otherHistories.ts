@@ -34,7 +34,7 @@ export const otherHistoryAt = (state: AutopilotState): Condition | null => {
   const { server } = state
   const leader = refusedLeader(server)
   const heard = heardOfOtherHistories(state)
-  const others = leader === null ? heard.map(({ id }) => id) : [leader]
+  const others = leader === null ? heard.map(({ id }) => id).toSorted() : [leader]
   if (others.length === 0) return null
   const cause = `${server.id} has another history than ${namesText(others)}, because a directory was restored or a machine was reverted.`
   // A leader that runs from a copy is refused before its entries are seen.
@@ -46,7 +46,8 @@ export const otherHistoryAt = (state: AutopilotState): Condition | null => {
 
 const remedy =
   'Choose the side whose writes you keep, usually the one that serves. Stop the replicas of the other side, and move their ' +
-  'directories away: `rxraft recover` can read the writes in them. Then start those replicas empty (docs/lost-data.md#two-histories).'
+  'directories away: `rxraft recover` can read the writes in them, on a machine that cannot reach the cluster. Then start those ' +
+  'replicas empty (docs/lost-data.md#two-histories).'
 
 /** An only voter waits while it hears them, so it goes by recent statuses. Other replicas probe seldom. */
 const heardOfOtherHistories = (state: AutopilotState): ReadonlyArray<Status> => {

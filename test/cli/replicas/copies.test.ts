@@ -40,3 +40,14 @@ it('the status names a replica that runs from an older copy of its directory', a
   while (!(await isNamed()));
   expect(await rxraft('status')).toMatchObject({ servers: [{ copies: ['n3'] }, { copies: ['n3'] }, { copies: [] }] })
 }, 60_000)
+
+it('the writes in a directory that was moved aside are read where its cluster does not answer', async () => {
+  const [n1, n2, n3] = await noteAtAll('saved')
+  await close(n3)
+  const recover = () => start({}, `recover ${place('n3')} ${place('apart')}`).ended
+  expect(await recover()).toMatchObject({ reason: 'StillRunning', message: expect.stringContaining('cannot reach the cluster') })
+  await close(n1, n2)
+  expect(await recover()).toMatchObject({ code: 0 })
+  const apart = await site.open('n3', { peers: 'local', data: place('apart') })
+  expect(await apart.read((state) => state.box.note)).toBe('saved')
+}, 60_000)
