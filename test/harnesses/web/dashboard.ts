@@ -91,6 +91,20 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await page.getByRole('cell', { name: '74 65 78 74 20 6f 66 20 6e 31' }).waitFor()
   },
 
+  'the numbers of a recovered cluster stay in their cells': async (page, url) => {
+    await page.setViewportSize({ width: 1_100, height: 800 })
+    await page.goto(url)
+    await leaderOn(page).waitFor()
+    const overflowing = await page.locator('.servers tbody tr').evaluateAll((rows) => {
+      const numbers = ['0', '1,000,002,932', '1,000,002,932', '2,044,047,365,697', '1,000,002,906']
+      const cells = [...rows[0]!.querySelectorAll('.number')].slice(0, numbers.length)
+      cells.forEach((cell, i) => (cell.textContent = numbers[i]!))
+      return cells.filter((cell) => cell.scrollWidth > cell.clientWidth).length
+    })
+    assert.equal(overflowing, 0)
+    assert.ok((await page.evaluate(() => document.documentElement.scrollWidth)) <= 1_100)
+  },
+
   'a cluster with users asks for a token, and sends it only in a header': async (page) => {
     const token = 'token-of-the-reader'
     const users = JSON.stringify({ reader: { token, may: ['read'] } })
