@@ -135,7 +135,7 @@ export const Status = t.intersection([
   }),
   t.partial({
     archive: t.intersection([t.type({ problem: orNull(t.string), lagMs: t.number }), t.partial({ history: t.string })]),
-    /** The replicas that it refuses, because they run from a copy of their data directory. Release 0.8.0 leaves them out. */
+    /** The replicas that it refuses, because they run from a copy of a directory. Release 0.8.0 leaves them out. */
     copies: t.readonlyArray(t.string),
   }),
 ])
