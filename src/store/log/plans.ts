@@ -18,22 +18,18 @@ export const Plan = shape.union([
 ])
 export type Plan = shape.TypeOf<typeof Plan>
 
-/** The first tick after a time. Infinity if there is none. */
-export type TickAfter = (ms: number) => number
+/** The first tick after a time. Infinity if there is none, and null if the user's function has failed. */
+export type TickAfter = (ms: number) => number | null
 
 export const multipleAfter = (everyMs: number, ms: number): number => (Math.floor(ms / everyMs) + 1) * everyMs
 
-/** Lists the ticks after a time. The list ends where `after` throws, because the schedule will end there too. */
+/** Lists the ticks after a time. The list ends where `after` fails. */
 export const listedPlan = (after: TickAfter, ms: number): Plan => {
   const ticks: number[] = []
-  try {
-    while (ticks.length < maxPlannedTicks) {
-      const at = after(ticks.at(-1) ?? ms)
-      if (at === Infinity) break
-      ticks.push(at)
-    }
-  } catch {
-    // The schedule meets the same error when it has come that far.
+  while (ticks.length < maxPlannedTicks) {
+    const at = after(ticks.at(-1) ?? ms) ?? Infinity
+    if (at === Infinity) break
+    ticks.push(at)
   }
   return { ticks }
 }

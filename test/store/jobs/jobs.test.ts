@@ -149,6 +149,41 @@ describe('a schedule', () => {
     expect(warned).toEqual([expect.stringContaining('"job" failed: broken')])
   })
 
+  it.each([
+    ['throws', () => JSON.parse('{') as never, 'JSON'],
+    ['gives no later time', (after: number) => after, 'it gave 30000'],
+    ['gives a Date', (after: number) => new Date(after + 1) as never, 'a later time than its argument'],
+  ])('goes on after a `next` that %s once, and reports the time that it has passed over', (_, wrong, sentence) => {
+    const next = (after: number) => (after === 30_000 ? wrong(after) : (Math.floor(after / 10_000) + 1) * 10_000)
+    const { cluster, warned, events, times } = scheduled({ next })
+    cluster.run(65_000)
+    expect(times()).toEqual([10, 20, 30, 40, 50, 60])
+    expect(events.filter(({ _tag }) => _tag !== 'Done')).toEqual([{ _tag: 'Missed', after: 30_000, at: 30_001, count: 0 }])
+    expect(warned).toEqual([expect.stringContaining(sentence)])
+  })
+
+  it('asks a `next` that fails for good only seldom, and logs that once an hour', () => {
+    let calls = 0
+    const { cluster, warned, times } = scheduled({ next: (after) => (after < 10_000 ? 10_000 : (calls++, Number.NaN)) })
+    cluster.run(120_000)
+    expect([times(), warned.length]).toEqual([[10], 1])
+    expect(calls).toBeLessThan(100)
+  })
+
+  it('passes its missed ticks in turns, and counts them in one event', () => {
+    const turns = new Map<object, number>()
+    let turn = {}
+    const next = (after: number) => (turns.set(turn, (turns.get(turn) ?? 0) + 1), Math.floor(after) + 1)
+    const { cluster, events, pause } = scheduled({ next }, () => timer(5_000, cluster.scheduler))
+    const schedule = cluster.scheduler.schedule.bind(cluster.scheduler)
+    jest.spyOn(cluster.scheduler, 'schedule').mockImplementation((...action) => ((turn = {}), schedule(...action)))
+    cluster.run(1_000)
+    pause(35_000)
+    cluster.run(1_000)
+    expect(events.filter(({ _tag }) => _tag === 'Missed').at(-1)).toHaveProperty('count', expect.closeTo(35_000, -4))
+    expect(Math.max(...turns.values())).toBeLessThan(10_100)
+  })
+
   it('counts a run that returns a plain value as done', () => {
     const { cluster, events } = scheduled({ everyMs: 1_000 }, () => 42 as never)
     cluster.run(1_500)

@@ -66,6 +66,13 @@ describe('a schedule whose plan changes', () => {
     expect(events.filter(({ _tag }) => _tag !== 'Done')).toEqual([])
   })
 
+  it('makes up nothing once it is switched off', () => {
+    const { deploy, runs } = deployments()
+    deploy({ everyMs: 2 * minuteMs }, 0, 2)
+    deploy({ next: () => null }, 9, 12)
+    expect(runs).toEqual([2])
+  })
+
   it('makes up each tick that a former interval has missed, however long the outage was', () => {
     const { deploy, runs } = deployments()
     deploy({ everyMs: 2 * minuteMs }, 0, 2)
