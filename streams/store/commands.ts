@@ -1,4 +1,4 @@
-import { BehaviorSubject, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
+import { BehaviorSubject, type SchedulerLike, type Subscription, takeUntil, tap, timer } from 'rxjs'
 import { optional, whole } from '../../src/options/checks.js'
 import { refusal } from '../../src/store/dispatch/outbox.js'
 import { outdatedProblem } from '../../src/store/format/problems.js'
@@ -23,7 +23,7 @@ import type { ReplicatedStore } from './replicated.js'
 import type { StoreWiring } from './wiring.js'
 
 /** The commands that are dispatched at one server. */
-export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosing$'> {
+export interface Commands extends Pick<StoreInternals, 'dispatchFrom' | 'isClosing$' | 'awaitedByClose'> {
   readonly outbox: ServerOutbox
   /** True while a command is in flight. */
   readonly isBusy: () => boolean
@@ -69,7 +69,9 @@ export const createCommands = (
     hasStarted = true
     warning?.unsubscribe()
   }
-  return { outbox, isClosing$, dispatchFrom, onStart, isBusy: () => hasStarted && outbox.size > 0 }
+  let awaited = 0
+  const awaitedByClose = tap<unknown>({ subscribe: () => awaited++, finalize: () => awaited-- })
+  return { outbox, isClosing$, awaitedByClose, dispatchFrom, onStart, isBusy: () => awaited > 0 || (hasStarted && outbox.size > 0) }
 }
 
 /** A closing store refuses a command when the work in `whileLeading` has ended. */

@@ -1,4 +1,4 @@
-import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
+import type { BehaviorSubject, MonoTypeOperatorFunction, Observable, SchedulerLike } from 'rxjs'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import type { Execute } from './dispatch/executor.js'
 import type { DueReport } from './jobs/due/report.js'
@@ -38,6 +38,8 @@ export interface StoreInternals extends CommandCode {
   readonly clock: Pick<ClockCheck, 'verdict' | 'isUsable'>
   /** True once `close()` takes no new command. */
   readonly isClosing$: BehaviorSubject<boolean>
+  /** `close()` waits for such a stream as it does for a command in flight. */
+  readonly awaitedByClose: MonoTypeOperatorFunction<unknown>
   readonly dueReports: ReadonlySet<DueReport>
   readonly hangWatches: ReadonlySet<HangWatch>
 }

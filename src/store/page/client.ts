@@ -1,7 +1,7 @@
 import type { Transition } from '../../transition.js'
 import type { Batch, BatchId } from '../dispatch/outbox.js'
 import type { StoreEntry } from '../log/entry.js'
-import type { Answer, BatchName, Changes, Snapshot, Welcome } from './messages.js'
+import type { Answer, BatchName, Changes, Read, Snapshot, Welcome } from './messages.js'
 
 /*
  * The client side of the protocol between a page (a browser tab, or another process) and its servers. Guarantees:
@@ -49,7 +49,7 @@ interface PageProgress extends Pick<ClientState, 'history' | 'appliedIndex'> {
   readonly user: string | null
 }
 
-export type IncomingMessage = Welcome | WholeSnapshot | Changes | Answer | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
+export type IncomingMessage = Welcome | WholeSnapshot | Changes | Answer | Read | { readonly _tag: 'Alive' } | { readonly _tag: 'Part' }
 
 export type ClientEvent =
   | IncomingMessage
@@ -84,6 +84,7 @@ export type ClientEffect =
   | Welcome
   | ((WholeSnapshot | Changes) & Pick<ClientState, 'session'>)
   | Answer
+  | Read
   /** Replaces the timer, which ends with `TimedOut`. The first one runs from the beginning. */
   | ArmTimer
   | { readonly _tag: 'Follow' }
@@ -154,6 +155,8 @@ const receive = (state: ClientState, event: IncomingMessage | { readonly _tag: '
     case 'Welcome':
     case 'Alive':
       return [state, phase._tag === 'Confirming' ? [] : [timer]]
+    case 'Read':
+      return [state, [event]]
     case 'Part':
       return [state, [timer]]
     case 'Snapshot': {

@@ -30,6 +30,13 @@ export type QueryLimits = shape.TypeOf<typeof QueryLimits>
 /** How many cached results a page may have authorized (`Right`), in addition to those that it subscribes to. */
 export const maxStoredResults = 50
 
+/**
+ * A page asks for all that is committed. Its server sends the same message back, after those changes. That also answers
+ * the reads with lower numbers.
+ */
+const Read = shape.type({ _tag: shape.literal('Read'), number: shape.number })
+export type Read = shape.TypeOf<typeof Read>
+
 export const PageMessage = shape.union([
   shape.intersection([
     shape.type({
@@ -72,6 +79,7 @@ export const PageMessage = shape.union([
     /** An earlier try may be in the log, so the answer may be `Fenced`. */
     isRetry: shape.boolean,
   }),
+  Read,
 ])
 export type PageMessage = shape.TypeOf<typeof PageMessage>
 export type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
@@ -142,6 +150,7 @@ export const ServerMessage = shape.union([
       ]),
     ]),
   }),
+  Read,
   /** The text of a long message follows in `parts` messages. */
   shape.type({ _tag: shape.literal('Long'), parts: shape.number }),
   shape.type({ _tag: shape.literal('Alive') }),

@@ -1,13 +1,15 @@
-import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, firstValueFrom, merge, type Observable, of, takeUntil } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, firstValueFrom, map, merge, type Observable, of, takeUntil } from 'rxjs'
 import { onlySignal, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
+import { stopped } from '../../raft/sinks/stopped.js'
 import { type Dispatched, withoutKeys } from '../dispatch/dispatch.js'
 import type { Batch } from '../../../src/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../src/store/format/command.js'
 import { Outbox, type PendingCommand } from '../dispatch/outbox.js'
+import { type LinearizableReads, linearizableReads } from '../read/linearizableReads.js'
 import { createStateReader, type ExternalStore, externalStore, type StateReader, untilStopped } from '../read/stateReader.js'
 import { RootReducer, validateAtPage } from '../../../src/store/reduce/rootReducer.js'
 import type { Command, CommandTypeOf, StateOf } from '../define/slice.js'
@@ -31,7 +33,7 @@ import type { AnySlice } from '../../../src/store/reduce/definition.js'
  * const banner = ({ connection$ }: ConnectedStore<{ readonly counter: number }>) =>
  *   connection$.subscribe(({ _tag }) => console.log(_tag === 'Following' ? 'online' : 'offline'))
  */
-export interface ConnectedStore<S, Type extends string = string> extends StateReader<S>, Disposing {
+export interface ConnectedStore<S, Type extends string = string> extends StateReader<S>, LinearizableReads<S>, Disposing {
   /**
    * Emits the state of the connection, at once and at each change: `Connecting`, `Following`, or `Waiting` with a
    * reason.
@@ -133,8 +135,10 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
       takeUntil(stopped$),
     )
     .subscribe()
+  const readIndex = () => merge(connection.catchUp().pipe(map(() => hasRead)), stopped$.pipe(map(() => stopped)))
   return {
     ...reader,
+    ...linearizableReads({ raft: { readIndex }, state: reader.getState, scheduler, maxReads }),
     ...(queries?.createApi(reader, outbox) ?? withoutQueries),
     connection$: untilStopped(connection$, stopped$),
     connection: externalStore(connection$, () => connection$.value, initialConnection),
@@ -152,6 +156,9 @@ export function connectStore(options: ConnectOptions<Readonly<Record<string, Any
     ...disposing(close),
   }
 }
+
+const maxReads = 10_000
+const hasRead = { _tag: 'Read' } as const
 
 const closed = { _tag: 'Waiting', reason: 'The page was closed.' } as const
 

@@ -1,8 +1,10 @@
 import {
   BehaviorSubject,
   catchError,
+  combineLatest,
   concat,
   defer,
+  distinctUntilChanged,
   EMPTY,
   filter,
   ignoreElements,
@@ -28,7 +30,7 @@ import {
   stepClient,
   type WholeSnapshot,
 } from '../../../src/store/page/client.js'
-import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
+import type { Answer, Hello, Read, Welcome } from '../../../src/store/page/messages.js'
 import { countTries, firstLogin, noteAuthor, noteCommand, noteToken, type Token } from '../../../src/store/page/login.js'
 import { wakeUps } from '../../base/browser/wakeUps.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -86,6 +88,7 @@ export class ServerConnection {
   tooLong: string | undefined
   readonly #outgoing$ = new Subject<string>()
   readonly #answer$ = new Subject<Answer>()
+  readonly #read$ = new Subject<Read>()
   readonly #backoff: Backoff
   readonly #timer$ = new Subject<ArmTimer>()
   readonly #woken$ = new Subject<void>()
@@ -93,6 +96,7 @@ export class ServerConnection {
   readonly #now: () => number
   #login = firstLogin
   #state = initialClientState
+  #reads = 0
   #urlIndex: number
 
   constructor(private readonly options: ServerConnectionOptions) {
@@ -131,6 +135,23 @@ export class ServerConnection {
         map(({ result, isUnsure }) => ({ result, mayBeApplied: isUnsure })),
       )
     })
+
+  /** Emits once the page has all that was committed at the subscription. It asks over each connection anew. */
+  catchUp(): Observable<unknown> {
+    const { page$, builtFor } = this.options
+    const ask$ = defer(() => {
+      const read: Read = { _tag: 'Read', number: ++this.#reads }
+      const send$ = defer(() => (this.#outgoing$.next(toJson(read)), EMPTY))
+      return merge(this.#read$.pipe(filter(({ number }) => number >= read.number)), send$)
+    })
+    // A page of another version takes no changes.
+    return combineLatest([this.connection$, page$]).pipe(
+      map(([{ _tag }, { version }]) => _tag === 'Following' && matchesVersion(version, builtFor)),
+      distinctUntilChanged(),
+      switchMap((follows) => (follows ? ask$ : EMPTY)),
+      take(1),
+    )
+  }
 
   /** Connects anew, and emits how that has ended. It waits a turn, because a subscriber of the page may call it. */
   renewToken(): Observable<Connection> {
@@ -235,6 +256,8 @@ export class ServerConnection {
         return page$.next(receiveChanges(page$.value, effect.changes, effect.session, rootReducer.tables))
       case 'Answer':
         return this.#answer$.next(effect)
+      case 'Read':
+        return this.#read$.next(effect)
       case 'ArmTimer':
         return this.#timer$.next(effect)
       case 'Follow':

@@ -10,16 +10,19 @@ import { retryMs } from '../dispatch/executor.js'
 export interface LinearizableReads<S> {
   /**
    * Resolves with a part of the state, or by default all of it, including every command that was acknowledged before
-   * the call. Any server can answer. Without a leader it waits. Rejects with a `ReadError` if the server stops, if
-   * `maxReads` reads are waiting, or if the signal is aborted.
+   * the call. Any server or page can answer. It waits without a leader, and while a page is offline. Rejects with a
+   * `ReadError` if the server or page stops, if `maxReads` reads are waiting, or if the signal is aborted.
    */
   read<T = S>(select?: (state: S) => T, options?: WaitOptions): Promise<T>
   /** A linearizable read as a cold stream: subscribing begins a read, and unsubscribing cancels it. */
   read$<T = S>(select?: (state: S) => T): Observable<T>
 }
 
+/** How a wait for all that is committed has ended. A page does not learn the index. */
+type Waited = Exclude<ReadEvent<unknown>, { readonly _tag: 'Read' }> | { readonly _tag: 'Read' }
+
 interface ReadOptions<S> {
-  readonly raft: { readonly readIndex: () => Observable<ReadEvent<unknown>> }
+  readonly raft: { readonly readIndex: () => Observable<Waited> }
   /** Null while this server must not serve its state. */
   readonly state: () => S | null
   readonly scheduler: SchedulerLike
@@ -34,7 +37,7 @@ export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: ReadO
     return new Observable<T>((subscriber) => {
       subscriber.add(() => waiting--)
       if (++waiting > maxReads) throw new ReadError({ _tag: 'Overloaded', limit: 'maxReads' })
-      const answer = (event: ReadEvent<unknown>): void => {
+      const answer = (event: Waited): void => {
         if (event._tag === 'NotLeader') return
         try {
           const now = event._tag === 'Read' ? state() : null
@@ -67,7 +70,10 @@ export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: ReadO
 export const awaitReadIndex = ({
   readIndex,
   scheduler,
-}: ReadOptions<unknown>['raft'] & { readonly scheduler: SchedulerLike }): Observable<number> =>
+}: {
+  readonly readIndex: () => Observable<ReadEvent<unknown>>
+  readonly scheduler: SchedulerLike
+}): Observable<number> =>
   defer(readIndex).pipe(
     filter((event) => event._tag === 'Read'),
     map(({ index }) => index),

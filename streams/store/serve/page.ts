@@ -16,14 +16,19 @@ import {
   Observable,
   of,
   Subject,
+  race,
+  take,
   takeUntil,
   tap,
+  throttle,
+  timer,
 } from 'rxjs'
 import type { WebSocket } from 'ws'
-import { PageMessage } from '../../../src/store/page/messages.js'
+import { closeCodes, PageMessage, type Read } from '../../../src/store/page/messages.js'
 import { failed, initialServerState, type ServerEffect, type ServerEvent, stepServer } from '../../../src/store/page/server.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { parseMessage } from '../page/framing.js'
+import { awaitReadIndex } from '../read/linearizableReads.js'
 import { answerProposal } from './answers.js'
 import type { PagesContext } from './context.js'
 import { catchUp } from './freshness.js'
@@ -33,6 +38,12 @@ import { Sender } from './sender.js'
 
 type Event = ServerEvent<User | null>
 
+/** A closing server waits this long at most for a page to take its last change. */
+const lastChangeMs = 500
+
+/** Pages take this code as a reason to send their pending commands to the next server. */
+export const sendElsewhere = (socket: WebSocket): void => socket.close(closeCodes.noMajority, 'This server is closing: ask another one.')
+
 /**
  * Runs `stepServer` for one page, and completes with its connection. A bug ends this connection, and nothing else.
  * `wire` is the stream under the socket: its bytes show that the page lives, also within a long message.
@@ -40,6 +51,7 @@ type Event = ServerEvent<User | null>
 export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesContext): Observable<never> => {
   const { store, options, access, key$, turn$, failed$, reportBug } = context
   const outcome$ = new Subject<Event>()
+  const read$ = new Subject<Read>()
   let sender: Sender | undefined
 
   const perform = (effect: ServerEffect<User | null>): Observable<Event> => {
@@ -61,6 +73,9 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
       case 'Ask':
       case 'Ready':
         sender!.feed!.ask(effect)
+        return EMPTY
+      case 'Read':
+        read$.next(effect)
         return EMPTY
       case 'Send':
         sender!.send(effect.message)
@@ -84,7 +99,21 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
 
   const heard$ = signsOfLife(socket, wire).pipe(map((): Event => ({ _tag: 'Heard' })))
   const heartbeat$ = interval(options.heartbeatMs, options.scheduler).pipe(map((): Event => ({ _tag: 'HeartbeatDue' })))
-  return merge(outcome$, messagesFrom(socket), heard$, heartbeat$).pipe(
+  const answer = (read: Read): Observable<unknown> =>
+    awaitReadIndex(store).pipe(
+      concatMap(() => sender!.upToDate$),
+      tap(() => sender!.send(read)),
+    )
+  // One read runs at a time, and the last one that came meanwhile follows it.
+  const reads$ = read$.pipe(throttle(answer, { leading: true, trailing: true }), ignoreElements())
+  const farewell$ = store.isClosing$.pipe(
+    filter(Boolean),
+    take(1),
+    concatMap(() => race(sender?.upToDate$ ?? of(null), timer(lastChangeMs, options.scheduler)).pipe(store.awaitedByClose)),
+    tap(() => sendElsewhere(socket)),
+    ignoreElements(),
+  )
+  return merge(outcome$, messagesFrom(socket), heard$, heartbeat$, reads$, farewell$).pipe(
     transitions(stepServer<User | null>, initialServerState),
     mergeMap(([, effects]) => effects),
     mergeMap((effect) => defer(() => perform(effect)).pipe(catchError(onBug))),
@@ -107,7 +136,6 @@ const signsOfLife = (socket: WebSocket, wire: EventEmitter): Observable<void> =>
 
 const messagesFrom = (socket: WebSocket): Observable<Event> =>
   new Observable((subscriber) => {
-    socket.on('error', () => undefined) // `close` follows.
     socket.on('message', (data: Buffer, isBinary) =>
       subscriber.next((isBinary ? null : parseMessage(PageMessage, data.toString())) ?? failed('badMessage')),
     )

@@ -20,7 +20,7 @@ import type { Feeds } from './feed.js'
 import { watchMajority } from './freshness.js'
 import { Line } from './line.js'
 import { countReason } from './metrics.js'
-import { servePage } from './page.js'
+import { sendElsewhere, servePage } from './page.js'
 import { rejectionReporter } from './rejections.js'
 import { SocketServer } from '../../raft/network/ws/socketServer.js'
 import { ViewFeeds } from './views/viewFeeds.js'
@@ -88,9 +88,11 @@ const listen = (
     verifyClient: (_, answer) => void turn$.subscribe(() => answer(sockets.clients.size < maxConnections + maxRefused)),
   })
   sockets.on('connection', (socket, req) => {
+    socket.on('error', () => undefined) // `close` follows.
+    // A browser hides from a page why a WebSocket was refused. So it is opened, and closed with the reason.
     const refuseAs = (why: keyof typeof closeCodes, reason: string): void => {
       countReason(store.pageCounts.refusedPages, why)
-      refuse(socket, closeCodes[why], reason)
+      socket.close(closeCodes[why], reason)
     }
     const rejection = rejectionOf(req, options, { urls: () => [] })
     if (rejection !== null) return refuseAs('pageRefused', reportRejection(rejection, req.headers))
@@ -106,7 +108,6 @@ const listen = (
   })
   const emitAddress = (): void => subscriber.next({ host, port: (server.address() as AddressInfo).port })
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
-  lifetime.add(store.isClosing$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendElsewhere)))
   lifetime.add(feeds.run$?.subscribe({ error: reportBug }))
   if (!store.hasCaughtUp$.value) lifetime.add(awaitReadIndex(store).subscribe())
   lifetime.add(give$.subscribe({ error: reportBug }))
@@ -138,20 +139,11 @@ const update = ({ feeds, reportBug }: PagesContext, replica: ReplicaState, bug$:
 /** The page's state is wrong, so it must ask the next server for a whole one. */
 const sendAway = (socket: WebSocket): void => {
   socket.send(outvotedText, () => undefined)
-  refuse(socket, closeCodes.outvoted, outvoted)
+  socket.close(closeCodes.outvoted, outvoted)
 }
-
-/** Pages of every release take this code as a reason to send their pending commands to the next server. */
-const sendElsewhere = (socket: WebSocket): void => refuse(socket, closeCodes.noMajority, 'This server is closing: ask another one.')
 
 /** Handshakes and admissions. Each takes about a millisecond. */
 const enterAtOnce = 16
 
 /** Pages that were refused and have not left. Beyond that, a page gets no reason. */
 const maxRefused = 16
-
-/** A browser hides from a page why a WebSocket was refused. So it is opened, and closed with the reason. */
-const refuse = (socket: WebSocket, code: number, reason: string): void => {
-  socket.on('error', () => undefined)
-  socket.close(code, reason)
-}
