@@ -1,4 +1,4 @@
-import { defer, filter, ignoreElements, merge, mergeMap, type Observable, of, switchMap, take } from 'rxjs'
+import { defer, EMPTY, endWith, filter, ignoreElements, merge, mergeMap, type Observable, of, switchMap, take, timer } from 'rxjs'
 import { anonymous, type KvCommand } from '../../../src/kv/command.js'
 import { historyId } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/service/key.js'
@@ -28,10 +28,13 @@ export interface BeginningOptions extends LeaderWork {
 
 /** Between two tries, where a bound was reached. */
 const retryMs = 100
+/** The limits need a word of every server. The history waits only this long for them, because a server may be down. */
+const limitsWaitMs = 2_000
 
 /**
- * Has the first leader begin the history of the store, and its limits. A later leader finds them there: it reads first,
- * and the store then has all that was committed before. Emits nothing.
+ * Has the first leader begin the limits of the store, and then its history. A store takes no write before it has a
+ * history, so its first write has those limits. A later leader finds both there: it reads first, and the store then has
+ * all that was committed before. Emits nothing.
  *
  *   role       --L-----------
  *   readIndex  --?--1--------     1: everything is applied, and the store has no history
@@ -55,9 +58,10 @@ export const beginning = ({
       ),
     ),
   )
-  const beginLimits: KvCommand = { _tag: 'BeginLimits', limits: limits ?? {} }
+  if (limits === null) return duringLead(role$, history$)
+  const beginLimits: KvCommand = { _tag: 'BeginLimits', limits }
   const limits$ = version$.pipe(
-    filter((version) => limits !== null && version >= versionOf(beginLimits)),
+    filter((version) => version >= versionOf(beginLimits)),
     take(1),
     switchMap(() =>
       beginOnce(
@@ -67,7 +71,8 @@ export const beginning = ({
       ),
     ),
   )
-  return duringLead(role$, merge(history$, limits$))
+  const waited$ = merge(limits$.pipe(endWith(null)), timer(limitsWaitMs, work.scheduler))
+  return duringLead(role$, waited$.pipe(mergeMap((_, i) => (i === 0 ? history$ : EMPTY))))
 }
 
 /** Proposes a command until the store has what it brings. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { EMPTY, NEVER, of } from 'rxjs'
+import { BehaviorSubject, EMPTY, map, NEVER, of, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { apply } from '../../../src/kv/apply.js'
 import { logIndex } from '../../../src/raft/ids.js'
@@ -62,6 +62,14 @@ describe('the first limits', () => {
     const limits = { firstLimits: { maxValueBytes: 7 }, version$: of(5, 6) }
     expect(begun([read, read, read], named, limits)).toEqual([2])
     expect(begun([read, read, read], { ...named, areLimitsSet: true }, limits)).toEqual([])
+  })
+
+  it('come before the history, without which the store takes no write', () => {
+    expect(begun([read, read], emptyStore(), { firstLimits: {}, version$: timer(50).pipe(map(() => 6)) })).toEqual([52, 52])
+  })
+
+  it('do not keep a store from its history while a server is down', () => {
+    expect(begun([read, read], emptyStore(), { firstLimits: {}, version$: new BehaviorSubject(1) })).toEqual([2_002])
   })
 
   it('wait while an older server is a member', () => {
