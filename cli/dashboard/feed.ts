@@ -2,7 +2,8 @@ import * as t from 'io-ts'
 import { maxProblemLength } from '../../src/store/reduce/rootReducer.js'
 import { type FeedItem, type FeedPage, type LiveCommand, maxShownCommands, type Remark } from '../../streams/open/admin/dashboard.js'
 import { shorten } from '../archive/values.js'
-import type { Line } from '../replicas/follow.js'
+import { decoded } from '../client/memberLines.js'
+import { Line } from '../replicas/follow.js'
 import { count, counted } from '../view/format.js'
 
 /** The feed keeps at most this many characters, which is some ten thousand small commands. */
@@ -64,28 +65,10 @@ export class Feed {
   constructor(private readonly showsPayloads: boolean) {}
 
   take(line: Line, at: number): void {
-    if ('after' in line) return this.begin(line.after, at)
-    const { index, type, user = null, origin, payload, problem, patches = [] } = line
-    this.lastIndex = index
-    if (type === undefined)
-      return this.add({ _tag: 'Remark', at, text: 'A migration or a snapshot has replaced the state. A snapshot skips commands.' })
-    const outcome = line.outcome === 'Reduced' ? 'applied' : line.outcome.toLowerCase()
-    this.add({
-      _tag: 'Command',
-      at,
-      index,
-      type,
-      user,
-      isOperator: origin === 'operator',
-      payload: this.showsPayloads ? textOf(payload) : null,
-      outcome,
-      problem: problem === undefined ? null : shorten(this.showsPayloads ? problem : withoutQuotes(problem, payload)),
-      changes: patches
-        .slice(0, maxChanges)
-        .filter(Patch.is)
-        .map(({ op, path, value }) => ({ op, path: path.map(String), value: textOf(value) })),
-      changeCount: line.patches?.length ?? null,
-    })
+    if ('after' in line) return this.begin(line.after, line.lastErrors ?? [], at)
+    this.lastIndex = line.index
+    if (line.type !== undefined) this.addCommand(line, line.type, at)
+    else this.add({ _tag: 'Remark', at, text: 'A migration or a snapshot has replaced the state. A snapshot skips commands.' })
   }
 
   /** The newest items after a serial that have all words of the filter. A first request has `after` 0. */
@@ -113,7 +96,10 @@ export class Feed {
     this.kept = this.kept.slice(dropped)
   }
 
-  private begin(after: number, at: number): void {
+  private begin(after: number, lastErrors: ReadonlyArray<string>, at: number): void {
+    const seen = this.lastIndex < Infinity ? this.lastIndex : 0
+    for (const line of lastErrors.map((text) => decoded(Line, text)))
+      if (line !== null && 'index' in line && line.type !== undefined && line.index > seen) this.addCommand(line, line.type, null)
     const missed = after - this.lastIndex
     if (missed > 0)
       this.add({
@@ -125,6 +111,27 @@ export class Feed {
       this.add({ _tag: 'Remark', at, text: `Commands may appear twice here: the followed replica is only at entry ${count(after)}.` })
     this.lastIndex = after
     this.problem = null
+  }
+
+  private addCommand(line: Exclude<Line, { after: number }>, type: string, at: number | null): void {
+    const { index, user = null, origin, payload, problem, patches = [] } = line
+    const outcome = line.outcome === 'Reduced' ? 'applied' : line.outcome.toLowerCase()
+    this.add({
+      _tag: 'Command',
+      at,
+      index,
+      type,
+      user,
+      isOperator: origin === 'operator',
+      payload: this.showsPayloads ? textOf(payload) : null,
+      outcome,
+      problem: problem === undefined ? null : shorten(this.showsPayloads ? problem : withoutQuotes(problem, payload)),
+      changes: patches
+        .slice(0, maxChanges)
+        .filter(Patch.is)
+        .map(({ op, path, value }) => ({ op, path: path.map(String), value: textOf(value) })),
+      changeCount: line.patches?.length ?? null,
+    })
   }
 
   private add(item: LiveCommand | Remark): void {

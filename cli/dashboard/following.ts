@@ -48,7 +48,7 @@ const followOne = (feed: Feed, cluster: Cluster, replica: Asked): Observable<str
       }
       return Promise.resolve(null)
     }
-    const request = { _tag: 'Follow', prefix: '', withPatches: true, maxPatchBytes } as const
+    const request = { _tag: 'Follow', prefix: '', withPatches: true, maxPatchBytes, withLastErrors: true } as const
     const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult: () => done(), signal: leaving.signal }
     return from(askOne(cluster, replica, question)).pipe(
       map((ending) => (ending._tag === 'Done' ? 'The replica has stopped.' : ending.message)),

@@ -14,7 +14,10 @@ const Change = t.intersection([
   t.type({ index: t.number, outcome: t.string }),
   t.partial({ type: t.string, user: t.string, origin: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
 ])
-export const Line = t.union([Change, t.intersection([t.type({ after: t.number }), t.partial({ isScan: t.boolean })])])
+export const Line = t.union([
+  Change,
+  t.intersection([t.type({ after: t.number }), t.partial({ isScan: t.boolean, lastErrors: t.array(t.string) })]),
+])
 export type Line = t.TypeOf<typeof Line>
 
 /** `rxraft follow [TYPE]`: the commands of a store or a scan as they are reduced. */

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { Charts } from './charts.js'
 import { Events } from './events.js'
-import { groupsIn, type Moment, remembered } from './metrics.js'
+import { groupsIn, keysIn, type Moment, remembered } from './metrics.js'
 import { follow, type Heard } from './follow.js'
 import { Headline } from './headline.js'
 import { Keys } from './keysPanel.js'
@@ -58,7 +58,7 @@ export const App = () => {
         {(dashboard.shards === null || groupOfPage !== null) && <Servers dashboard={dashboard} />}
         <Charts dashboard={dashboard} moments={moments} />
         <Events notes={dashboard.notes} server={dashboard.server} />
-        <Keys authorization={authorization} hasShards={dashboard.shards !== null} />
+        <Keys authorization={authorization} hasShards={dashboard.shards !== null} total={keysIn(dashboard)} />
       </div>
     </>
   )

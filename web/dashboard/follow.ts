@@ -11,6 +11,8 @@ export type Heard =
   | { readonly _tag: 'Denied'; readonly message: string }
 
 const againMs = 1_000
+/** A server sends news each second. One that is frozen or cut off closes no connection, so only its silence shows. */
+const silenceMs = 6_000
 const maxEventLength = 8 << 20
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
@@ -27,9 +29,16 @@ export const follow = async (
   let dashboard: Dashboard | null = null
   let lastSeen: string | null = null
   while (!signal.aborted) {
+    const silence = new AbortController()
+    const awaitNews = (): ReturnType<typeof setTimeout> => setTimeout(() => silence.abort(), silenceMs)
+    let waiting = awaitNews()
     try {
       const headers = { ...authorization, ...(lastSeen !== null && { 'last-event-id': lastSeen }) }
-      const response: Response = await fetch('v1/dashboard', { headers, signal, cache: 'no-store' })
+      const response: Response = await fetch('v1/dashboard', {
+        headers,
+        signal: AbortSignal.any([signal, silence.signal]),
+        cache: 'no-store',
+      })
       if (response.status === 401 || response.status === 403) {
         emit({ _tag: 'Denied', message: await messageOf(response) })
         return
@@ -38,6 +47,8 @@ export const follow = async (
       const read = sseReader(maxEventLength)
       const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
       for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+        clearTimeout(waiting)
+        waiting = awaitNews()
         for (const event of read(piece.value)) {
           dashboard = heard(dashboard, event)
           lastSeen = event.id
@@ -47,7 +58,10 @@ export const follow = async (
       emit({ _tag: 'Lost', message: 'The server has closed the connection.' })
     } catch (error) {
       if (signal.aborted) return
-      emit({ _tag: 'Lost', message: error instanceof TypeError ? 'The server does not answer.' : (error as Error).message })
+      const isSilent = silence.signal.aborted || error instanceof TypeError
+      emit({ _tag: 'Lost', message: isSilent ? 'The server does not answer.' : (error as Error).message })
+    } finally {
+      clearTimeout(waiting)
     }
     await pause(againMs)
   }

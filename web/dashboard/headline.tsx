@@ -2,7 +2,7 @@ import { useEffect } from 'preact/hooks'
 import { count, size } from '../../streams/api/eventLog/format.js'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { groupOfPage, pageOfStore } from './links.js'
-import { groupsIn, highest, leaderIn, sum } from './metrics.js'
+import { groupsIn, keysIn, leaderIn, sum } from './metrics.js'
 import { Summary, type Totals } from './summary.js'
 import { healthOf, verdictOf } from './verdict.js'
 
@@ -47,7 +47,7 @@ const totalsOf = (dashboard: Dashboard): Totals => {
   const some = <A,>(all: ReadonlyArray<A>, is: (one: A) => boolean): string => `${all.filter(is).length} of ${all.length}`
   const isKnown = groups.every((one) => one.members.length === 0 || one.members.some(({ figures }) => figures !== null))
   const stored = [
-    ['Keys', isKnown ? count(sum(groups.map((one) => highest(one, 'keys')))) : '–'],
+    ['Keys', isKnown ? count(keysIn(dashboard)) : '–'],
     ['On disk', size(sum(groups.flatMap((one) => one.members.map(({ figures }) => figures?.storageBytes ?? 0))))],
   ] as const
   return shards === null

@@ -61,8 +61,15 @@ const Table = ({ page: { revision, kvs }, isHex }: { readonly page: Page; readon
   </table>
 )
 
-/** The keys of the store, page by page. They are read when the user asks, not live. */
-export const Keys = ({ authorization, hasShards }: { readonly authorization: HeadersInit; readonly hasShards: boolean }) => {
+interface KeysProps {
+  readonly authorization: HeadersInit
+  readonly hasShards: boolean
+  /** The number of keys that the header shows. */
+  readonly total: number
+}
+
+/** The keys of the store, page by page. They are read when the user asks, and the first page also when `total` changes. */
+export const Keys = ({ authorization, hasShards, total }: KeysProps) => {
   const [prefix, setPrefix] = useState('')
   /** The cursors of the pages up to the one that is shown. */
   const [cursors, setCursors] = useState<ReadonlyArray<Cursor>>([{ prefix: '' }])
@@ -74,7 +81,7 @@ export const Keys = ({ authorization, hasShards }: { readonly authorization: Hea
     let isLate = false
     void readKeys(cursor, authorization).then((read) => isLate || setPage(read))
     return () => void (isLate = true)
-  }, [cursor, authorization])
+  }, [cursor, authorization, cursors.length === 1 && total])
 
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
@@ -99,7 +106,7 @@ export const Keys = ({ authorization, hasShards }: { readonly authorization: Hea
         </button>
       </form>
       {typeof page === 'string' && <p role="alert">{page}</p>}
-      {read !== null && <Table key={`${read.revision} ${addressOf(cursor)}`} page={read} isHex={isHex} />}
+      {read !== null && <Table key={addressOf(cursor)} page={read} isHex={isHex} />}
     </Panel>
   )
 }

@@ -81,3 +81,5 @@ export const remembered = (moments: ReadonlyArray<Moment>, at: number, groups: R
   const moment = { at, ms, rate: ms === 0 ? 0 : (commits * 1_000) / ms, commitIndexes }
   return [...moments.filter((one) => one.at > at - rememberedMs), moment]
 }
+
+export const keysIn = (dashboard: Dashboard): number => sum(groupsIn(dashboard).map((group) => highest(group, 'keys')))

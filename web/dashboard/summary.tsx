@@ -7,21 +7,23 @@ interface SummaryProps {
   readonly totals: Totals
 }
 
-/** A verdict in its colour, beside the main figures. */
+/** A verdict in its colour, beside the main figures. Old figures would pass for the present, so `Unknown` shows none. */
 export const Summary = ({ verdict: { health, summary, findings }, totals }: SummaryProps) => (
   <div class={`summary ${health}`}>
     <div class="verdict" role="status">
       <strong>{health}</strong>
       <p>{summary}</p>
       <p class="findings">
-        {findings.length === 0 ? 'Nothing needs attention.' : findings.map((finding) => <span key={finding}>{finding} </span>)}
+        {findings.length === 0 && health !== 'Unknown'
+          ? 'Nothing needs attention.'
+          : findings.map((finding) => <span key={finding}>{finding} </span>)}
       </p>
     </div>
     <dl class="totals">
       {totals.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>
-          <dd>{value}</dd>
+          <dd>{health === 'Unknown' ? '–' : value}</dd>
         </div>
       ))}
     </dl>

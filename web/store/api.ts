@@ -16,6 +16,8 @@ import { authorization } from './token.js'
 
 const pollMs = 1_000
 const patienceMs = 10_000
+/** The command answers from its memory, so its silence shows soon. */
+const overviewMs = 6_000
 const maxEventLength = 32 << 20
 
 export type Query = Readonly<Record<string, string>>
@@ -59,7 +61,7 @@ interface Heard {
   readonly refusal: Refusal | null
 }
 
-export const overview$: Observable<Heard> = get<Overview>('overview', {}).pipe(
+export const overview$: Observable<Heard> = get<Overview>('overview', {}, overviewMs).pipe(
   repeat({ delay: pollMs }),
   scan<Overview | Refusal, Heard>(
     ({ overview }, answer) => (answer instanceof Refusal ? { overview, refusal: answer } : { overview: answer, refusal: null }),

@@ -1,6 +1,6 @@
 import type { Path, ShownCommand } from '../../streams/open/admin/dashboard.js'
 
-export const timeOf = (at: number): string => new Date(at).toLocaleTimeString('en-GB')
+export const timeOf = (at: number | null): string => (at === null ? 'earlier' : new Date(at).toLocaleTimeString('en-GB'))
 
 export const dateOf = (at: number): string => new Date(at).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'long' })
 
@@ -15,7 +15,7 @@ export const Prose = ({ text }: { readonly text: string }) => (
 )
 
 /** The operator has a badge, which no user's name can imitate. */
-export const Author = ({ of: { user, isOperator } }: { readonly of: ShownCommand }) => (
+export const Author = ({ of: { user, isOperator } }: { readonly of: Omit<ShownCommand, 'at'> }) => (
   <span class="author">
     {isOperator && <span class="badge">operator</span>}
     {isOperator && user !== null && ' as '}
@@ -23,7 +23,7 @@ export const Author = ({ of: { user, isOperator } }: { readonly of: ShownCommand
   </span>
 )
 
-export const Payload = ({ of: { payload } }: { readonly of: ShownCommand }) => (
+export const Payload = ({ of: { payload } }: { readonly of: Omit<ShownCommand, 'at'> }) => (
   <span class="faint">
     {payload === null ? (
       'The payload is hidden without --payloads.'

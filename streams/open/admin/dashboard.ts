@@ -100,7 +100,9 @@ export interface Remark {
   readonly text: string
 }
 
-export interface LiveCommand extends ShownCommand {
+export interface LiveCommand extends Omit<ShownCommand, 'at'> {
+  /** Null for an error from before the dashboard has followed the commands. */
+  readonly at: number | null
   readonly outcome: string
   readonly problem: string | null
   /** The first of `changeCount` changes. */

@@ -13,6 +13,7 @@ const maxFailedReads = 5
 const readEveryMs = 1_000
 
 interface Followed extends Lines {
+  readonly lastErrors?: ReadonlyArray<string> | undefined
   /** Null if the replica serves a read. */
   readonly unfit: () => Promise<Ending | null>
   readonly scheduler: SchedulerLike
@@ -20,8 +21,8 @@ interface Followed extends Lines {
 
 /** Writes a line of JSON for each command from now on. The first line has the index after which they begin. */
 export const follow = (followed: Followed, { signal, write }: Caller): Promise<Ending> => {
-  const { after, isScan, line$, scheduler } = followed
-  let waiting = `${toJson({ after, ...(isScan && { isScan }) })}\n`
+  const { after, isScan, lastErrors, line$, scheduler } = followed
+  let waiting = `${toJson({ after, ...(isScan && { isScan }), ...(lastErrors && { lastErrors }) })}\n`
   const tooSlow$ = line$.pipe(
     map((line) => (waiting += `${line}\n`).length),
     filter((length) => length > maxWaiting),

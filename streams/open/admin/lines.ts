@@ -5,6 +5,7 @@ import { toJson } from '../../../src/store/values/json.js'
 import type { LiveChange, LiveScan } from '../../raft/scan/live.js'
 import { positionText } from '../../raft/server/changes/position.js'
 import { scanReducer } from './dashboard.js'
+import type { ThrownLine } from './lastErrors.js'
 import { scanNotation } from './notations.js'
 import type { RequestOf } from './protocol.js'
 
@@ -28,12 +29,21 @@ export const storeLines = (
   ),
 })
 
+export const thrownInStore = (replica$: Observable<ReplicaState>): Observable<ThrownLine> =>
+  replica$.pipe(
+    filter(({ changes }) => changes.some(hasThrown)),
+    mergeMap(({ changes }) => changes.filter(hasThrown)),
+    map((change) => ({ type: change.command!.type, line: storeLine(change, true) })),
+  )
+
+const hasThrown = ({ command, problem }: ReplicaChange): boolean => command !== null && problem !== null && problem !== declinedProblem
+
 /** A change without a command has replaced the whole state. */
 const storeLine = (change: ReplicaChange, withPatches: boolean): string => {
   const { index, command, problem, patches } = change
   const position = positionText(change)
   if (command === null) return toJson({ index, position, outcome: 'Replaced' })
-  const outcome = problem === null ? 'Reduced' : problem === declinedProblem ? 'Declined' : 'Threw'
+  const outcome = hasThrown(change) ? 'Threw' : problem === null ? 'Reduced' : 'Declined'
   const more = { ...(outcome === 'Threw' && { problem }), ...(withPatches && { patches: patches() }) }
   return toJson({ index, position, outcome, ...command, ...more })
 }
@@ -46,6 +56,12 @@ export const scanLines = ({ index, change$ }: LiveScan, { prefix, withPatches, m
     map((change) => scanLine(change, withPatches ? maxPatchBytes : 0)),
   ),
 })
+
+export const thrownInScan = ({ thrown$ }: LiveScan): Observable<ThrownLine> =>
+  thrown$.pipe(
+    filter((change) => change._tag === 'Command'),
+    map((change) => ({ type: typeOf(change.command), line: scanLine(change, Infinity) })),
+  )
 
 const scanLine = (change: LiveChange, maxPatchBytes: number): string => {
   const { index, position } = change

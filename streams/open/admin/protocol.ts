@@ -74,6 +74,8 @@ export const Request = t.union(
       t.type({ _tag: t.literal('Follow'), prefix: t.string, withPatches: t.boolean }),
       /** A larger change comes without patches, because writing them would block the replica. */
       t.partial({ maxPatchBytes: t.number }),
+      /** The first line also has the last command of each type whose reducer has thrown. */
+      t.partial({ withLastErrors: t.boolean }),
     ]),
     t.type({ _tag: t.literal('Dispatch'), type: t.string, payload: orNull(t.string), user: orNull(t.string) }),
   ],

@@ -15,7 +15,8 @@ import type { ReplicaHealth } from '../health.js'
 import type { Answer, Answers, Caller } from './answers.js'
 import { commandsVersionOf } from './commandsVersion.js'
 import { follow } from './follow.js'
-import { scanLines } from './lines.js'
+import { keepLastErrors } from './lastErrors.js'
+import { scanLines, thrownInScan } from './lines.js'
 import { scanNotation } from './notations.js'
 import { done, elsewhere, type Ending, refused, type Status, unknown } from './protocol.js'
 import { showState, type StateAt } from './showState.js'
@@ -74,11 +75,13 @@ const scanAnswers = (replica: Administered): Answers => {
     return reason === null ? null : elsewhere('Unavailable', reason)
   }
   const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? unreadable()
+  const lastErrors = keepLastErrors(thrownInScan(live), scheduler)
   const stateAt = (): StateAt => ({ state: present(value$), appliedIndex: serverOf(replica).lastApplied, version: 0 })
   return {
     State: async (request, { write }) =>
       (request.isStale ? unreadable() : await unfit()) ?? showState(stateAt(), request, write, scanNotation),
-    Follow: async (request, caller) => (await unfit()) ?? follow({ ...scanLines(live, request), unfit, scheduler }, caller),
+    Follow: async (request, caller) =>
+      (await unfit()) ?? follow({ ...scanLines(live, request), lastErrors: lastErrors(request), unfit, scheduler }, caller),
   }
 }
 

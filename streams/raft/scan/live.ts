@@ -16,6 +16,8 @@ export interface LiveScan {
   /** The last entry that the server has applied. */
   readonly index: () => number
   readonly change$: Observable<LiveChange>
+  /** The commands whose reducer has thrown. It decodes no others. */
+  readonly thrown$: Observable<LiveChange>
 }
 
 /** A command, or a whole state that replaces the one before it. */
@@ -40,6 +42,11 @@ export const liveOf = (scan: RunningScan): LiveScan => ({
   index: () => scan.index,
   change$: scan.applied$.pipe(
     map((applied) => ('entry' in applied ? changeOf(scan.code, applied) : replacement(applied.index, null))),
+    filter((change) => change !== null),
+  ),
+  thrown$: scan.applied$.pipe(
+    filter((applied): applied is AppliedEntry => 'entry' in applied && applied.followed.verdict.threw !== undefined),
+    map((applied) => changeOf(scan.code, applied)),
     filter((change) => change !== null),
   ),
 })

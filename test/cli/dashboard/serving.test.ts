@@ -86,6 +86,12 @@ describe('rxraft dashboard', () => {
     expect(printed.err).toContain('follows the commands')
   })
 
+  it('shows the last error of a reducer from before its start, once', async () => {
+    for (const user of ['ann', 'ben']) await expect(store.dispatch(box.noted('bug'), { user }).result()).rejects.toThrow('a bug')
+    const { poll } = await open(`--data ${data}`)
+    expect(await poll('commands?filter=threw', /a bug/)).toMatchObject({ items: [{ type: 'box/noted', user: 'ben', at: null }] })
+  })
+
   it('shortens large values and changes, and takes no key of a user for a mark', async () => {
     const { read, poll } = await open(`--data ${data}`)
     const note = { list: Array.from({ length: 2_000 }, (_, i) => i), $large: true, odd: { $more: 1, 'a\nb': 2 } }
@@ -142,6 +148,19 @@ describe('a replica of openRaft', () => {
     expect(await poll('overview', /Healthy/)).toMatchObject({ store: null, members: [{ figures: { role: 'Leader' } }] })
     expect(await read()).toMatchObject({ text: '42' })
     await poll('commands', /"outcome":"applied"/, () => server.propose(1).result())
+  })
+
+  it('shows the last error of its reducer from before the start of the dashboard', async () => {
+    const options = site.optionsOf('throwing')
+    const server = await openRaft({
+      ...options,
+      peers: 'local',
+      stateMachine: scanMachine((_: number, text: string) => JSON.parse(text) as number, 0),
+    })
+    site.opened.push(server)
+    await expect(server.propose('{').result()).rejects.toThrow('JSON')
+    const { poll } = await open(`--data ${options.data}`)
+    expect(await poll('commands', /JSON/)).toMatchObject({ items: [{ outcome: 'threw', at: null }] })
   })
 
   it('shows the values that only its codec can write', async () => {

@@ -104,6 +104,11 @@ export class Servers {
     await server.kill(signal)
   }
 
+  /** A frozen server keeps its connections, and answers nothing. */
+  signal(id: string, signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.running.get(id)!.child.kill(signal)
+  }
+
   private start(id: string): void {
     const { directory: cwd, program, options } = this
     const server = start(['serve', '--id', id, '--peers', this.placeOf(id), '--data', id, ...options(id)], { cwd, program })

@@ -192,6 +192,27 @@ const checks: Readonly<Record<string, Check['check']>> = {
     }
   },
 
+  'the first key shows in its panel, and a server that goes silent is Unknown, without its totals': async (page) => {
+    const one = await serving(['n1'])
+    try {
+      const url = one.servers.urlOf('n1')
+      await page.goto(url)
+      await page.getByText('No key at revision').waitFor()
+      assert.ok((await fetch(`${url}/v1/kv/first`, { method: 'PUT', body: 'value' })).ok)
+      await page.getByText('1 key at revision').waitFor()
+      one.servers.signal('n1', 'SIGSTOP')
+      await page
+        .getByRole('status')
+        .filter({ hasText: /^Unknown/ })
+        .waitFor({ timeout: 10_000 })
+      assert.deepEqual(await page.locator('.totals dd').allInnerTexts(), ['–', '–', '–', '–'])
+      one.servers.signal('n1', 'SIGCONT')
+      await verdictOn(page, /^Healthy/)
+    } finally {
+      await one.close()
+    }
+  },
+
   'it names the cluster, and judges it while one server after the other is killed': async (page, url) => {
     await page.goto(url)
     await page.getByRole('heading', { level: 1, name: 'shop' }).waitFor()
