@@ -59,7 +59,18 @@ const whileStarted = async (project, port, Running, visit) => {
     globalThis.clearTimeout(deadline)
   }
   const { stdout, stderr } = await cluster.exited
-  assert.equal(stdout.match(/has ended with 0/g)?.length, 3, stdout + stderr)
+  assert.equal(stdout.match(/has ended with 0/g)?.length, stdout.match(/^n\d listens/gm).length, stdout + stderr)
+}
+
+/** As a deployment does. The other replicas must live through it. */
+const restartCleanly = async (cluster, id, times) => {
+  const pids = []
+  for (;;) {
+    const line = await cluster.says(new RegExp(`^${id} listens .* process (?!(${pids.join('|')})$)\\d+$`))
+    pids.push(/\d+$/.exec(line)[0])
+    if (pids.length > times) return
+    process.kill(Number(pids.at(-1)))
+  }
 }
 
 /** Serves the page with Vite during a visit, in front of the replica at `port`. */
@@ -92,10 +103,11 @@ const starters = {
       const html = await textAt(port, '/')
       assert.ok(html.includes(`http://127.0.0.1:${port + 2}`), html)
       const script = await textAt(port + 1, /\/assets\/[^"]+\.js/.exec(html)[0])
-      for (const feature of ['New title', 'You last filed']) assert.ok(script.includes(feature), `The page lacks "${feature}".`)
+      for (const feature of ['Leave the team', 'You last filed']) assert.ok(script.includes(feature), `The page lacks "${feature}".`)
       assert.equal(await textAt(port, '/our%20logo.svg'), '<svg/>')
       const fill = (count) => run(project, { PORT: String(port + 2) }, 'npm', 'run', 'fill', String(count))
       assert.match((await fill(30)).stdout, /30 more issues/)
+      await restartCleanly(cluster, 'n2', 5)
       const browser = chromium()
       if (browser === undefined && process.env.CI === undefined) console.log('The pages of the tracker are left out: install Chromium.')
       else await checkTrackerPages(browser ?? 'chromium', { project, port, fill, withVite: (visit) => withVite(project, port, visit) })

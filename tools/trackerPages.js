@@ -13,7 +13,7 @@ const enter = async (tab, label, text) => {
 }
 
 const file = (tab, title) => enter(tab, 'What needs to be done?', title)
-const shows = (tab, status) => tab.getByRole('status').getByText(status, { exact: true }).waitFor()
+const shows = (tab, status, timeout) => tab.getByRole('status').getByText(status, { exact: true }).waitFor({ timeout })
 const rowsOf = (tab) => tab.locator('.list a')
 
 const logIn = async (profile, name, url = '/') => {
@@ -48,7 +48,55 @@ const scrollTo = (tab, count) =>
     return rows.length >= wanted
   }, count)
 
+/** Lets a story take the connections of a profile away, and give them back. */
+const switchableLink = async (profile) => {
+  const open = new Set()
+  let isUp = true
+  await profile.routeWebSocket(/\/store$/, (socket) => {
+    if (!isUp) return socket.close()
+    open.add(socket)
+    return socket.connectToServer()
+  })
+  return (up) => Promise.all((isUp = up) ? [] : [...open].map((socket) => socket.close()))
+}
+
 const stories = {
+  'work offline: an issue with comments, a new title, a member, and a delete': async (profile) => {
+    const link = await switchableLink(profile)
+    const tab = await withTeam(profile, 'hal')
+    await link(false)
+    await file(tab, 'Written offline')
+    await rowsOf(tab).click()
+    const texts = ['one', 'two', 'three', 'four', 'five']
+    for (const text of texts) await enter(tab, 'Write a comment', text)
+    await enter(tab, 'New title', 'Renamed offline')
+    await enter(tab, 'New member', 'ida')
+    await shows(tab, 'Offline · 8 not saved yet')
+    const isAllThere = async () => {
+      await tab.getByRole('heading', { name: 'Renamed offline' }).waitFor()
+      await tab.getByRole('button', { name: 'Remove ida' }).waitFor()
+      await tab.locator('.comments li').nth(4).waitFor()
+      assert.deepEqual(await tab.locator('.comments li p').allTextContents(), texts.toReversed())
+      assert.deepEqual(await tab.locator('aside a').allTextContents(), ['hal'])
+    }
+    await isAllThere()
+    await link(true)
+    await shows(tab, 'Live')
+    await tab.reload()
+    await shows(tab, 'Live')
+    await isAllThere()
+    tab.on('dialog', (dialog) => dialog.accept())
+    await tab.getByRole('button', { name: 'Delete' }).click()
+    await tab.getByRole('link', { name: 'To do 0', exact: true }).waitFor()
+    assert.equal(await rowsOf(tab).count(), 0)
+  },
+
+  'a declined edit shows its text': async (profile) => {
+    const tab = await withTeam(profile, 'joe')
+    await enter(tab, 'New team', 'acme')
+    await tab.getByRole('alert').getByText('“acme” was not saved. The team acme exists.').waitFor()
+  },
+
   'a name with marks, at localhost, and a link with a query while offline': async (profile, { port }) => {
     const tab = await withTeam(profile, 'राहुल', `http://localhost:${port}/`)
     await tab.evaluate(() => navigator.serviceWorker.ready)
@@ -67,7 +115,7 @@ const stories = {
     const tab = await withTeam(profile, 'cleo')
     open.clear()
     await file(tab, 'In a tunnel')
-    await shows(tab, 'Live · 1 to send')
+    await shows(tab, 'No answer · 1 not saved yet', 10_000)
     await isSavedOnce(tab, 'In a tunnel')
   },
 
@@ -79,7 +127,7 @@ const stories = {
     await shows(tab, 'Live')
     await tab.getByText('Your session has expired').waitFor()
     await file(tab, 'After hours')
-    await shows(tab, 'Offline · 1 to send')
+    await shows(tab, 'Offline · 1 not saved yet')
     await tab.getByRole('button', { name: 'Log in again' }).click()
     await isSavedOnce(tab, 'After hours')
   },
@@ -128,7 +176,7 @@ const stories = {
         }
       })
       const tab = await withTeam(profile, 'gus', url)
-      appendFileSync(join(project, 'page/session.ts'), "problem$.next('The file was saved.')\n")
+      appendFileSync(join(project, 'page/session.ts'), "notify('The file was saved.')\n")
       await tab.getByText('The file was saved.').waitFor()
       await shows(tab, 'Live')
       const countOpen = () =>

@@ -22,6 +22,7 @@ const member: Visit = async ({ name, query$, query, dispatch, pick, random }) =>
   const reading = query$('issue', { ...on, limit: 25 }).subscribe()
   try {
     await dispatch(work.commented({ on, id: crypto.randomUUID(), text: 'I take it' })).outcome()
+    if (random() < 0.1) return await dispatch(work.deleted(on)).outcome()
     return await dispatch(work.edited({ ...on, status: pick(Status.options), assignee: name })).outcome()
   } finally {
     reading.unsubscribe()

@@ -1,4 +1,5 @@
 import { type AppCommand, type AppState, decline, slice, table } from 'rxraft/store'
+import { v7 } from 'uuid'
 import { z } from 'zod'
 
 /* The data and its rules. Servers run these reducers, and so does each page, to show its edits at once. */
@@ -40,6 +41,12 @@ export interface Comment {
 /** Each key begins with the team, so the right to a team covers all its rows. */
 export const keyOf = (team: string, id: string | null): string => `${team}/${id ?? ''}`
 
+/**
+ * Edits that have waited offline arrive together, and get the same `now`. An index sorts such rows by their keys, so
+ * the ids of one page rise.
+ */
+export const newId = (): string => v7()
+
 const notMember = 'You are not a member of this team.'
 const notOwner = 'Only the owner of a team changes its members.'
 const noIssue = 'This issue does not exist.'
@@ -79,14 +86,20 @@ export const work = slice({
     }),
 
     edited: reducer(
-      IssueRef.extend({ status: Status.optional(), assignee: Name.nullable().optional() }),
-      ({ members, issues }, { team, id, status, assignee }, { user }) => {
+      IssueRef.extend({ title: Title.optional(), status: Status.optional(), assignee: Name.nullable().optional() }),
+      ({ members, issues }, { team, id, title, status, assignee }, { user }) => {
         const issue = issues.get(keyOf(team, id))
         if (!members.has(keyOf(team, user))) return decline(notMember)
         if (issue === undefined) return decline(noIssue)
-        return void Object.assign(issue, status && { status }, assignee !== undefined && { assignee })
+        return void Object.assign(issue, title && { title }, status && { status }, assignee !== undefined && { assignee })
       },
     ),
+
+    deleted: reducer(IssueRef, ({ members, issues, comments }, { team, id }, { user }) => {
+      if (!members.has(keyOf(team, user))) return decline(notMember)
+      for (const key of [...comments.by('thread', [keyOf(team, id)]).keys()]) comments.delete(key)
+      return void issues.delete(keyOf(team, id))
+    }),
 
     commented: reducer(
       z.object({ on: IssueRef, id: z.uuid(), text: Text }),

@@ -1,15 +1,15 @@
-import { useQuery, useSelect } from 'rxraft/react'
+import { useSelect } from 'rxraft/react'
 import { Name, work } from '../app.js'
 import { Alerts } from './Alerts.js'
 import { Board } from './Board.js'
 import { Issue } from './Issue.js'
 import { user } from './login.js'
-import { Avatar, Entry } from './parts.js'
+import { Avatar, Entry, useValue } from './parts.js'
 import { linkTo, usePlace } from './place.js'
-import { logOut, page, send } from './session.js'
+import { isStuck$, logOut, page, send } from './session.js'
 
 export const App = () => {
-  const teams = useSelect(page.optimistic, (state) => [...state.work.members.values()].map(({ team }) => team))
+  const teams = useSelect(page.optimistic, (state) => [...state.work.members.by('user', user).values()].map(({ team }) => team))
   const { phase } = useSelect(page.status)
   const place = usePlace()
   const { team = teams[0], issue } = place
@@ -42,7 +42,7 @@ export const App = () => {
 }
 
 const Members = ({ team }: { team: string }) => {
-  const members = [...(useQuery(page, 'members', { team }).value?.values() ?? [])]
+  const members = useSelect(page.optimistic, ({ work }) => [...work.members.by('team', team).values()])
   const mayChange = members.some((member) => member.user === user && member.isOwner)
   return (
     <>
@@ -66,11 +66,13 @@ const Members = ({ team }: { team: string }) => {
 const Footer = () => {
   const isOnline = useSelect(page.connection, ({ _tag }) => _tag === 'Following')
   const { pending, fit } = useSelect(page.status)
+  const isStuck = useValue(isStuck$)
+  const isLive = isOnline && !isStuck
   return (
     <footer>
-      <p role="status" className={isOnline ? 'dot done' : 'dot doing'}>
-        {isOnline ? 'Live' : 'Offline'}
-        {pending > 0 && ` · ${pending} to send`}
+      <p role="status" className={isLive ? 'dot done' : 'dot doing'}>
+        {isLive ? 'Live' : isOnline ? 'No answer' : 'Offline'}
+        {pending > 0 && ` · ${pending} ${isLive ? 'to send' : 'not saved yet'}`}
         {fit === 'Outdated' && ' · reload for the new version'}
       </p>
       <div className="person">

@@ -1,5 +1,5 @@
 import { useInfiniteQuery } from 'rxraft/react'
-import { Status, statusNames, Title, work } from '../app.js'
+import { newId, Status, statusNames, Title, work } from '../app.js'
 import { user } from './login.js'
 import { Avatar, Byline, Entry, More, Result } from './parts.js'
 import { linkTo, type Place } from './place.js'
@@ -10,7 +10,7 @@ export const Board = ({ place }: { place: Place & { team: string } }) => {
   const { team, status, assignee } = place
   const board = useInfiniteQuery(page, 'board', { team, status, assignee }, { rows: ({ issues }) => issues })
   const file = (title: string): void => {
-    void send(work.filed({ team, id: crypto.randomUUID(), title }))
+    void send(work.filed({ team, id: newId(), title }))
     location.hash = linkTo({ team })
   }
   return (

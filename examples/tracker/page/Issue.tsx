@@ -1,5 +1,5 @@
-import { useInfiniteQuery, useQuery } from 'rxraft/react'
-import { Status, statusNames, Text, work } from '../app.js'
+import { useInfiniteQuery, useSelect } from 'rxraft/react'
+import { type Issue as Row, keyOf, newId, Status, statusNames, Text, Title, work } from '../app.js'
 import { Avatar, Byline, Entry, More, Result } from './parts.js'
 import { linkTo, type Place } from './place.js'
 import { page, send } from './session.js'
@@ -7,56 +7,70 @@ import { page, send } from './session.js'
 /** One issue, with its newest comments first. */
 export const Issue = ({ place }: { place: Place & { team: string; issue: string } }) => {
   const on = { team: place.team, id: place.issue }
+  const key = keyOf(on.team, on.id)
   const result = useInfiniteQuery(page, 'issue', on, { rows: ({ comments }) => comments })
-  const members = [...(useQuery(page, 'members', { team: on.team }).value?.values() ?? [])].map(({ user }) => user)
-  const edit = (change: { status: Status } | { assignee: string | null }): void => void send(work.edited({ ...on, ...change }))
+  // The optimistic state has the rows of the queries, and also an issue that was filed offline, which no server knows.
+  const issue = useSelect(page.optimistic, ({ work }) => work.issues.get(key))
+  const known = useSelect(page.optimistic, ({ work }) => work.comments.by('thread', [key], { reverse: true }))
+  const comments = result._tag === 'Loading' ? [...known] : result.rows
   return (
     <>
       <a href={linkTo({ team: on.team })}>← {on.team}</a>
-      <Result of={result}>
-        {({ issue }) =>
-          issue === undefined ? (
-            <p className="note">This issue does not exist.</p>
-          ) : (
-            <>
-              <h1>{issue.title}</h1>
-              <div className="fields">
-                <select aria-label="Status" value={issue.status} onChange={({ target }) => edit({ status: Status.parse(target.value) })}>
-                  {Status.options.map((one) => (
-                    <option key={one} value={one} label={statusNames[one]} />
-                  ))}
-                </select>
-                <select
-                  aria-label="Assignee"
-                  value={issue.assignee ?? ''}
-                  onChange={({ target }) => edit({ assignee: target.value || null })}
-                >
-                  {[...new Set(['', ...members, issue.assignee ?? ''])].map((name) => (
-                    <option key={name} value={name} label={name || 'Not assigned'} />
-                  ))}
-                </select>
-                <Byline name={issue.author} at={issue.filedAt} />
-              </div>
-              <Entry
-                label="Write a comment"
-                action="Comment"
-                schema={Text}
-                onEnter={(text) => send(work.commented({ on, id: crypto.randomUUID(), text }))}
-              />
-              <ul className="comments">
-                {result.rows.map(([key, { author, text, at }]) => (
-                  <li key={key}>
-                    <Avatar name={author} />
-                    <Byline name={author} at={at} />
-                    <p>{text}</p>
-                  </li>
-                ))}
-              </ul>
-              <More of={result} />
-            </>
-          )
-        }
-      </Result>
+      {issue === undefined || result._tag === 'Refused' ? (
+        <Result of={result}>{() => <p className="note">This issue does not exist.</p>}</Result>
+      ) : (
+        <>
+          <h1>{issue.title}</h1>
+          <Fields issue={issue} />
+          <Entry
+            label="Write a comment"
+            action="Comment"
+            schema={Text}
+            onEnter={(text) => send(work.commented({ on, id: newId(), text }))}
+          />
+          <ul className="comments">
+            {comments.map(([key, { author, text, at }]) => (
+              <li key={key}>
+                <Avatar name={author} />
+                <Byline name={author} at={at} />
+                <p>{text}</p>
+              </li>
+            ))}
+          </ul>
+          <More of={result} />
+        </>
+      )}
+    </>
+  )
+}
+
+const Fields = ({ issue: { team, id, status, assignee, author, filedAt } }: { issue: Row }) => {
+  const members = useSelect(page.optimistic, ({ work }) => [...work.members.by('team', team).values()].map(({ user }) => user))
+  const edit = (change: Partial<Pick<Row, 'title' | 'status' | 'assignee'>>): void => void send(work.edited({ team, id, ...change }))
+  const remove = (): void => {
+    if (!confirm('Delete this issue and its comments?')) return
+    void send(work.deleted({ team, id }))
+    location.hash = linkTo({ team })
+  }
+  return (
+    <>
+      <div className="fields">
+        <select aria-label="Status" value={status} onChange={({ target }) => edit({ status: Status.parse(target.value) })}>
+          {Status.options.map((one) => (
+            <option key={one} value={one} label={statusNames[one]} />
+          ))}
+        </select>
+        <select aria-label="Assignee" value={assignee ?? ''} onChange={({ target }) => edit({ assignee: target.value || null })}>
+          {[...new Set(['', ...members, assignee ?? ''])].map((name) => (
+            <option key={name} value={name} label={name || 'Not assigned'} />
+          ))}
+        </select>
+        <Byline name={author} at={filedAt} />
+        <button className="plain" onClick={remove}>
+          Delete
+        </button>
+      </div>
+      <Entry label="New title" action="Rename" schema={Title} onEnter={(title) => edit({ title })} />
     </>
   )
 }

@@ -1,4 +1,5 @@
-import { type ReactNode, useEffect, useRef } from 'react'
+import { type ReactNode, useEffect, useRef, useState } from 'react'
+import type { BehaviorSubject } from 'rxjs'
 import type { InfiniteResult, QueryResult } from 'rxraft/store'
 import type { z } from 'zod'
 
@@ -66,3 +67,12 @@ export const Byline = ({ name, at }: { name: string; at: number }) => (
     {name} · {dates.format(at)}
   </small>
 )
+
+export const useValue = <T,>(value$: BehaviorSubject<T>): T => {
+  const [value, setValue] = useState(value$.value)
+  useEffect(() => {
+    const subscription = value$.subscribe(setValue)
+    return () => subscription.unsubscribe()
+  }, [value$])
+  return value
+}

@@ -1,5 +1,5 @@
 /// <reference types="vite/client" />
-import { BehaviorSubject } from 'rxjs'
+import { BehaviorSubject, concat, filter, map, of, pairwise, startWith, switchMap, timer } from 'rxjs'
 import { connectStore, offlineStorage, remoteQueries, type StoreCommand } from 'rxraft/store'
 import { app, type Command } from '../app.js'
 import type { queries } from '../server/access.js'
@@ -18,28 +18,49 @@ export const page = connectStore({ ...app, url, token, offline, queries: remoteQ
 // Vite would run this file again at a save, and leave the former connection open.
 import.meta.hot?.accept(() => location.reload())
 
-/** Why the last command has failed. */
-export const problem$ = new BehaviorSubject<string | null>(null)
+/** What the user must know, until they dismiss it. */
+export const notice$ = new BehaviorSubject<ReadonlyArray<string>>([])
+const notify = (notice: string): void => notice$.next([...notice$.value, notice])
 
-/** Edits that may have been saved. None is sent again by itself, so the user decides. */
-export const unsure$ = new BehaviorSubject<ReadonlyArray<StoreCommand>>([])
-page.handedBack$.subscribe((command) => unsure$.next([...unsure$.value, command]))
+/** A failed edit vanishes from the screen, so its notice repeats what the user has typed. */
+const nameOf = ({ payload }: StoreCommand): string => {
+  const { text, title, user } = Object(payload) as Record<string, string | undefined>
+  const typed = typeof payload === 'string' ? payload : (text ?? title ?? user)
+  return typed === undefined ? 'An edit' : `“${typed}”`
+}
 
 /** The page shows the effect at once. If the server then declines the command, the effect goes, and the reason shows. */
 export const send = async (command: Command): Promise<void> => {
   try {
-    problem$.next(null)
     const outcome = await page.dispatch(command).outcome()
-    if (outcome._tag === 'Declined') problem$.next(String(outcome.reason))
+    if (outcome._tag === 'Declined') notify(`${nameOf(command)} was not saved. ${String(outcome.reason)}`)
   } catch (error) {
-    problem$.next(error instanceof Error ? error.message : String(error))
+    notify(`${nameOf(command)} has failed. ${error instanceof Error ? error.message : String(error)}`)
   }
 }
 
-page.restored$.subscribe(({ event }) => {
+page.restored$.subscribe(({ command, event }) => {
   if (event._tag !== 'Reduced' && event._tag !== 'Indeterminate')
-    problem$.next(`An earlier edit was not saved: ${event._tag === 'Declined' ? String(event.reason) : event._tag}`)
+    notify(`${nameOf(command)} was not saved. ${event._tag === 'Declined' ? String(event.reason) : event._tag}`)
 })
+
+// Such an edit is not sent again by itself, so the user decides.
+page.handedBack$.subscribe((command) => notify(`${nameOf(command)} may not have been saved. Check it.`))
+
+/**
+ * True once edits have waited for some seconds, and none has ended. A dead connection or a cluster without a majority
+ * looks fine for much longer.
+ */
+export const isStuck$ = new BehaviorSubject(false)
+page.status$
+  .pipe(
+    map(({ pending }) => pending),
+    startWith(0),
+    pairwise(),
+    filter(([before, pending]) => before === 0 || pending < before),
+    switchMap(([, pending]) => concat(of(false), pending === 0 ? [] : timer(4_000).pipe(map(() => true)))),
+  )
+  .subscribe(isStuck$)
 
 /** The edits that have waited for the login are sent now. */
 export const logInAgain = (): void => {

@@ -38,15 +38,10 @@ export const queries = {
       issue: issues.get(keyOf(team, id)),
     }),
   }),
-
-  members: query(z.object({ team: Name }), {
-    allow: isMember,
-    select: ({ work }, { team }) => work.members.by('team', team),
-  }),
 }
 
 /** The commands that a page may send. Each of their reducers checks the rights of its user. */
-const pageCommands = [work.founded, work.added, work.removed, work.filed, work.edited, work.commented]
+const pageCommands = [work.founded, work.added, work.removed, work.filed, work.edited, work.deleted, work.commented]
 
 /** Options of `serveStore`. */
 export const access = {
@@ -55,8 +50,11 @@ export const access = {
     const [, id = '', expiry] = /^([^:]+)(?::(\d{13}))?$/.exec(token ?? '') ?? []
     return Name.safeParse(id).success ? { id, ...(expiry && { expiresAt: Number(expiry) }) } : null
   },
-  /** Each page has the memberships of its user, because its reducers check them. */
-  view: ({ work }: State, user: User) => ({ work: { members: where(work.members, 'user', user.id) } }),
+  /** Each page has the members of its user's teams, because its reducers check and change them. */
+  view: ({ work: { members } }: State, user: User) => {
+    const teams = [...where(members, 'user', user.id).values()].map(({ team }) => team)
+    return { work: { members: where(members, 'team', teams) } }
+  },
   mayDispatch: (command: StoreCommand): true | string =>
     pageCommands.some(({ match }) => match(command)) || `${command.type} is not one of the pageCommands in server/access.ts.`,
   queries,

@@ -1,7 +1,7 @@
 import { connectStore } from 'rxraft/store'
 import { WebSocket } from 'ws'
 import { z } from 'zod'
-import { app, type Command, work } from '../app.js'
+import { app, type Command, newId, work } from '../app.js'
 
 /* `npm run fill 50000` files so many issues in the team acme, as the page of ann. */
 
@@ -20,7 +20,7 @@ const faults = ['is slow on phones', 'forgets the time zone', 'needs a shortcut'
 const pick = <T>(values: ReadonlyArray<T>): T => values[Math.floor(Math.random() * values.length)] as T
 
 const file = async (): Promise<void> => {
-  const id = crypto.randomUUID()
+  const id = newId()
   await send(work.filed({ team, id, title: `${pick(things)} ${pick(faults)}` })).result()
   if (Math.random() < 0.3)
     await send(work.edited({ team, id, status: pick(['todo', 'doing', 'done']), assignee: pick(['ann', 'ben']) })).result()

@@ -49,13 +49,10 @@ await once(metrics.listen(Number(METRICS_PORT), METRICS_HOST), 'listening')
 
 const hostNames = origins.map((origin) => new URL(origin).hostname)
 const corsOrigins = origins.flatMap((origin) => [origin, origin.replace('//127.0.0.1:', '//localhost:')])
-const pages = serveStore(store, { ...access, server, path: '/store', corsOrigins, hostNames }).subscribe()
+serveStore(store, { ...access, server, path: '/store', corsOrigins, hostNames }).subscribe()
 
-// The pages go on at another replica, and a leader hands over.
-const stop = (): void => {
-  pages.unsubscribe()
-  store.close()
-}
+// The pages get the last change and go on at another replica, and a leader hands over.
+const stop = (): void => void store.close()
 process.on('SIGTERM', stop).on('SIGINT', stop)
 console.log(`${ID} listens on http://${HOST}:${PORT}, in process ${process.pid}`)
 console.log(`${ID} has its metrics at http://${METRICS_HOST}:${METRICS_PORT}/metrics`)
