@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { resolve } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import type { Command } from '../command.js'
 import { localPeers } from '../config/peer.js'
@@ -38,6 +39,9 @@ export const start: Command = async ({ settings, json, io }) => {
   const forEtcd =
     etcd === null ? `to serve clients of etcd: ${howToInstall}` : `clients of etcd at ports ${portBase + 201} to ${portBase + 200 + count}`
   const elsewhere = portBase === 7400 ? '' : ` --port-base ${portBase}`
-  const hint = `npx rxraft put greeting hello${elsewhere}`
-  return host({ title: `${count} servers, data in ${data}; ${forEtcd}`, hint, setups, json, log: settings.log, io })
+  const hint = `${program()} put greeting hello${elsewhere}`
+  return host({ title: `${count} servers, data in ${data}; ${forEtcd}`, hint, hasKeys: true, setups, json, log: settings.log, io })
 }
+
+/** In the package's own folder, npx would build it anew, while these servers run from it. */
+const program = (): string => (process.argv[1] === resolve('bin/rxraft.js') ? 'node bin/rxraft.js' : 'npx rxraft')

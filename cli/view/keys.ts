@@ -1,17 +1,22 @@
 import { kill, pid } from 'node:process'
+import { stripVTControlCharacters } from 'node:util'
 import { fromEvent, Observable } from 'rxjs'
 import type { Io } from '../io.js'
 
+/** Ctrl-C, Ctrl-D and q. */
+export const isEndingKey = (key: string): boolean => ['\u0003', '\u0004', 'q'].includes(key)
+
 /**
- * Reads single keys, so that they do not appear in the picture. Emits when the user wants to end it: Ctrl-C, Ctrl-D or
- * q. Ctrl-Z stops the process until `fg`, after `leave`. Windows cannot stop a process, and ignores that key.
+ * Reads single keys, so that they do not appear in the picture. Ctrl-Z
+ * stops the process until `fg`, after `leave`. Windows cannot stop a process, and ignores that key.
  */
-export const endingKey$ = (stdin: Io['stdin'], leave: () => void): Observable<string> =>
+export const keysOf = (stdin: Io['stdin'], leave: () => void): Observable<string> =>
   new Observable<string>((subscriber) => {
     const press = (bytes: Buffer): void => {
-      for (const key of bytes.toString('latin1')) {
-        if (key === '\u0003' || key === '\u0004' || key === 'q') subscriber.next(key)
-        if (key === '\u001a' && process.platform !== 'win32') suspend()
+      // A key such as Delete sends a sequence with digits in it.
+      for (const key of stripVTControlCharacters(bytes.toString('latin1'))) {
+        if (key !== '\u001a') subscriber.next(key)
+        else if (process.platform !== 'win32') suspend()
       }
     }
     const suspend = (): void => {

@@ -21,10 +21,18 @@ export interface Row {
 
 export type Condition = 'Starting' | 'Follower' | 'PreCandidate' | 'Candidate' | 'Leader' | 'Stopped'
 
-export interface View {
+/** What stays the same. */
+interface Frame {
   readonly title: string
   /** A command to try in another terminal. */
   readonly hint: string
+  /** The address of a dashboard, if there is one. */
+  readonly dashboard?: string | undefined
+  /** So many servers have a digit that stops and starts them. */
+  readonly keys?: number
+}
+
+export interface View extends Frame {
   readonly startedAt: number
   readonly now: number
   readonly rows: ReadonlyArray<Row>
@@ -37,16 +45,13 @@ export interface View {
 export const maxNotes = 200
 export const maxSeconds = 61
 
-export interface Beginning {
-  readonly title: string
-  readonly hint: string
+export interface Beginning extends Frame {
   readonly at: number
   readonly servers: ReadonlyArray<Pick<Row, 'server' | 'endpoint'>>
 }
 
-export const initialView = ({ title, hint, at, servers }: Beginning): View => ({
-  title,
-  hint,
+export const initialView = ({ at, servers, ...frame }: Beginning): View => ({
+  ...frame,
   startedAt: at,
   now: at,
   rows: servers.map((server) => ({

@@ -29,7 +29,7 @@ export const reduce = (view: View, event: ViewEvent): View =>
 const updateRow = (draft: Draft<View>, server: string, cells: Partial<Row>): void => {
   const row = draft.rows.find((one) => one.server === server)
   // A late status may arrive after the server has stopped: ignore it.
-  if (row !== undefined && row.role !== 'Stopped') Object.assign(row, cells)
+  if (row !== undefined && (row.role !== 'Stopped' || cells.role === 'Starting')) Object.assign(row, cells)
 }
 
 const second = (draft: Draft<View>, at: number): void => {

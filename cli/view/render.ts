@@ -16,7 +16,7 @@ export interface Canvas {
  */
 export const render = (view: View, { columns, rows, colour }: Canvas): ReadonlyArray<string> => {
   const head = [heading(view, columns), blank, ...table(view.rows, columns), blank]
-  const foot = [blank, footer(view, columns)]
+  const foot = [blank, ...invitation(view, columns), footer(view, columns)]
   const freeRows = Math.max(0, rows - head.length - foot.length - 1)
   const events = freeRows === 0 ? [] : [rate(view, columns), ...history(view.notes, freeRows)]
   const all = [...head, ...events, ...Array.from({ length: freeRows + 1 - events.length }, () => blank), ...foot]
@@ -29,6 +29,12 @@ const blank: Line = []
 
 const heading = ({ title, startedAt, now }: View, columns: number): Line =>
   spread([piece('rxraft', 'bold'), piece(`  ${title}`)], [piece(`up ${duration(now - startedAt)}`, 'dim')], columns)
+
+const invitation = ({ dashboard, keys = 0 }: View, columns: number): ReadonlyArray<Line> => {
+  const left = dashboard === undefined ? [] : [piece('dashboard  ', 'dim'), piece(dashboard, 'cyan')]
+  const right = keys === 0 ? [] : [piece(`press ${keys === 1 ? 1 : `1–${keys}`} to stop or start a server`, 'bold')]
+  return left.length + right.length === 0 ? [] : [spread(left, right, columns)]
+}
 
 const footer = ({ hint }: View, columns: number): Line =>
   spread([piece('try  ', 'dim'), piece(hint, 'cyan')], [piece('Ctrl-C stops', 'dim')], columns)

@@ -1,6 +1,6 @@
 import { interval, map, merge, type Observable, scan, startWith, type Subscription, throttleTime } from 'rxjs'
 import type { Io } from '../io.js'
-import { endingKey$ } from './keys.js'
+import { isEndingKey, keysOf } from './keys.js'
 import { lines } from './lines.js'
 import { Log } from './log.js'
 import { type LogFormat, logLine } from './logLine.js'
@@ -16,6 +16,8 @@ export interface Showing {
   readonly log?: LogFormat | undefined
   /** Emits when the user presses the key for it. */
   readonly interrupt: () => void
+  /** Gets any other key. */
+  readonly onKey: (key: string) => void
 }
 
 /** The shortest time between two frames. */
@@ -33,7 +35,7 @@ export const show = (events$: Observable<ViewEvent>, beginning: Beginning, showi
 const showView = (
   events$: Observable<ViewEvent>,
   beginning: Beginning,
-  { io: { env, stdin, stdout }, interrupt }: Showing,
+  { io: { env, stdin, stdout }, interrupt, onKey }: Showing,
 ): Subscription => {
   const second$ = interval(1_000).pipe(map((): ViewEvent => ({ _tag: 'Second', at: Date.now() })))
   const first = initialView(beginning)
@@ -44,12 +46,12 @@ const showView = (
   )
   const screen = new Screen(stdout, !env['NO_COLOR'])
   const shown = screen.shown(view$).subscribe()
-  if (stdin.isTTY) shown.add(endingKey$(stdin, screen.close).subscribe(interrupt))
+  if (stdin.isTTY) shown.add(keysOf(stdin, screen.close).subscribe((key) => (isEndingKey(key) ? interrupt() : onKey(key))))
   return shown
 }
 
 const showLines = (events$: Observable<ViewEvent>, beginning: Beginning, { io, json, log: format = 'text' }: Showing): Subscription => {
-  const { title, hint, servers, at } = beginning
+  const { title, hint, dashboard, servers, at } = beginning
   const out = json ? io.stderr : io.stdout
   const note = (text: string): string => logLine('json', { at: Date.now(), server: servers[0]?.server ?? '', severity: 'Bad', text })
   const log = new Log(out, format === 'json' ? { note } : {})
@@ -58,7 +60,7 @@ const showLines = (events$: Observable<ViewEvent>, beginning: Beginning, { io, j
       log.write(logLine('json', { at, server, severity: 'Plain', text: `takes requests at ${endpoint}` }))
   } else {
     const endpoints = servers.map(({ server, endpoint }) => `${server} takes requests at ${endpoint}\n`)
-    log.write(`rxraft  ${title}\n${endpoints.join('')}try: ${hint}\n`)
+    log.write(`rxraft  ${title}\n${endpoints.join('')}${dashboard === undefined ? '' : `dashboard: ${dashboard}\n`}try: ${hint}\n`)
   }
   return lines(events$, format).subscribe((line) => log.write(line))
 }

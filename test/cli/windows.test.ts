@@ -6,7 +6,7 @@ import { PassThrough } from 'node:stream'
 import { defer, lastValueFrom, NEVER, of, throwError } from 'rxjs'
 import { program } from '../../cli/client/program.js'
 import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
-import { endingKey$ } from '../../cli/view/keys.js'
+import { keysOf } from '../../cli/view/keys.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { takeLock } from '../../streams/raft/storage/disk/lock.js'
 import { retryWhileHeld } from '../../streams/raft/storage/disk/rename.js'
@@ -51,7 +51,7 @@ it('Ctrl-Z does nothing', () => {
   const leave = (): never => {
     throw new Error('The process is about to be stopped.')
   }
-  const reading = endingKey$(stdin as never, leave).subscribe()
+  const reading = keysOf(stdin as never, leave).subscribe()
   expect(() => stdin.emit('data', Buffer.from('\u001a'))).not.toThrow()
   reading.unsubscribe()
 })

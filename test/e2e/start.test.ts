@@ -5,6 +5,7 @@ import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { lastValueFrom } from 'rxjs'
 import { createClient, kv } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
@@ -34,6 +35,28 @@ const started = async (env = {}): Promise<Running> => {
 const json = ({ stdout }: { readonly stdout: string }): unknown => JSON.parse(stdout.trim().split('\n').at(-1) ?? '')
 
 describe('rxraft start', () => {
+  it('names its dashboard in a terminal, and a key stops and starts a server', async () => {
+    const terminal = `Object.assign(process.stdout, { isTTY: true, columns: 100, rows: 30 })
+      Object.assign(process.stdin, { isTTY: true, setRawMode() {} })
+      const write = process.stdout.write.bind(process.stdout)
+      process.stdout.write = (frame) => write(frame + '\\n')`
+    const servers = start(['start', ...ports()], {
+      cwd,
+      env: { NO_COLOR: '1', NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(terminal)}` },
+    })
+    await servers.says(new RegExp(`dashboard  http://127.0.0.1:${Number(base) + 1} .*press 1–3 to stop or start a server`))
+    const [, leader] = /n(\d) +won term /.exec(await servers.says(/n\d +won term /))!
+    servers.child.stdin!.write(leader!)
+    await servers.says(new RegExp(`n${leader} +was stopped by its key`))
+    await servers.says(new RegExp(`n(?!${leader})\\d +won term `))
+    expect((await rxraft('put', 'greeting', 'hello')).code).toBe(0)
+    servers.child.stdin!.write(leader!)
+    const read = () => fetch(`http://127.0.0.1:${Number(base) + Number(leader)}/v1/kv/greeting`).then((response) => response.text(), String)
+    while ((await read()) !== 'hello') await setTimeout(100)
+    servers.child.stdin!.write('q')
+    expect((await servers.exited).code).toBe(0)
+  }, 60_000)
+
   it('keeps acknowledged writes, also when it is killed', async () => {
     const first = await started()
     expect(await rxraft('put', 'greeting', 'hello')).toEqual({ code: 0, stdout: 'revision 2\n', stderr: '' })
