@@ -3,14 +3,16 @@ import { type ComponentChildren, render } from 'preact'
 import { useCallback, useEffect, useReducer, useRef, useState } from 'preact/hooks'
 import { plainText } from '../../streams/base/text/plain.js'
 import { defaultScript, type Script } from '../../streams/testing/playground/script.js'
+import { scenariosIn } from '../../streams/testing/scenario/file.js'
 import { Cluster } from './cluster.js'
 import { Controls, type Speed } from './controls.js'
+import { firstDiagram } from './diagram.js'
 import { Help } from './help.js'
 import { Lamps } from './lamps.js'
 import { Page } from './page.js'
 import { Picture } from './picture.js'
 import { Servers } from './servers.js'
-import { Scenarios, scenariosOf } from './scenarios.js'
+import { Scenarios } from './scenarios.js'
 import { Session } from './session.js'
 import { Setup } from './setup.js'
 import { Share } from './share.js'
@@ -90,10 +92,8 @@ const Playground = () => {
   }
   const open = (text: string): void => {
     if (isTrace(text)) return either.match(setError, (trace: OpenedTrace) => show(<Trace trace={trace} />))(traceOf(text))
-    const found = scenariosOf(text)
-    if (either.isLeft(found)) return setError(found.left)
-    if (found.right.length === 0) openRun(text)
-    else show(<Scenarios text={text} />)
+    if (scenariosIn(text).length === 0) openRun(text)
+    else show(<Scenarios key={text} text={text} />)
   }
   const openFile = (file: File | undefined): void => {
     if (file === undefined) return
@@ -152,6 +152,9 @@ const Playground = () => {
             <>
               <Lamps session={session} />
               <Setup session={session} onStart={start} />
+              <button type="button" onClick={() => show(<Scenarios text={firstDiagram} />)}>
+                Edit marbles
+              </button>
               <label class="button">
                 Open a file
                 <input class="unseen" type="file" onChange={(event) => openFile(event.currentTarget.files?.[0])} />

@@ -1,53 +1,74 @@
-import { either } from 'fp-ts'
-import { useMemo } from 'preact/hooks'
-import { pictureOf } from '../../streams/testing/picture/played.js'
-import { maxRunMs } from '../../streams/testing/playground/script.js'
-import { type Played, playFile } from '../../streams/testing/scenario/check.js'
-import { type Scenario, scenariosIn } from '../../streams/testing/scenario/file.js'
-import { type Ruler, rulerIn } from '../../streams/testing/scenario/row.js'
+import { useEffect, useState } from 'preact/hooks'
 import { Lamp } from '../look/lamp.js'
 import { Panel } from '../look/panel.js'
+import { playDiagram, type Shown } from './diagram.js'
 import { Drawn } from './drawn.js'
 
-/** The scenarios of a text; none if it is a script. Left with a sentence if one is too long for a page. */
-export const scenariosOf = (text: string): either.Either<string, ReadonlyArray<Scenario>> => {
-  const scenarios = scenariosIn(text)
-  // A ruler that cannot be read is reported when its scenario is played.
-  const long = scenarios.find(({ rows }) =>
-    either.exists(({ lengthMs }: Ruler) => lengthMs > maxRunMs)(either.tryCatch(() => rulerIn(rows), String)),
-  )
-  return long === undefined
-    ? either.right(scenarios)
-    : either.left(`${long.title}: in this page a scenario has at most ${maxRunMs} ms, so run it with npm run harness -- marbles`)
-}
+/** The marbles are played when no key has come for this long. */
+const restMs = 80
 
-/** The scenarios of a file in marbles, played in this page. */
-export const Scenarios = ({ text }: { readonly text: string }) => {
-  const { played } = useMemo(() => playFile(text), [text])
+/** An editor for marbles, and what they do. */
+export const Scenarios = ({ text: first }: { readonly text: string }) => {
+  const [text, setText] = useState(first)
+  const [shown, setShown] = useState(() => playDiagram(first))
+  const [played, setPlayed] = useState(first)
+  useEffect(() => {
+    if (text === played) return
+    const resting = setTimeout(() => {
+      setShown(playDiagram(text))
+      setPlayed(text)
+    }, restMs)
+    return () => clearTimeout(resting)
+  }, [text, played])
+  const lines = text.split('\n')
+  const wrong = new Set(shown.map((one) => one._tag === 'Mistake' && one.row?.line))
   return (
     <div class="panels">
-      {played.map((one) => (
-        <Result key={one.scenario.line} played={one} />
+      <Panel title="Marbles" wide note={<span class="faint">Change a row, or paste the diagram of a test</span>}>
+        <div class="editor code">
+          <div aria-hidden="true">
+            {lines.map((_, i) => (
+              <div class={wrong.has(i + 1) ? 'wrong' : 'faint'}>{i + 1}</div>
+            ))}
+          </div>
+          <textarea
+            aria-label="Marbles"
+            wrap="off"
+            spellcheck={false}
+            autocapitalize="off"
+            rows={lines.length + 1}
+            value={text}
+            onInput={({ currentTarget }) => setText(currentTarget.value)}
+          />
+        </div>
+      </Panel>
+      {shown.map((one) => (
+        <Result key={one.line} shown={one} />
       ))}
     </div>
   )
 }
 
-const Result = ({ played }: { readonly played: Played }) => {
-  const { scenario, difference, isBroken } = played
-  const picture = useMemo(() => (isBroken ? null : pictureOf(played)), [played])
-  return (
-    <Panel title={scenario.title} wide>
-      <p>{scenario.description}</p>
-      {picture !== null && <Drawn svg={picture} label={`${scenario.title}: the picture`} />}
-      <Lamp shows={difference === null ? 'good' : 'bad'}>
-        {difference === null ? 'All rows are as they were written.' : 'The rows differ.'}
-      </Lamp>
-      {difference !== null && (
-        <pre class="scrolls code" tabIndex={0}>
-          {difference}
-        </pre>
-      )}
-    </Panel>
-  )
-}
+const Result = ({ shown }: { readonly shown: Shown }) => (
+  <Panel title={shown.title} wide>
+    {shown.description !== '' && <p>{shown.description}</p>}
+    {shown._tag === 'Mistake' ? (
+      <p class="error" role="alert">
+        {shown.row !== null && `Line ${shown.row.line}: `}
+        {shown.why}
+      </p>
+    ) : (
+      <>
+        <Drawn svg={shown.svg} label={`${shown.title}: the picture`} />
+        <Lamp shows={shown.difference === null ? 'good' : 'bad'}>
+          {shown.difference === null ? 'All rows are as they were written.' : 'The rows differ.'}
+        </Lamp>
+        {shown.difference !== null && (
+          <pre class="scrolls code" tabIndex={0}>
+            {shown.difference}
+          </pre>
+        )}
+      </>
+    )}
+  </Panel>
+)

@@ -32,6 +32,10 @@ export interface Drawing {
 /** Half the height of a band. */
 const half = 10
 const noteHeight = 16
+const letterWidth = 6
+const gapWidth = 14
+
+type Stretch = readonly [left: number, right: number]
 
 /** Draws a run as SVG: a lane for each server, with its roles, terms, timers, writes and commands, and the messages. */
 export const draw = (drawing: Drawing): string => {
@@ -62,8 +66,10 @@ export const draw = (drawing: Drawing): string => {
     ...scene.bands.flatMap((band) => drawBand(band, scene.applied, layout)),
     ...scene.writes.flatMap((write) => drawWrite(write, layout)),
     ...layout.gaps.map(
-      ({ x }) => `<rect class="paper" x="${x - 7}" y="${layout.top - 8}" width="14" height="${layout.bottom - layout.top + 8}"/>`,
+      ({ x }) =>
+        `<rect class="paper" x="${x - gapWidth / 2}" y="${layout.top - 8}" width="${gapWidth}" height="${layout.bottom - layout.top + 8}"/>`,
     ),
+    ...scene.crashes.map(({ id, at }) => text(layout.x(at) + 6, layout.lane(id) - half - 4, 'start', 'crashed', 'small')),
     ...scene.applied.flatMap(({ id, at, signs }) => pill(layout.x(at), layout.lane(id), signs)),
     ...drawStreams(streams, layout),
     ...notes.map((note, i) => text(52, layout.bottom + 40 + i * noteHeight, 'start', note, 'small')),
@@ -87,48 +93,62 @@ const lineEveryMs = (lengthMs: number): number => {
 const grid = ({ x, top, bottom, gaps, isHidden }: Layout, { parts, lengthMs }: Ruler, beginsAtMs: number): ReadonlyArray<string> => {
   const everyMs = lineEveryMs(parts.reduce((sum, { ms, isWord }) => sum + (isWord ? 0 : ms), 0))
   const first = Math.ceil(beginsAtMs / everyMs) * everyMs - beginsAtMs
+  const times = Array.from({ length: Math.ceil((lengthMs - first) / everyMs) }, (_, i) => first + i * everyMs).filter((ms) => !isHidden(ms))
+  const written: Stretch[] = []
+  /** A label that would touch an earlier one is left out. */
+  const label = (middle: number, words: string): ReadonlyArray<string> => {
+    const reach = ((words.length + 1) * (letterWidth + 1)) / 2
+    if (written.some(([left, right]) => middle - reach < right && left < middle + reach)) return []
+    written.push([middle - reach, middle + reach])
+    return [text(middle, bottom + 16, 'middle', words, 'small')]
+  }
   return [
-    ...Array.from({ length: Math.ceil((lengthMs - first) / everyMs) }, (_, i) => first + i * everyMs)
-      .filter((ms) => !isHidden(ms))
-      .flatMap((ms) => [
-        `<path class="grid" d="M${x(ms)} ${top - 8}V${bottom}"/>`,
-        text(x(ms), bottom + 16, 'middle', `${beginsAtMs + ms}${ms === first ? ' ms' : ''}`, 'small'),
-      ]),
-    ...gaps.map((gap) => text(gap.x, bottom + 16, 'middle', `… ${gap.ms} ms …`, 'small')),
+    ...times.flatMap((ms) => [
+      `<path class="grid" d="M${x(ms)} ${top - 8}V${bottom}"/>`,
+      ...label(x(ms), `${beginsAtMs + ms}${ms === first ? ' ms' : ''}`),
+    ]),
+    ...gaps.flatMap((gap) => label(gap.x, `… ${gap.ms} ms …`)),
   ]
 }
 
 const roleWords = { Follower: 'follower', PreCandidate: 'pre-candidate', Candidate: 'candidate', Leader: 'leader' } as const
 
-/** A server in one role. Its words end before the first command that is drawn on it. */
-const drawBand = ({ id, fromMs, untilMs, role, term }: Band, applied: ReadonlyArray<Mark>, { x, lane }: Layout): ReadonlyArray<string> => {
+/** The parts of a stretch that no gap covers. */
+const betweenGaps = ([left, right]: Stretch, { gaps }: Layout): ReadonlyArray<Stretch> => {
+  const within = gaps.filter(({ x }) => x + gapWidth / 2 > left && x - gapWidth / 2 < right)
+  return [left, ...within.map(({ x }) => x + gapWidth / 2)].map((from, i) => [
+    from,
+    i < within.length ? within[i]!.x - gapWidth / 2 : right,
+  ])
+}
+
+/** A server in one role. Its words end before the first command that is drawn on it, and no gap cuts them. */
+const drawBand = ({ id, fromMs, untilMs, role, term }: Band, applied: ReadonlyArray<Mark>, layout: Layout): ReadonlyArray<string> => {
+  const { x, lane } = layout
   const [left, right, y] = [x(fromMs), x(untilMs), lane(id)]
   const first = applied.find((mark) => mark.id === id && mark.at >= fromMs && mark.at < untilMs)
-  const freeWidth = (first === undefined ? right : x(first.at) - 8) - left - 8
-  const words = [`${roleWords[role]}, term ${term}`, `${roleWords[role]} ${term}`, `${term}`].find((words) => words.length * 6 <= freeWidth)
+  const free = betweenGaps([left, first === undefined ? right : x(first.at) - 8], layout)
+  const [label] = [`${roleWords[role]}, term ${term}`, `${roleWords[role]} ${term}`, `${term}`].flatMap((words) =>
+    free.flatMap(([from, to]) =>
+      words.length * letterWidth <= to - from - 8 ? text(rounded(from + 5), y + 4, 'start', words, `in ${role}`) : [],
+    ),
+  )
   return [
     `<rect class="${role}" x="${left}" y="${y - half}" width="${rounded(right - left - 1)}" height="${2 * half}" rx="3"/>`,
-    ...(words === undefined ? [] : [text(left + 5, y + 4, 'start', words, `in ${role}`)]),
+    ...(label === undefined ? [] : [label]),
   ]
 }
 
 /** A dotted line where a server does not run. */
-const downTimes = (
-  ids: ReadonlyArray<NodeId>,
-  { bands, crashes }: Scene,
-  { x, lane, left }: Layout,
-  right: number,
-): ReadonlyArray<string> => [
-  ...ids.flatMap((id) => {
+const downTimes = (ids: ReadonlyArray<NodeId>, { bands }: Scene, { x, lane, left }: Layout, right: number): ReadonlyArray<string> =>
+  ids.flatMap((id) => {
     const y = lane(id)
     const ends = bands.filter((band) => band.id === id).flatMap(({ fromMs, untilMs }) => [x(fromMs), x(untilMs)])
     const edges = [left, ...ends, right]
     return edges.flatMap((from, i) =>
       i % 2 === 0 && edges[i + 1]! - from > 2 ? [`<path class="down" d="M${from + 4} ${y}H${edges[i + 1]! - 4}"/>`] : [],
     )
-  }),
-  ...crashes.map(({ id, at }) => text(x(at) + 6, lane(id) - 7, 'start', 'crashed', 'small')),
-]
+  })
 
 /** Arcs from the arming of an election timer to its end, with a dot if it fired. */
 const drawTimers = (timers: ReadonlyArray<Wait>, { x, lane, isHidden }: Layout): ReadonlyArray<string> => {

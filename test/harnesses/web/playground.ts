@@ -9,7 +9,7 @@ import { scenariosIn } from '../../../streams/testing/scenario/file.js'
 import { toNdjson } from '../../../streams/testing/trace/line.js'
 import { lineOf, lineWithLengths, resumedLine } from '../../../streams/testing/trace/lineOf.js'
 import { presets } from '../../../web/playground/presets.js'
-import { fitsTheWidth, laptop, phone } from './looks.js'
+import { fitsTheWidth, isUsable, laptop, phone } from './looks.js'
 import type { Check, Site } from './site.js'
 
 /** The same run in Node. */
@@ -228,11 +228,36 @@ const checks: Readonly<Record<string, Check['check']>> = {
     assert.equal(download.suggestedFilename(), 'run.marbles')
     await page.getByLabel('Open a file').setInputFiles(await download.path())
     await page.getByText('All rows are as they were written.').waitFor()
+    const boxesOf = (selector: string) =>
+      page.locator(selector).evaluateAll((all) => all.map((one) => one.getBoundingClientRect().toJSON() as DOMRect))
+    const touch = (a: DOMRect, b: DOMRect) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom
+    const [labels, roles, gaps] = [await boxesOf('svg text.small'), await boxesOf('svg text.in'), await boxesOf('svg rect.paper[y]')]
+    assert.ok(labels.length > 10 && roles.length > 5 && gaps.length > 5)
+    assert.deepEqual([...labels.filter((a) => labels.some((b) => touch(a, b))), ...roles.filter((a) => gaps.some((b) => touch(a, b)))], [])
     await page.goto(`${url}#seed=1&until=600&500.crash.n1&500.restart.n1`)
     await page.reload()
     await share(page)
     await save.click()
     assert.match(await page.getByRole('alert').innerText(), /room for one sign in a millisecond/)
+  },
+
+  'the diagram of the README is pasted and changed, and a mistake names its line': async (page, url) => {
+    const pasted = /import { marbles }[^]*?`\)/.exec(readFileSync('README.md', 'utf8'))![0]
+    const editor = page.getByRole('textbox', { name: 'Marbles' })
+    await page.goto(url)
+    await page.getByRole('button', { name: 'Edit marbles' }).click()
+    await page.getByText('All rows are as they were written.').waitFor()
+    const picture = page.getByRole('region', { name: 'Your marbles: the picture' }).locator('svg')
+    const first = await picture.innerHTML()
+    await editor.fill(pasted.replace('n1 timeout  5ms', 'n1 timeout  7ms'))
+    await page.getByText('The rows differ.').waitFor()
+    assert.notEqual(await picture.innerHTML(), first)
+    await editor.fill(pasted.replace('n2 timeout  9ms', 'n2 timeout  9'))
+    await page.getByRole('alert').filter({ hasText: 'Line 6: ' }).waitFor()
+    assert.equal(await page.locator('.editor .wrong').innerText(), '6')
+    await editor.fill(pasted)
+    await page.getByText('All rows are as they were written.').waitFor()
+    await isUsable(page)
   },
 
   'a file of scenarios is played and drawn': async (page, url) => {
