@@ -75,8 +75,9 @@ export const areSameBytes = (a: Uint8Array, b: Uint8Array): boolean => {
   return at === a.length
 }
 
+/** A value that all copies of this package in a process share. The first copy makes it. */
+export const share = <T extends object>(name: string, first: T): T =>
+  ((globalThis as Record<symbol, T | undefined>)[Symbol.for(name)] ??= first)
+
 /** A map that all copies of this package in a process share. */
-export const shareWeakMap = <Value>(name: string): WeakMap<object, Value> => {
-  const shared = globalThis as Record<symbol, WeakMap<object, Value> | undefined>
-  return (shared[Symbol.for(name)] ??= new WeakMap<object, Value>())
-}
+export const shareWeakMap = <Value>(name: string): WeakMap<object, Value> => share(name, new WeakMap<object, Value>())

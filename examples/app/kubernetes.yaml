@@ -62,6 +62,7 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: app }
+      terminationGracePeriodSeconds: 35 # 30 for closing, after preStop
       containers:
         - name: app
           image: app:local # name your registry here
@@ -89,6 +90,10 @@ spec:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 2
             timeoutSeconds: 2
+          lifecycle:
+            # A pod leaves its Service a moment after it is told to end, so it serves on until then.
+            # This needs Kubernetes 1.30.
+            preStop: { sleep: { seconds: 5 } }
           resources:
             requests: { cpu: 100m, memory: 1Gi } # for the maxStateBytes of app.mjs
             limits: { memory: 1Gi }

@@ -66,6 +66,7 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: rxraft }
+      terminationGracePeriodSeconds: 35 # 30 for closing, after preStop
       containers:
         - name: rxraft
           image: rxraft:local # name your registry here
@@ -103,6 +104,10 @@ spec:
             httpGet: { path: /readyz, port: http, scheme: HTTPS }
             periodSeconds: 2
             timeoutSeconds: 2
+          lifecycle:
+            # A pod leaves its Service a moment after it is told to end, so it serves on until then.
+            # This needs Kubernetes 1.30.
+            preStop: { sleep: { seconds: 5 } }
           resources:
             requests: { cpu: 250m, memory: 1Gi }
             limits: { memory: 1Gi }

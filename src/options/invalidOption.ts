@@ -1,3 +1,5 @@
+import { BrandedError } from '../brandedError.js'
+
 /**
  * An option is unknown, or has a value that cannot work; nothing was started.
  *
@@ -8,7 +10,9 @@
  *   if (error instanceof InvalidOption) console.error(error.option, error.message)
  * }
  */
-export class InvalidOption extends Error {
+export class InvalidOption extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.InvalidOption'
   override readonly name = 'InvalidOption'
   constructor(
     readonly option: string,

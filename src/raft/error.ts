@@ -1,3 +1,4 @@
+import { BrandedError } from '../brandedError.js'
 import type { LogIndex, NodeId } from './ids.js'
 
 /**
@@ -83,7 +84,9 @@ export type LimitName =
  * A property that the protocol guarantees does not hold: there is a bug, or a disk lied. The server that finds it
  * stops.
  */
-export class InvariantViolation extends Error {
+export class InvariantViolation extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.InvariantViolation'
   override readonly name = 'InvariantViolation'
   constructor(
     /** The invariant, by its name in invariants.ts. */

@@ -1,3 +1,4 @@
+import { BrandedError } from '../../src/brandedError.js'
 import type { Revision } from '../../src/kv/ids.js'
 import { type Compacted, type KvRefusal, refusalMessage } from '../../src/kv/result.js'
 
@@ -26,7 +27,9 @@ export type WatchEnd =
  * const onError = (error: unknown) => error instanceof WatchError && alarm(`${error.reason._tag}: ${error.message}`)
  * kvServer.watch({ range: kv.everything, fromRevision: kv.revision(2) }).subscribe({ error: onError })
  */
-export class WatchError extends Error {
+export class WatchError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.WatchError'
   override readonly name = 'WatchError'
   constructor(readonly reason: WatchEnd) {
     super(sentence(reason))

@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream'
 import { firstValueFrom, map, merge, type Observable, takeUntil } from 'rxjs'
+import { BrandedError } from '../../src/brandedError.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { bugReporter } from '../base/http/bugs.js'
@@ -60,7 +61,9 @@ export interface Replica extends Probes {
  *   if (error instanceof OpenError && error.reason._tag === 'Locked') alarm('it runs already')
  * })
  */
-export class OpenError extends Error {
+export class OpenError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.OpenError'
   override readonly name = 'OpenError'
   constructor(
     readonly reason: StopReason,

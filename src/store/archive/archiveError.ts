@@ -1,3 +1,5 @@
+import { BrandedError } from '../../brandedError.js'
+
 /** Milliseconds since 1970, or a `Date`. */
 export type ArchiveTime =
   | number
@@ -14,7 +16,9 @@ export type ArchiveMoment =
  * Why an archive cannot answer. `candidates` are moments that you can ask for instead, and `problem` is the message
  * without them.
  */
-export class ArchiveError extends Error {
+export class ArchiveError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.ArchiveError'
   override readonly name = 'ArchiveError'
   constructor(
     readonly reason: 'NoHistory' | 'OutOfReach' | 'AmbiguousTime' | 'Unreadable' | 'Diverged',

@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import { freeze, Immer } from 'immer'
+import { BrandedError } from '../../brandedError.js'
 import { type LoggedCommand, normalizeCommand, type Reply, type StoreCommand } from '../format/command.js'
 import { describeFlaw, findFlaw, isBytes, minJsonLength } from '../values/plain.js'
 import { withCloneAdvice } from '../values/cloneAdvice.js'
@@ -73,7 +74,9 @@ export interface ValidatedCommand {
  *   if (error instanceof InvalidCommand) console.error(error.type, error.message)
  * }
  */
-export class InvalidCommand extends Error {
+export class InvalidCommand extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.InvalidCommand'
   override readonly name = 'InvalidCommand'
   constructor(
     /** The `type` of the command. */

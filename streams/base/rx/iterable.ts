@@ -1,4 +1,5 @@
 import { from, Observable, type ObservableInput, Subject, takeUntil } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { currentValve } from './backpressure.js'
 import { IsolatedSubscriber } from './isolated.js'
 
@@ -13,7 +14,9 @@ import { IsolatedSubscriber } from './isolated.js'
  *   if (error instanceof IteratorOverrun) alarm('this loop is too slow')
  * }
  */
-export class IteratorOverrun extends Error {
+export class IteratorOverrun extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.IteratorOverrun'
   override readonly name = 'IteratorOverrun'
   constructor(readonly maxBuffered: number) {
     super(`The reader of this stream fell ${maxBuffered} values behind and was cut off: read faster, or iterate over less of it.`)

@@ -27,6 +27,8 @@ export interface ClockHost {
 interface FakeableHost extends ClockHost {
   /** True if that may have happened since the last call. The clock then requests its turn and its timer again. */
   mayHaveDroppedTasks?(): boolean
+  /** Runs `task` once the fakes that are there now have been removed. */
+  afterFakes?(task: () => void): void
   /** True if the clock may take a share of a long turn, which needs `afterPromises`. */
   takesShare?(): boolean
   /** Runs `task` in this turn of the event loop, after the callbacks of promises. */
@@ -72,10 +74,16 @@ class Clock extends HeapScheduler {
 
   override enqueue(...action: Parameters<HeapScheduler['enqueue']>): void {
     super.enqueue(...action)
+    this.recover()
+  }
+
+  /** A server that waits for its turn enqueues nothing, so a timer and the end of the fakes lead here too. */
+  private readonly recover = (): void => {
     if (this.actingAt !== null || this.host.mayHaveDroppedTasks?.() !== true) return
     this.turnComing = false
     this.rest()
     this.wake(this.nextDue())
+    this.host.afterFakes?.(this.recover)
   }
 
   now(): number {
@@ -110,8 +118,10 @@ class Clock extends HeapScheduler {
     this.disarm()
     this.armedFor = due
     const ring = (): void => {
+      const wasWaiting = this.turnComing
       this.armedFor = Infinity
       this.letTimersAct()
+      if (wasWaiting) this.recover()
     }
     const delayMs = Math.min(Math.max(0, Math.ceil(due - this.host.now())), maxTimeoutMs)
     this.disarm = outsideRequests(() => this.host.startTimer(ring, delayMs))
@@ -220,13 +230,18 @@ interface BrowserChannel {
   readonly port2: { postMessage(message: null): void }
 }
 
+/** Nothing says when fakes go, so a real timer looks. There is none if the fakes were there before this module. */
+const realTimeout = hasFakeTimers() ? null : (setTimeout as (task: () => void, ms: number) => unknown)
+const fakesPollMs = 20
+
 /** The time of this machine. It does not go back when fake timers, which count from 0, come or go. */
-const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTasks'> => {
+const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTasks' | 'afterFakes'> => {
   let lastTimer: object = {}
   let wasFake = false
   let lastMs = 0
   let offsetMs = 0
   let isDisturbed = false
+  let isWatching = false
   return {
     now: () => {
       const ms = performance.now()
@@ -239,6 +254,17 @@ const machineTime = (): Pick<FakeableHost, 'now' | 'wallNow' | 'mayHaveDroppedTa
       return ms + offsetMs
     },
     wallNow: () => Date.now(),
+    afterFakes: (task) => {
+      if (isWatching || !hasFakeTimers()) return
+      isWatching = true
+      const look = (): void => {
+        if (hasFakeTimers()) return void (realTimeout?.(look, fakesPollMs) as { unref?: () => unknown } | undefined)?.unref?.()
+        isWatching = false
+        isDisturbed = true
+        task()
+      }
+      look()
+    },
     mayHaveDroppedTasks: () => {
       const wasDisturbed = isDisturbed
       isDisturbed = false

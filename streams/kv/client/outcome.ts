@@ -1,3 +1,4 @@
+import { BrandedError } from '../../../src/brandedError.js'
 import { type KvAnswer, type KvRefusal, refusalMessage } from '../../../src/kv/result.js'
 
 /** The reason why an operation was not answered. */
@@ -27,7 +28,9 @@ export type ClientFailure =
 export type Outcome<A = KvAnswer> = { readonly _tag: 'Done'; readonly answer: A } | ClientFailure
 
 /** The error that the promises of a client reject with: `reason` distinguishes "not done" from "unknown". */
-export class ClientError extends Error {
+export class ClientError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.ClientError'
   override readonly name = 'ClientError'
   /** True if the operation was done, or can still be. False: it has changed nothing, and never will. */
   readonly mayBeApplied: boolean

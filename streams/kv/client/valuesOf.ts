@@ -1,4 +1,5 @@
 import { map } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { decodeUtf8Strictly } from '../../../src/platform.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { having } from '../../../src/options/checks.js'
@@ -73,7 +74,9 @@ export function json(schema: StandardSchema | IoTsCodec<unknown>, stored?: Stand
  * @example
  * valuesOf(client, utf8).get('ada').catch((error) => error instanceof UnreadableValue && alarm(`repair ${error.key}`))
  */
-export class UnreadableValue extends Error {
+export class UnreadableValue extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.UnreadableValue'
   override readonly name = 'UnreadableValue'
   constructor(
     readonly key: string,

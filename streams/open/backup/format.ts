@@ -1,6 +1,7 @@
 import * as t from 'io-ts'
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
+import { BrandedError } from '../../../src/brandedError.js'
 import { LogIndex, Term, term } from '../../../src/raft/ids.js'
 import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
 import { KnownVersion } from '../../../src/raft/state/version.js'
@@ -81,7 +82,9 @@ export const summaryOf = ({ cluster, base, entries, history, now }: Omit<Backup,
  * @example
  * await restoreReplica('monday.backup', { id: 'n1', data: '/data' }).catch((error) => error instanceof BackupError && alarm(error.message))
  */
-export class BackupError extends Error {
+export class BackupError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.BackupError'
   override readonly name = 'BackupError'
 }
 

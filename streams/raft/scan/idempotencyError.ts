@@ -1,3 +1,4 @@
+import { BrandedError } from '../../../src/brandedError.js'
 import type { AppliedEarlier, KeyRefused } from '../server/scanRaft.js'
 
 const sentences = {
@@ -17,7 +18,9 @@ const sentences = {
  * @example
  * const isMisused = (error: unknown) => error instanceof IdempotencyError && error.reason._tag === 'DifferentCommand'
  */
-export class IdempotencyError extends Error {
+export class IdempotencyError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.IdempotencyError'
   override readonly name = 'IdempotencyError'
   /** True if a command with this key has run. */
   readonly mayBeApplied: boolean

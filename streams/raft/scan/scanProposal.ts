@@ -1,4 +1,5 @@
 import { map } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { culpritOf, type Failure } from '../../../src/scan/code.js'
 import type { Aborted, Call, WaitOptions } from '../../base/abort.js'
 import { Awaitable } from '../../base/callHandle.js'
@@ -14,7 +15,9 @@ import type { Outcome } from './outcome.js'
  * @example
  * await server.propose(1).result().catch((error) => error instanceof ReducerError && alarm(String(error.cause)))
  */
-export class ReducerError<End extends Threw | Declined<unknown> = Threw> extends Error {
+export class ReducerError<End extends Threw | Declined<unknown> = Threw> extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.ReducerError'
   override readonly name = 'ReducerError'
   /** The command has changed nothing. */
   readonly mayBeApplied = false

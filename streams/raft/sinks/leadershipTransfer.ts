@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import { ReplaySubject } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { noLeaderSentence, type TransferRefusal } from '../../../src/raft/error.js'
 import type { NodeId, Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
@@ -35,7 +36,9 @@ export type TransferFailure =
   | { readonly _tag: 'Indeterminate' }
 
 /** The error that `result()` rejects with; `reason` says which ending it was. */
-export class TransferError extends Error {
+export class TransferError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.TransferError'
   override readonly name = 'TransferError'
   /** True if the chosen server was asked to take over, and may still do so. */
   readonly mayBeApplied: boolean

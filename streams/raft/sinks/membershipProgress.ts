@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import type { Subscriber } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { isTemporary } from '../../../src/raft/error.js'
 import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
 import { type MembershipRefusal, membershipSentence } from '../../../src/raft/membershipRefusal.js'
@@ -46,7 +47,9 @@ export type MembershipStage =
 export type MembershipFailure = MembershipRefusal | Stopped | Aborted | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
 /** The error that `result()` rejects with. `reason` says how the change ended. */
-export class MembershipError extends Error {
+export class MembershipError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.MembershipError'
   override readonly name = 'MembershipError'
   /** True if the change was committed, or can still be. */
   readonly mayBeApplied: boolean

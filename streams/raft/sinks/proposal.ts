@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import type { Observer, Subscriber, Subscription } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { isTemporary, noLeaderSentence, overloadedSentence, type Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
@@ -36,7 +37,9 @@ export type ProposalErrorReason = ProposalFailure | Aborted
 export type ProposalFailure = Refusal | Stopped | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
 /** The error that `result()` rejects with; `reason` says which ending it was. */
-export class ProposalError extends Error {
+export class ProposalError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.ProposalError'
   override readonly name = 'ProposalError'
   /** True if the command was applied, or can still be. False: no log has it, and none ever will. */
   readonly mayBeApplied: boolean

@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import { AsyncSubject } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { type Aborted, aborted } from '../../base/abort.js'
@@ -20,7 +21,9 @@ import { apart } from '../../base/asyncContext.js'
 export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; readonly value: A } | ReadRefusal | Stopped
 
 /** The error that `result()` rejects with. `reason` says why nothing was read. */
-export class ReadError extends Error {
+export class ReadError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.ReadError'
   override readonly name = 'ReadError'
   /** A read changes nothing. */
   readonly mayBeApplied = false

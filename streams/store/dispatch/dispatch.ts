@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import { takeUntil } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { stateIsFull } from '../../../src/store/format/size.js'
 import { isTemporary, overloadedSentence } from '../../../src/raft/error.js'
 import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
@@ -81,7 +82,9 @@ export type DispatchFailure<E = unknown> =
   | (Stopped & { readonly message?: string })
 
 /** The error that `result()` rejects with; `reason` says which ending it was. */
-export class DispatchError extends Error {
+export class DispatchError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.DispatchError'
   override readonly name = 'DispatchError'
   /** True if the command was applied, or can still be. False: it has changed nothing, and never will. */
   readonly mayBeApplied: boolean

@@ -1,4 +1,5 @@
 import { defaultIfEmpty, filter, firstValueFrom, map, merge, type Observable } from 'rxjs'
+import { BrandedError } from '../../../src/brandedError.js'
 import { text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { canonicalize, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/query/results.js'
@@ -12,7 +13,9 @@ import { stopped, type Stopped } from '../../raft/sinks/stopped.js'
  * @example
  * const isDenied = (error: unknown) => error instanceof QueryError && error.reason._tag === 'Refused' && error.reason.reason === 'Denied'
  */
-export class QueryError extends Error {
+export class QueryError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.QueryError'
   override readonly name = 'QueryError'
   /** A query changes nothing. */
   readonly mayBeApplied = false

@@ -1,3 +1,4 @@
+import { BrandedError } from '../../../src/brandedError.js'
 import type { SimulateStoreOptions, StoreFaultName } from './options.js'
 
 /** The rules that `simulateStore` checks. The first three are those of the application. */
@@ -44,7 +45,9 @@ export interface SimulatedStore<S> {
  *   if (error instanceof SimulationError) console.log(error.rule) // checked nothing
  * })
  */
-export class SimulationError extends Error {
+export class SimulationError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.SimulationError'
   override readonly name = 'SimulationError'
   readonly rule: StoreRule
   readonly seed: number

@@ -67,6 +67,16 @@ exports.setups = ({ describe, it, expect, beforeEach, afterEach, timers }, { rxr
       it('another cluster commits', () => inFakeTime(commitCommand))
     })
 
+  it('a server goes on after fake timers that have dropped its turn', async () => {
+    const server = await firstValueFrom(leaderAmong(startCluster(createRaft, { codec: json() })))
+    await server.propose(1).result()
+    timers.useFakeTimers()
+    server.propose(2)
+    timers.useRealTimers()
+    await server.propose(3).result()
+    await closeAll()
+  })
+
   describe.each([
     ['server', createRaft, { codec: json() }, (server) => server.propose({ text })],
     ['store', stores.createStore, { slices: { notes } }, (store) => store.dispatch(notes.added())],

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
-import { of, throwError } from 'rxjs'
+import { BehaviorSubject, of, throwError } from 'rxjs'
 import { raftFamilies } from '../../../streams/raft/server/metrics/metricFamilies.js'
 import type { Metrics } from '../../../streams/raft/server/metrics/metrics.js'
-import { reportMetrics } from '../../../streams/raft/server/metrics/openTelemetry.js'
+import { type Meter, reportMetrics } from '../../../streams/raft/server/metrics/openTelemetry.js'
 import { seen } from './cluster.js'
 
 /** Each figure has another value, so that none can replace another. */
@@ -122,4 +122,22 @@ it('reportMetrics ends as its source does, and makes each instrument once', () =
       ),
     ),
   ).toEqual(['#'])
+})
+
+it('reportMetrics gives 0 for a follower of a former leader, because the SDK would repeat its last value', () => {
+  const callbacks = new Map<string, Parameters<ReturnType<Meter['createObservableGauge']>['addCallback']>[0]>()
+  const make: Meter['createObservableGauge'] = (name) => ({
+    addCallback: (one) => callbacks.set(name, one),
+    removeCallback: () => undefined,
+  })
+  const collect = () => {
+    const values: number[] = []
+    callbacks.get('rxraft_follower_silent_seconds')!({ observe: (value) => values.push(value) })
+    return values
+  }
+  const metrics$ = new BehaviorSubject(metrics)
+  reportMetrics(metrics$, { createObservableGauge: make, createObservableCounter: make }).subscribe()
+  expect(collect()).toEqual([11])
+  metrics$.next({ ...metrics, role: 'Follower', followers: [] })
+  expect([collect(), collect()]).toEqual([[0], []])
 })

@@ -1,4 +1,5 @@
 import { filter, Observable } from 'rxjs'
+import { BrandedError } from '../../../../src/brandedError.js'
 import { hasCommand } from '../../../../src/raft/annotated.js'
 import { after, type LogIndex, logIndex } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
@@ -18,7 +19,9 @@ import { refusedCommand } from './changesError.js'
  *   error: (error) => error instanceof LogCompacted && alarm(`the commands up to ${error.snapshotIndex} are gone`),
  * })
  */
-export class LogCompacted extends Error {
+export class LogCompacted extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.LogCompacted'
   override readonly name = 'LogCompacted'
   constructor(
     /** The first entry that the stream could not give. */

@@ -1,3 +1,4 @@
+import { BrandedError } from '../../../../src/brandedError.js'
 import type { LogIndex } from '../../../../src/raft/ids.js'
 import type { Aborted } from '../../../base/abort.js'
 import { type CommandEntry, entryPosition } from './position.js'
@@ -11,7 +12,9 @@ import type { StopReason } from '../life/stopReason.js'
  * @example
  * server.changes().subscribe({ error: (error) => error instanceof ChangesError && alarm(error.reason._tag) })
  */
-export class ChangesError extends Error {
+export class ChangesError extends BrandedError {
+  /** @internal */
+  static override readonly brand = 'rxraft.ChangesError'
   override readonly name = 'ChangesError'
   /** The position of a command or a state that the codec refuses. The option `after` resumes behind it. */
   declare readonly position?: string

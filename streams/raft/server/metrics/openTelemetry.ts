@@ -51,7 +51,10 @@ export const reportMetrics = (metrics$: Observable<Metrics>, meter: Meter): Obse
     let latest: ReadonlyMap<string, Samples> = new Map()
     const report = (name: string, kind: 'Counter' | 'Gauge', description: string): void => {
       const instrument = meter[`createObservable${kind}`](name, { description })
-      const callback: MeterCallback = (result) => latest.get(name)?.forEach(({ value, labels }) => result.observe(value, { ...labels }))
+      const samplesNow = kind === 'Gauge' ? withEnded() : (samples: Samples): Samples => samples
+      const callback: MeterCallback = (result) => {
+        for (const { value, labels } of samplesNow(latest.get(name) ?? [])) result.observe(value, { ...labels })
+      }
       instrument.addCallback(callback)
       subscriber.add(() => instrument.removeCallback(callback))
     }
@@ -72,6 +75,20 @@ export const reportMetrics = (metrics$: Observable<Metrics>, meter: Meter): Obse
   })
 
 type Samples = MetricFamily['samples']
+
+/**
+ * The SDK goes on exporting the last value of a series that is left out, such as a former leader's view of a follower.
+ * So each collection also gets a 0 for the series that the one before it had, and that have ended since.
+ */
+const withEnded = (): ((samples: Samples) => Samples) => {
+  let former: Samples = []
+  return (samples) => {
+    const present = new Set(samples.map(({ labels }) => JSON.stringify(labels)))
+    const ended = former.filter(({ labels }) => !present.has(JSON.stringify(labels)))
+    former = samples
+    return [...samples, ...ended.map((sample) => ({ ...sample, value: 0 }))]
+  }
+}
 
 /** The series of a family by their names: one, or the three of a histogram. */
 const seriesOf = ({ type, name, samples }: MetricFamily): ReadonlyArray<readonly [name: string, samples: Samples]> =>
