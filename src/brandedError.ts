@@ -1,6 +1,6 @@
 /**
- * An error whose class `instanceof` recognises across copies of this package, such as Next.js makes for its routes. Each
- * public class of errors names itself in `brand`.
+ * An error whose class `instanceof` recognises across copies of this package, such as Next.js makes for its routes.
+ * Each public class of errors names itself in `brand`.
  */
 export abstract class BrandedError extends Error {
   /** @internal */

@@ -31,7 +31,8 @@ export interface Hosted {
 }
 
 /**
- * Runs one server during `lifetime`. A key stops it, and the next one starts it again. A key during a change is ignored.
+ * Runs one server during `lifetime`. A key stops it, and the next one starts it again. A key during a change is
+ * ignored.
  *
  *   key$       ------k-k----k--k-----
  *   serving$   --s-------|------s----

@@ -68,7 +68,9 @@ interface KeysProps {
   readonly total: number
 }
 
-/** The keys of the store, page by page. They are read when the user asks, and the first page also when `total` changes. */
+/**
+ * The keys of the store, page by page. They are read when the user asks, and the first page also when `total` changes.
+ */
 export const Keys = ({ authorization, hasShards, total }: KeysProps) => {
   const [prefix, setPrefix] = useState('')
   /** The cursors of the pages up to the one that is shown. */

@@ -7,7 +7,9 @@ interface SummaryProps {
   readonly totals: Totals
 }
 
-/** A verdict in its colour, beside the main figures. Old figures would pass for the present, so `Unknown` shows none. */
+/**
+ * A verdict in its colour, beside the main figures. Old figures would pass for the present, so `Unknown` shows none.
+ */
 export const Summary = ({ verdict: { health, summary, findings }, totals }: SummaryProps) => (
   <div class={`summary ${health}`}>
     <div class="verdict" role="status">

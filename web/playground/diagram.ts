@@ -28,7 +28,9 @@ export type Shown = Pick<Scenario, 'title' | 'description' | 'line'> &
     | { readonly _tag: 'Mistake'; readonly why: string; readonly row: Row | null }
   )
 
-/** Takes a file of scenarios, bare rows, or a test with its call of `marbles`. Each row keeps the number of its line. */
+/**
+ * Takes a file of scenarios, bare rows, or a test with its call of `marbles`. Each row keeps the number of its line.
+ */
 export const playDiagram = (typed: string): ReadonlyArray<Shown> => {
   const text = withoutCode(plainText(typed))
   if (/^#\s/m.test(text)) return scenariosIn(text).map(show)
