@@ -57,7 +57,10 @@ const switchableLink = async (profile) => {
     open.add(socket)
     return socket.connectToServer()
   })
-  return (up) => Promise.all((isUp = up) ? [] : [...open].map((socket) => socket.close()))
+  return (up) => {
+    isUp = up
+    return Promise.all(up ? [] : [...open].map((socket) => socket.close()))
+  }
 }
 
 const stories = {

@@ -17,7 +17,7 @@ process.on('SIGTERM', stop).on('SIGINT', stop).on('exit', stop)
 
 const supervise = async (ID: string, i: number): Promise<void> => {
   const env = { ...process.env, ID, PEERS, ORIGINS, PORT: String(port + i), METRICS_PORT: String(metricsPort + i), DATA: `data/${ID}` }
-  for (let failures = 0; failures < maxFailures; await pause(1_000)) {
+  for (let failures = 0; failures < maxFailures;) {
     if (stopping.signal.aborted) return
     const child = fork(new URL('replica.ts', import.meta.url), { env })
     const end = (): void => void child.kill()
@@ -26,6 +26,7 @@ const supervise = async (ID: string, i: number): Promise<void> => {
     stopping.signal.removeEventListener('abort', end)
     console.log(`${ID} has ended with ${String(child.signalCode ?? child.exitCode)}`)
     failures = child.exitCode ? failures + 1 : 0
+    await pause(1_000)
   }
   console.log(`${ID} has failed ${maxFailures} times in a row, and stays down. Its log above says why.`)
   process.exitCode = 1

@@ -99,20 +99,8 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
 
   const heard$ = signsOfLife(socket, wire).pipe(map((): Event => ({ _tag: 'Heard' })))
   const heartbeat$ = interval(options.heartbeatMs, options.scheduler).pipe(map((): Event => ({ _tag: 'HeartbeatDue' })))
-  const answer = (read: Read): Observable<unknown> =>
-    awaitReadIndex(store).pipe(
-      concatMap(() => sender!.upToDate$),
-      tap(() => sender!.send(read)),
-    )
-  // One read runs at a time, and the last one that came meanwhile follows it.
-  const reads$ = read$.pipe(throttle(answer, { leading: true, trailing: true }), ignoreElements())
-  const farewell$ = store.isClosing$.pipe(
-    filter(Boolean),
-    take(1),
-    concatMap(() => race(sender?.upToDate$ ?? of(null), timer(lastChangeMs, options.scheduler)).pipe(store.awaitedByClose)),
-    tap(() => sendElsewhere(socket)),
-    ignoreElements(),
-  )
+  const reads$ = answerReads(read$, () => sender!, context)
+  const farewell$ = farewell(socket, () => sender, context)
   return merge(outcome$, messagesFrom(socket), heard$, heartbeat$, reads$, farewell$).pipe(
     transitions(stepServer<User | null>, initialServerState),
     mergeMap(([, effects]) => effects),
@@ -124,6 +112,26 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
     finalize(() => sender?.leave()),
   )
 }
+
+/** One read runs at a time, and the last one that came meanwhile follows it. */
+const answerReads = (read$: Observable<Read>, sender: () => Sender, { store }: PagesContext): Observable<never> => {
+  const answer = (read: Read): Observable<unknown> =>
+    awaitReadIndex(store).pipe(
+      concatMap(() => sender().upToDate$),
+      tap(() => sender().send(read)),
+    )
+  return read$.pipe(throttle(answer, { leading: true, trailing: true }), ignoreElements())
+}
+
+/** When the store closes, the page gets its last change, and is then sent to another server. */
+const farewell = (socket: WebSocket, sender: () => Sender | undefined, { store, options }: PagesContext): Observable<never> =>
+  store.isClosing$.pipe(
+    filter(Boolean),
+    take(1),
+    concatMap(() => race(sender()?.upToDate$ ?? of(null), timer(lastChangeMs, options.scheduler)).pipe(store.awaitedByClose)),
+    tap(() => sendElsewhere(socket)),
+    ignoreElements(),
+  )
 
 /** Bun shows no bytes on the wire, so whole frames count too. `fromEvent` would miss pongs: they are not DOM events. */
 const signsOfLife = (socket: WebSocket, wire: EventEmitter): Observable<void> =>

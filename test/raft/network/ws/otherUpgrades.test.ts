@@ -7,7 +7,7 @@ import { WebSocket } from 'ws'
 import { SocketServer } from '../../../../streams/raft/network/ws/socketServer.js'
 
 let server: Server
-afterEach(() => void server.close().closeAllConnections())
+afterEach(() => server.close().closeAllConnections())
 
 /** As Java's client asks. */
 const post = async (path: string) => {
