@@ -1,7 +1,7 @@
 import { isWarning } from '../../../streams/testing/app/story.js'
 import { isAllWell, type Poll, promisesTolerance, textOf } from './dashboard.js'
-import { holdersOfLead, slownessMs } from './possible.js'
-import { judgeCalm, judgeCommits, judgeElections, judgeReads, judgeVerdicts, unless, type Violation } from './rules.js'
+import { holdersOfLead, keepsThinLeader, slownessMs } from './possible.js'
+import { judgeCalm, judgeCommits, judgeElections, judgeReads, judgeVerdicts, leaderAt, unless, type Violation } from './rules.js'
 import { type Position, positions, type Scene } from './scenes.js'
 import type { Stage } from './stage.js'
 
@@ -54,7 +54,7 @@ export const holdFaults = async (stage: Stage): Promise<Findings> => {
   const readers = stage.customers.readEverywhere()
   const polls = [...early, ...(await stage.watch(observeMs + slownessMs(scene)))]
   // The tolerance knows nothing of bandwidth, and no take-over helps if the two that remain are thin.
-  const judged = holdersOfLead(scene) > 1 ? [] : polls
+  const judged = holdersOfLead(scene) > 1 || keepsThinLeader(scene, leaderAt(stage)) ? [] : polls
   const promise = judged.find(promisesTolerance) ?? judged.find((poll) => tolerant(poll).length > 0)
   const elections = judgeElections(stage, restsAt)
   if (!scene.hasReports) return { violations: [...elections, ...(await recover(stage))] }

@@ -20,17 +20,18 @@ const counts = (scene: Scene, position: Position): boolean =>
  * A take-over needs followers that reach each other promptly, and whose reads both wait for the leader. One busy
  * follower may wait alone, and the read of a hung one waits for its own state machine.
  */
-const keepsThinLeader = ({ faults, linkFaults }: Scene): boolean => {
+export const keepsThinLeader = ({ faults, linkFaults }: Scene, leader: Position | undefined): boolean => {
+  if (leader === undefined) return false
   const slowed = faults.filter(({ condition }) => condition.slowsByMs !== undefined)
   const hung = faults.filter(({ name }) => name === 'hungMachine')
-  const areUnequal = [slowed, hung].some((such) => such.length === 1 && such[0]!.at !== 'leader')
-  const areApart = linkFaults.some(({ between }) => !between.includes('leader'))
-  return faults.some(({ at, condition }) => at === 'leader' && condition.holdsLead === true) && (areUnequal || areApart)
+  const areUnequal = [slowed, hung].some((such) => such.length === 1 && such[0]!.at !== leader)
+  const areApart = linkFaults.some(({ between }) => !between.includes(leader))
+  return faults.some(({ at, condition }) => at === leader && condition.holdsLead === true) && (areUnequal || areApart)
 }
 
-/** True if a fit voter and a storing majority reach each other. */
-export const canServe = (scene: Scene): boolean =>
-  !keepsThinLeader(scene) &&
+/** True if a fit voter and a storing majority reach each other. `leader` has the lead now, perhaps by an election. */
+export const canServe = (scene: Scene, leader: Position | undefined): boolean =>
+  !keepsThinLeader(scene, leader) &&
   positions.some(
     (fit) =>
       isFit(scene, fit) && positions.filter((other) => counts(scene, other) && reaches(scene, fit, other)).length > positions.length / 2,

@@ -39,10 +39,11 @@ const marginOf = (scene: Scene): number => 3_000 + slownessMs(scene)
 /** A replica may try each other voter once in this time. Without reports, all three replicas may do so. */
 const retryMs = 5_000
 
-export const judgeElections = ({ scene, cluster }: Stage, since: number): ReadonlyArray<Violation> => {
+export const judgeElections = (stage: Stage, since: number): ReadonlyArray<Violation> => {
+  const { scene, cluster } = stage
   const [elections, ms] = [cluster.electionsSince(since), cluster.now - since]
   const why = `The number of elections in ${ms} ms is ${elections}.`
-  if (scene.hasReports && canServe(scene)) return unless(elections === 0, 'lead rests', why)
+  if (scene.hasReports && canServe(scene, leaderAt(stage))) return unless(elections === 0, 'lead rests', why)
   return unless(elections <= (scene.hasReports ? 2 : 6) * Math.ceil(ms / retryMs), 'backs off', why)
 }
 
@@ -50,13 +51,14 @@ export const judgeElections = ({ scene, cluster }: Stage, since: number): Readon
 const servingAt = ({ scene }: Stage, leader: Position): ReadonlyArray<Position> =>
   positions.filter((position) => isFit(scene, position) && reaches(scene, position, leader))
 
-const leaderAt = ({ cluster, hosts }: Stage): Position | undefined => positions.find((position) => hosts[position] === cluster.leader())
+export const leaderAt = ({ cluster, hosts }: Stage): Position | undefined =>
+  positions.find((position) => hosts[position] === cluster.leader())
 
 /** Commands must commit from `since` until now. */
 export const judgeCommits = (stage: Stage, since: number): ReadonlyArray<Violation> => {
   const { scene, cluster, customers, hosts } = stage
-  if (!canServe(scene) || scene.commandEveryMs === null) return []
   const leader = leaderAt(stage)
+  if (!canServe(scene, leader) || scene.commandEveryMs === null) return []
   if (leader === undefined) return [{ rule: 'commits', why: 'No replica leads.' }]
   const unserved = servingAt(stage, leader).filter((position) => {
     const sales = customers.sales.filter(({ host, sentAt }) => host === hosts[position] && sentAt >= since)
@@ -67,7 +69,7 @@ export const judgeCommits = (stage: Stage, since: number): ReadonlyArray<Violati
 
 export const judgeReads = (stage: Stage, readers: ReadonlySet<Host>): ReadonlyArray<Violation> => {
   const leader = leaderAt(stage)
-  if (!canServe(stage.scene) || leader === undefined) return []
+  if (!canServe(stage.scene, leader) || leader === undefined) return []
   const unread = servingAt(stage, leader).filter((position) => !readers.has(stage.hosts[position]))
   return unless(unread.length === 0, 'reads', `A read gets no answer at ${unread.join(' and ')}. The lead is at ${leader}.`)
 }
