@@ -167,9 +167,9 @@ class Search {
       if (other === undefined) continue
       const at = one.words.findIndex((word, i) => word !== other.words[i])
       const why = `word ${at + 1} is ${one.words[at]} at ${one.origin.id}, and ${other.words[at]} at ${other.origin.id}`
+      if (!ready.includes(one) && reports.length > 0) continue
       if (this.isWithinLimit(one, other, at)) this.hasMetLimit = true
-      else if (ready.includes(one)) this.fail(rules.sameStates, why)
-      else if (reports.length === 0) this.fail(rules.named, why)
+      else this.fail(ready.includes(one) ? rules.sameStates : rules.named, why)
     }
     if (this.kind === 'nothing' && (ready.length < ids.length || reports.length > 0))
       this.fail(rules.noFalseAlarm, reports[0] ?? `only ${ready.length} are ready`)
