@@ -39,7 +39,14 @@ describe('a server finishes the work (w), settles, hands over (h), lingers (l), 
       const work = new LeaderWork()
       work.run(of(1), (_, closing$) => closing$.pipe(tap(() => begin('w')))).subscribe()
       const observed = { work }
-      const config = { observed, state$: { value: server }, wiring: { linger: stage('l', 3) }, tuning: { electionTimeoutMs }, scheduler }
+      const config = {
+        conditions: new Conditions(),
+        observed,
+        state$: { value: server },
+        wiring: { linger: stage('l', 3) },
+        tuning: { electionTimeoutMs },
+        scheduler,
+      }
       return closing(config as never, { clients, lifecycle: { close: () => begin('s') } } as never).close
     })
   })

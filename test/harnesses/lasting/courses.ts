@@ -54,7 +54,9 @@ export const holdFaults = async (stage: Stage): Promise<Findings> => {
   const readers = stage.customers.readEverywhere()
   const polls = [...early, ...(await stage.watch(observeMs + slownessMs(scene)))]
   // The tolerance knows nothing of bandwidth, and no take-over helps if the two that remain are thin.
-  const judged = holdersOfLead(scene) > 1 || keepsThinLeader(scene, leaderAt(stage)) ? [] : polls
+  // After a late take-over, the votes of the former leader still wait behind its backlog.
+  const wasKept = keepsThinLeader(scene, 'leader') || keepsThinLeader(scene, leaderAt(stage))
+  const judged = holdersOfLead(scene) > 1 || wasKept ? [] : polls
   const promise = judged.find(promisesTolerance) ?? judged.find((poll) => tolerant(poll).length > 0)
   const elections = judgeElections(stage, restsAt)
   if (!scene.hasReports) return { violations: [...elections, ...(await recover(stage))] }
