@@ -33,10 +33,13 @@ export const hearsLeader = (server: ServerDraft, at: number): boolean => {
 
 /**
  * True if the leader's process has ended, for as long as an election timeout may last. After that, the timeouts decide.
- * Otherwise a server whose connections alone were refused would ask for ever.
+ * Otherwise a server whose connections alone were refused would ask for ever. A lag stretches that time, because a busy
+ * server learns of the end late.
  */
-export const lacksLeader = ({ counters, settings }: ServerDraft, at: number): boolean =>
-  counters.leaderEndedAt !== null && at - counters.leaderEndedAt < settings.electionTimeoutMs.max
+export const lacksLeader = (server: ServerDraft, at: number): boolean => {
+  const { leaderEndedAt } = server.counters
+  return leaderEndedAt !== null && at - leaderEndedAt < timeoutsOf(server).max
+}
 
 /** Notes that this follower has answered the leader. */
 export const heard = (progress: Progress, at: number): Progress => (progress.heardAt === at ? progress : progress.with({ heardAt: at }))

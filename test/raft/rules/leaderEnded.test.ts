@@ -77,6 +77,12 @@ describe('a follower whose leader’s process has ended', () => {
     expect(step.server.role._tag).toBe('PreCandidate')
   })
 
+  it('asks again for longer under a lag, because a busy server refuses late', () => {
+    const asked = after(following(), { _tag: 'LagChanged', lagMs: 850 }, ended)
+    expect(arms(at(600 + 6 * 850 - 1, asked, refused))).toMatchObject([{ soon: true }])
+    expect(arms(at(600 + 6 * 850, asked, refused))).toEqual([])
+  })
+
   it('goes on following if it hears the leader again, and no late answer makes it stand', () => {
     const heard = received(appendEntries({ term: 1, seq: 2 }))
     expect(after(following(), ended, heard, granted)).toMatchObject({ currentTerm: 1, role: { _tag: 'Follower', leader: n2 } })

@@ -22,8 +22,8 @@ export const hearsLeader = (server: ModelServer, at: number): boolean => {
 }
 
 /** Not in the paper: its leader's process ended less than the longest election timeout ago. */
-export const lacksLeader = ({ leaderEndedAt, settings }: ModelServer, at: number): boolean =>
-  leaderEndedAt !== null && at - leaderEndedAt < settings.max
+export const lacksLeader = ({ leaderEndedAt, settings, lagMs }: ModelServer, at: number): boolean =>
+  leaderEndedAt !== null && at - leaderEndedAt < settings.max + 6 * (lagMs ?? 0)
 
 /**
  * The refusal of a server that keeps to its leader; null if it does not. A leader that asks for votes has stepped down,
