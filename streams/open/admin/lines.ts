@@ -5,7 +5,7 @@ import { toJson } from '../../../src/store/values/json.js'
 import type { LiveChange, LiveScan } from '../../raft/scan/live.js'
 import { positionText } from '../../raft/server/changes/position.js'
 import { scanReducer } from './dashboard.js'
-import type { ThrownLine } from './lastErrors.js'
+import type { ThrownCommand } from './lastErrors.js'
 import { scanNotation } from './notations.js'
 import type { RequestOf } from './protocol.js'
 
@@ -29,11 +29,14 @@ export const storeLines = (
   ),
 })
 
-export const thrownInStore = (replica$: Observable<ReplicaState>): Observable<ThrownLine> =>
+export const thrownInStore = (replica$: Observable<ReplicaState>): Observable<ThrownCommand> =>
   replica$.pipe(
     filter(({ changes }) => changes.some(hasThrown)),
     mergeMap(({ changes }) => changes.filter(hasThrown)),
-    map((change) => ({ type: change.command!.type, line: storeLine(change, true) })),
+    map((change) => {
+      const text = storeLine(change, true)
+      return { type: change.command!.type, bytes: text.length, line: () => text }
+    }),
   )
 
 const hasThrown = ({ command, problem }: ReplicaChange): boolean => command !== null && problem !== null && problem !== declinedProblem
@@ -57,11 +60,15 @@ export const scanLines = ({ index, change$ }: LiveScan, { prefix, withPatches, m
   ),
 })
 
-export const thrownInScan = ({ thrown$ }: LiveScan): Observable<ThrownLine> =>
+export const thrownInScan = ({ thrown$ }: LiveScan): Observable<ThrownCommand> =>
   thrown$.pipe(
     filter((change) => change._tag === 'Command'),
-    map((change) => ({ type: typeOf(change.command), line: scanLine(change, Infinity) })),
+    map((change) => ({ ...change, patches: noPatches })),
+    map((change) => ({ type: typeOf(change.command), bytes: change.bytes, line: () => scanLine(change, Infinity) })),
   )
+
+/** A throw changes nothing, and the command's own function would keep the state of that time in the memory. */
+const noPatches = (): ReadonlyArray<never> => []
 
 const scanLine = (change: LiveChange, maxPatchBytes: number): string => {
   const { index, position } = change

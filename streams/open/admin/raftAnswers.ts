@@ -23,7 +23,7 @@ import { showState, type StateAt } from './showState.js'
 
 /** A replica, as the command line needs it. */
 export interface Administered {
-  readonly raft: Pick<Raft, 'id' | 'state$' | 'changeMembership' | 'transferLeadership'> & Partial<Scanned>
+  readonly raft: Pick<Raft, 'id' | 'state$' | 'stopped$' | 'changeMembership' | 'transferLeadership'> & Partial<Scanned>
   readonly readIndex: () => Observable<{ readonly _tag: string }>
   readonly health: () => ReplicaHealth
   /** True if that member has said that it cannot lead. */
@@ -75,7 +75,7 @@ const scanAnswers = (replica: Administered): Answers => {
     return reason === null ? null : elsewhere('Unavailable', reason)
   }
   const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? unreadable()
-  const lastErrors = keepLastErrors(thrownInScan(live), scheduler)
+  const lastErrors = keepLastErrors(thrownInScan(live), raft.stopped$, scheduler)
   const stateAt = (): StateAt => ({ state: present(value$), appliedIndex: serverOf(replica).lastApplied, version: 0 })
   return {
     State: async (request, { write }) =>

@@ -163,6 +163,18 @@ describe('a replica of openRaft', () => {
     expect(await poll('commands', /JSON/)).toMatchObject({ items: [{ outcome: 'threw', at: null }] })
   })
 
+  it('goes on, and is followed, after a throw at a command that cannot be shown', async () => {
+    const options = site.optionsOf('unshowable')
+    const unshowable = { toJSON: () => JSON.parse('{') as unknown }
+    const codec = { encode: () => Uint8Array.of(1), decode: () => unshowable }
+    const reduce = (_: number, { toJSON }: typeof unshowable) => toJSON() as number
+    const server = await openRaft({ ...options, peers: 'local', codec, stateMachine: scanMachine(reduce, 0) })
+    site.opened.push(server)
+    await expect(server.propose(unshowable).result()).rejects.toThrow('JSON')
+    const { poll } = await open(`--data ${options.data}`)
+    await poll('commands', /"problem":null/)
+  })
+
   it('shows the values that only its codec can write', async () => {
     const options = site.optionsOf('odd')
     const seed = () => ({
