@@ -123,15 +123,20 @@ const answerReads = (read$: Observable<Read>, sender: () => Sender, { store }: P
   return read$.pipe(throttle(answer, { leading: true, trailing: true }), ignoreElements())
 }
 
-/** When the store closes, the page gets its last change, and is then sent to another server. */
-const farewell = (socket: WebSocket, sender: () => Sender | undefined, { store, options }: PagesContext): Observable<never> =>
-  store.isClosing$.pipe(
+/**
+ * When the store closes, the page gets its last change, and is then sent to another server. The store waits for the end
+ * of the connection, because its stop would drop the bytes that are still on their way.
+ */
+const farewell = (socket: WebSocket, sender: () => Sender | undefined, { store, options }: PagesContext): Observable<never> => {
+  const tooLate$ = timer(lastChangeMs, options.scheduler)
+  const sendOn$ = defer(() => race(sender()?.upToDate$ ?? of(null), tooLate$)).pipe(tap(() => sendElsewhere(socket)))
+  return store.isClosing$.pipe(
     filter(Boolean),
     take(1),
-    concatMap(() => race(sender()?.upToDate$ ?? of(null), timer(lastChangeMs, options.scheduler)).pipe(store.awaitedByClose)),
-    tap(() => sendElsewhere(socket)),
+    concatMap(() => merge(sendOn$, tooLate$).pipe(store.awaitedByClose)),
     ignoreElements(),
   )
+}
 
 /** Bun shows no bytes on the wire, so whole frames count too. `fromEvent` would miss pongs: they are not DOM events. */
 const signsOfLife = (socket: WebSocket, wire: EventEmitter): Observable<void> =>

@@ -63,7 +63,44 @@ const stalledPageHoldsUpNoOther = async (site: Site, options: Options): Promise<
   equal(served('later'), 47)
 }
 
+/** The page is on a thin link, so the later commands wait at its server behind the first. */
+const readFollowsChanges = async (site: Site, options: Options): Promise<void> => {
+  site.start(() => ({ ...options, maxBufferedBytes: 1 }))
+  const page = site.open(['n1'], { token: 'ann' })
+  await page.settle()
+  page.link.hasBuffer = false
+  for (let n = 0; n < 3; n++) {
+    site.cluster.store('n1').dispatch(list.added('.'.repeat(70_000)))
+    site.cluster.run(10)
+  }
+  const lengths: number[] = []
+  for (let n = 0; n < 2; n++) page.read$((state) => state.list.length).subscribe((length) => lengths.push(length))
+  await site.run(5_000, () => lengths.length === 2)
+  equal(lengths, [3, 3])
+}
+
+/** The server closes while all pages wait in its line. One of them is on a thin link, and one is silent. */
+const closeFollowsChange = async (site: Site, options: Options): Promise<void> => {
+  const [silent, ...pages] = (await openCrowd(site, options)).pages
+  silent!.link.bytesPerTick = 0
+  pages[0]!.link.hasBuffer = false
+  const store = site.cluster.store('n1')
+  let hasStopped = false
+  store.dispatch(list.added('.'.repeat(60_000))).subscribe({ complete: () => store.close().subscribe(() => (hasStopped = true)) })
+  await site.run(2_000, () => hasStopped && pages.every(({ reasons }) => reasons.length > 0))
+  const endings = new Set(pages.map((page) => `${page.getState().list.length}: ${page.reasons[0]!}`))
+  equal([hasStopped, ...endings], [true, '1: This server is closing: ask another one.'])
+}
+
 export const crowdStories: Readonly<Record<string, Story>> = {
+  'the answer to a read follows the changes': (site) => readFollowsChanges(site, {}),
+
+  'the answer to a read follows the changes of a view': (site) => readFollowsChanges(site, withView),
+
+  'a closing server sends its last change first': (site) => closeFollowsChange(site, {}),
+
+  'a closing server sends the last change of a view first': (site) => closeFollowsChange(site, withView),
+
   'the answer to a page follows its change': (site) => answerFollowsChange(site, {}),
 
   'the answer to a page follows the change of its view': (site) => answerFollowsChange(site, withView),
