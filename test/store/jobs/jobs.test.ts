@@ -184,6 +184,21 @@ describe('a schedule', () => {
     expect(Math.max(...turns.values())).toBeLessThan(10_100)
   })
 
+  it('passes few missed ticks in a turn if its `next` is slow', () => {
+    let [callsInTurn, mostCalls] = [0, 0]
+    const next = (after: number) => ((mostCalls = Math.max(mostCalls, ++callsInTurn)), (Math.floor(after / 100) + 1) * 100)
+    const { cluster, events, pause } = scheduled({ next })
+    const schedule = cluster.scheduler.schedule.bind(cluster.scheduler)
+    jest.spyOn(cluster.scheduler, 'schedule').mockImplementation((...action) => ((callsInTurn = 0), schedule(...action)))
+    // Each call takes a millisecond.
+    Object.assign(cluster.scheduler, { present: () => cluster.scheduler.now() + callsInTurn })
+    cluster.run(1_000)
+    pause(35_000)
+    cluster.run(1_000)
+    expect(events.filter(({ _tag }) => _tag === 'Missed').at(-1)).toHaveProperty('count', expect.closeTo(350, -2))
+    expect(mostCalls).toBeLessThan(30)
+  })
+
   it('counts a run that returns a plain value as done', () => {
     const { cluster, events } = scheduled({ everyMs: 1_000 }, () => 42 as never)
     cluster.run(1_500)
