@@ -68,8 +68,14 @@ exports.setups = ({ describe, it, expect, beforeEach, afterEach, timers }, { rxr
     })
 
   it('a server goes on after fake timers that have dropped its turn', async () => {
-    const server = await firstValueFrom(leaderAmong(startCluster(createRaft, { codec: json() })))
+    // A single voter: the timers of other servers would wake the clock.
+    const server = createRaft({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), codec: json() })
+    running = [server]
+    server.start()
+    await firstValueFrom(leaderAmong(running))
     await server.propose(1).result()
+    // The clock must rest, so that the next proposal asks the fakes for a turn.
+    await new Promise((resolve) => setTimeout(resolve, 20))
     timers.useFakeTimers()
     server.propose(2)
     timers.useRealTimers()
