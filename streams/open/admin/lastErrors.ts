@@ -1,5 +1,5 @@
 import { option } from 'fp-ts'
-import { exhaustMap, interval, type Observable, type SchedulerLike, takeUntil, takeWhile, tap } from 'rxjs'
+import { exhaustMap, interval, map, type Observable, type SchedulerLike, takeUntil, takeWhile, tap } from 'rxjs'
 import type { RequestOf } from './protocol.js'
 
 /** A command whose reducer has thrown. */
@@ -36,7 +36,8 @@ export const keepLastErrors = (
   }
   const forgetting$ = interval(forgetEveryMs, scheduler).pipe(
     tap(forget),
-    takeWhile(() => kept.size > 0),
+    map(() => kept.size),
+    takeWhile((size) => size > 0),
   )
   thrown$
     .pipe(

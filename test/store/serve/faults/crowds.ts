@@ -86,7 +86,8 @@ const closeFollowsChange = async (site: Site, options: Options): Promise<void> =
   pages[0]!.link.hasBuffer = false
   const store = site.cluster.store('n1')
   let hasStopped = false
-  store.dispatch(list.added('.'.repeat(60_000))).subscribe({ complete: () => store.close().subscribe(() => (hasStopped = true)) })
+  store.raft.stopped$.subscribe(() => (hasStopped = true))
+  store.dispatch(list.added('.'.repeat(60_000))).subscribe({ complete: () => void store.close() })
   await site.run(2_000, () => hasStopped && pages.every(({ reasons }) => reasons.length > 0))
   const endings = new Set(pages.map((page) => `${page.getState().list.length}: ${page.reasons[0]!}`))
   equal([hasStopped, ...endings], [true, '1: This server is closing: ask another one.'])
