@@ -1,8 +1,9 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestId } from '../event.js'
 import type { MessageSeq, NodeId } from '../ids.js'
+import { slackOfCall } from '../lag.js'
 import type { ReadIndexReply } from '../messages.js'
-import type { Question } from '../state/reads.js'
+import { maxReadStallMs, type Question } from '../state/reads.js'
 import type { Follower } from '../state/role.js'
 import type { ServerDraft } from '../state/server.js'
 import { nextMessage, refuseRead } from './shared.js'
@@ -35,13 +36,19 @@ export const ask = (server: ServerDraft, role: Follower, leader: NodeId, request
  * The leader is alive, but has not answered for an election timeout: the question or its answer is lost or late. Only
  * the newest question is repeated, because its answer settles the others. With `tolerateSlowness` it keeps its number,
  * so a late answer still counts. If the leader is silent too, the election timer ends the wait.
+ * If it goes on to ignore the question, `maxReadStallMs` does.
  */
 export const askAgain = (server: ServerDraft, at: number): Decisions => {
   const { role, settings } = server
   if (role._tag !== 'Follower' || role.question === undefined || role.leader === null) return []
   if (at - role.question.askedAt <= settings.electionTimeoutMs.min) return []
+  const { askedAt, firstAskedAt = askedAt } = role.question
+  if (at - firstAskedAt > maxReadStallMs + slackOfCall(server)) {
+    server.role = withQuestions(role, [])
+    return refuseQuestions(questionsOf(role), role.leader)
+  }
   const seq = settings.tolerateSlowness === true ? role.question.seq : nextMessage(server)
-  const repeated: Question = { ...role.question, seq, askedAt: at }
+  const repeated: Question = { ...role.question, seq, askedAt: at, firstAskedAt }
   server.role = role.asking(repeated)
   return [sendQuestion(server, role.leader, seq)]
 }

@@ -25,9 +25,17 @@ export interface Question {
   readonly seq: MessageSeq
   /** When it was sent, in milliseconds of this server's clock. */
   readonly askedAt: number
+  /** When it was first sent, if it has been repeated. */
+  readonly firstAskedAt?: number
   /** With `fastReads`, the newest question holds the older ones that have no answer yet, oldest first. */
   readonly earlier?: ReadonlyArray<Question>
 }
+
+/**
+ * A leader may send heartbeats and still ignore a server, or send it no entries, as after a lost disk. So a read is
+ * refused if it gets no further for this time.
+ */
+export const maxReadStallMs = 30_000
 
 /** The most requests for the readers of one server that are in flight together. A further one is `Overloaded`. */
 export const maxReadRounds = ({ fastReads }: Settings): number => (fastReads === true ? 8 : 1)
